@@ -14,12 +14,15 @@ public sealed class UpgradeTests
     };
 
     /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
-    [Fact]
-    public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError()
+    [Theory]
+    [InlineData("0.1")]
+    [InlineData("0.2")]
+    public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
         Requirements.RequireSlowTier();
-        var old = await Release01.BuildAsync();
-        await using var bed = await TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses);
+        var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
+        var old = Repository.NodeIn((await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration])).Trim());
+        await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
         for (var i = 0; i < 4; i++)
         {
             await TestBed.WaitReadyAsync(await StartAsync($"orders-{i}", old));

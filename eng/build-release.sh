@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Builds a test program of the working tree with the sources of a release, which come from the repository's history.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+usage() {
+  cat <<'EOF'
+usage: eng/build-release.sh 0.1|0.2 PROJECT [CONFIGURATION]
+
+Unpacks the release into artifacts/releases, builds tests/PROJECT there unless it's up to date, and prints the release's folder.
+EOF
+}
+
+case ${1:-} in
+  0.1) commit=55d545a8ece0b9b153083600f0552fc2e2335e29 ;;
+  0.2) commit=8d1df2838187bbe5a1ac44f4cf86c950e79054a7 ;;
+  -h | --help) usage; exit 0 ;;
+  *) usage >&2; exit 2 ;;
+esac
+[[ -n ${2:-} && -f tests/$2/$2.csproj ]] || { usage >&2; exit 2; }
+version=$1 project=tests/$2 configuration=${3:-Release}
+folder=$PWD/artifacts/releases/$version-${commit:0:7}
+
+if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+  echo "Version $version is built from commit $commit, which this copy doesn't have." >&2
+  echo "Run 'git fetch --unshallow', or clone with the whole history (actions/checkout: fetch-depth: 0)." >&2
+  exit 1
+fi
+
+if [[ ! -f $folder/unpacked ]]; then
+  mkdir -p "$folder"
+  git archive "$commit" | tar -xf - -C "$folder"
+  touch "$folder/unpacked"
+fi
+
+sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
+hash=$({ sources "$project"; echo eng/build-release.sh; } | git hash-object --stdin-paths | git hash-object --stdin)
+stamp=$folder/built-$2-$configuration
+if [[ ! -f $stamp || $(<"$stamp") != "$hash" ]]; then
+  rm -rf "$stamp" "${folder:?}/$project"
+  sources "$project" | tar -cf - -T - | tar -xf - -C "$folder"
+  # A release can't be repaired, so warnings of a newer SDK don't count. MSBuild would find the working tree's targets above the folder.
+  dotnet build "$folder/$project" -c "$configuration" --nologo -v:quiet -nodeReuse:false -p:RpcNetRelease="$version" \
+    -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:NuGetAudit=false \
+    -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
+    >"$stamp.log" 2>&1 || { tail -n 30 "$stamp.log" >&2; exit 1; }
+  echo "$hash" >"$stamp"
+fi
+echo "$folder"
