@@ -27,6 +27,9 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         Assert.Equal("icon.png", Value("icon"));
         Assert.Equal("MIT", Value("license"));
         Assert.NotEmpty(Value("description")!);
+        Assert.All(
+            metadata.Descendants().Where(static e => e.Attribute("id")?.Value.StartsWith("RpcNet.", StringComparison.Ordinal) == true),
+            dependency => Assert.Equal($"[{Value("version")}]", dependency.Attribute("version")!.Value));
         var repository = metadata.Elements().Single(static e => e.Name.LocalName == "repository");
         Assert.StartsWith("https://", repository.Attribute("url")!.Value);
         Assert.Equal(40, repository.Attribute("commit")!.Value.Length);
