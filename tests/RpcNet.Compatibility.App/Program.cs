@@ -1,0 +1,13 @@
+using RpcNet.Compatibility.App.Probes;
+
+// Runs one probe in the current folder. Each line of the output is a fact that a user could rely on: "kind: text".
+await (args switch
+{
+    ["declarations"] => Task.Run(DeclarationsProbe.Run),
+    ["help"] => HelpProbe.RunAsync(),
+    ["tool"] => ToolProbe.RunAsync(),
+    ["cluster"] => ClusterProbe.RunAsync(),
+    ["write-files"] => FilesProbe.WriteAsync(),
+    ["open-files"] => FilesProbe.OpenAsync(),
+    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, write-files or open-files."),
+});
