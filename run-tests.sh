@@ -9,9 +9,9 @@ usage() {
 usage: ./run-tests.sh [--all] [--no-setup] [--no-build] [PROJECT ...]
 
   --all        also the slow tier: chaos, sweeps, fuzzing at length (hours, not minutes)
-  --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, and a browser
+  --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, a browser, and ShellCheck
   --no-build   run what was built last
-  PROJECT      only test projects whose name contains this text, such as "Cluster"
+  PROJECT      only test projects whose name contains this text, such as "Cluster"; "lint" is the check of new files
 EOF
 }
 
@@ -33,12 +33,20 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 logs=artifacts/test-logs
 mkdir -p "$logs"
 
+wanted() {
+  ((${#projects[@]})) || return 0
+  local project
+  for project in "${projects[@]}"; do [[ $1 == *"$project"* ]] && return 0; done
+  return 1
+}
+
 if ((setup)); then
   # Without a native library the tests of that engine are skipped, visibly.
   ./eng/native-prerequisites.sh || echo "run-tests: going on without a native QUIC library; the tests that need one are skipped."
   ./eng/interop-prerequisites.sh || echo "run-tests: going on without the QUIC stacks named; the tests that need them are skipped."
   ./eng/browser-prerequisites.sh || echo "run-tests: going on without a browser; the tests of the dashboard's page are skipped."
   ./eng/hosts-prerequisites.sh || echo "run-tests: going on without hosts of their own; the tests that need them are skipped."
+  ./eng/lint-prerequisites.sh || echo "run-tests: going on without ShellCheck; new shell scripts aren't checked."
 fi
 
 if ((build)); then
@@ -46,6 +54,8 @@ if ((build)); then
   # One compiler process for all projects halves the build; it is ended below.
   dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true >"$logs/build.log" 2>&1
   built=$?
+  # The release that the compatibility tests compare with, while the compiler is warm. If it fails, they say why.
+  ((built)) || ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh 0.2 RpcNet.Compatibility.App $configuration >/dev/null 2>&1
   dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1
   if ((built)); then
     grep -E 'error|warn' "$logs/build.log" | sort -u | head -40
@@ -58,13 +68,6 @@ if ((build)); then
   advisories=$(grep -oE 'NU190[1-4]: .*' "$logs/build.log" | sed 's/ \[.*//' | sort -u)
   [[ -z $advisories ]] || printf 'run-tests: packages with known vulnerabilities:\n%s\n' "$advisories"
 fi
-
-wanted() {
-  ((${#projects[@]})) || return 0
-  local project
-  for project in "${projects[@]}"; do [[ $1 == *"$project"* ]] && return 0; done
-  return 1
-}
 
 run() {
   timeout --foreground --kill-after=20 $limit dotnet "tests/$1/bin/$configuration/net10.0/$1.dll" -noColor >"$logs/$1.log" 2>&1
@@ -131,6 +134,11 @@ for folder in tests/*.Tests; do
     *) others+=("$name") ;;
   esac
 done
+
+if wanted lint; then
+  ./eng/lint.sh </dev/null &
+  if wait $!; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+fi
 
 for name in ${waiting[*]-}; do run "$name"; done &
 lane=$!
