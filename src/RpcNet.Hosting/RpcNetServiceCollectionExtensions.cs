@@ -8,11 +8,10 @@ using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Hosting.Reload;
-using RpcNet.Hosting.Server;
+using RpcNet.Hosting.Lifecycle;
 using RpcNet.Hosting.Transports;
+using RpcNet.Lifetime;
 using RpcNet.Server;
-using RpcNet.Transports;
 using ServiceScope = RpcNet.Hosting.Server.ServiceScope;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -109,25 +108,9 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddKeyedSingleton(name, (p, _) => CreateServer(p, registration, p.GetRequiredKeyedService<ServerAuthorization>(name)));
         services.AddKeyedSingleton<RpcNetEndpoint>(name);
         services.AddKeyedSingleton<IRpcNetEndpoint>(name, static (p, key) => p.GetRequiredKeyedService<RpcNetEndpoint>(key));
-        services.AddSingleton<IHostedService>(p => new ListenerService(
-            new Lazy<ListenerParts>(() => new ListenerParts(
-                p.GetRequiredService<RpcNetSettings>(),
-                p.GetRequiredService<IRpcCertificates>(),
-                p.GetRequiredService<ITransport>(),
-                p.GetRequiredKeyedService<RpcServer>(name),
-                p.GetRequiredKeyedService<ServerAuthorization>(name),
-                [new AuditedConnectionHandler(
-                    p.GetRequiredKeyedService<RpcServer>(name), p.GetRequiredService<AuthorizationAudit>(), p.GetRequiredService<IRpcCertificates>())])
-            {
-                Name = name,
-            }),
-            p.GetRequiredService<RpcNetRegistration>(),
-            p.GetRequiredKeyedService<RpcNetEndpoint>(name),
-            p.GetRequiredService<IHostApplicationLifetime>(),
-            p.GetRequiredService<ILoggerFactory>()));
     }
 
-    /// <summary>What servers and clients share; the listener's service checks the settings of both at the start.</summary>
+    /// <summary>What servers and clients share.</summary>
     private static RpcNetRegistration AddCore(IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -171,23 +154,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton(static p => CreateServer(p, p.GetRequiredService<RpcNetRegistration>().Server, p.GetRequiredService<ServerAuthorization>()));
         services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
             p.GetRequiredService<RpcServer>(), p.GetRequiredService<AuthorizationAudit>(), p.GetRequiredService<IRpcCertificates>()));
-        services.AddSingleton<IHostedService>(static p => new ListenerService(
-            new Lazy<ListenerParts>(() => new ListenerParts(
-                p.GetRequiredService<RpcNetSettings>(),
-                p.GetRequiredService<IRpcCertificates>(),
-                p.GetRequiredService<ITransport>(),
-                p.GetRequiredService<RpcServer>(),
-                p.GetRequiredService<ServerAuthorization>(),
-                [.. p.GetServices<IConnectionHandler>()])),
-            p.GetRequiredService<RpcNetRegistration>(),
-            p.GetRequiredService<RpcNetEndpoint>(),
-            p.GetRequiredService<IHostApplicationLifetime>(),
-            p.GetRequiredService<ILoggerFactory>()));
-        services.AddSingleton<IHostedService>(static p => new ReloadService(
-            p.GetRequiredService<RpcNetRegistration>().ResolveSection(p),
-            p.GetRequiredService<RpcNetRegistration>(),
-            new ReloadTargets(p),
-            p.GetRequiredService<ILoggerFactory>()));
+        LifecycleRegistration.Add(services);
         return registration;
     }
 
@@ -222,10 +189,13 @@ public static partial class RpcNetServiceCollectionExtensions
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
                 Authorize = authorization.Add,
-                CreateScope = () => new ServiceScope(scopes.CreateAsyncScope()),
+                CreateScope = () => ServiceScope.Create(scopes),
             },
             provider.GetRequiredService<ILoggerFactory>(),
-            provider.GetRequiredService<TimeProvider>());
+            provider.GetRequiredService<TimeProvider>())
+        {
+            Host = provider.GetRequiredService<LocalHost>(),
+        };
         foreach (var tell in registration.Served)
         {
             tell(server, provider);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RpcNet.AI.Models;
 
-/// <summary>Creates the models before the host listens or joins the cluster, since loading one can take minutes.</summary>
+/// <summary>Creates the models before the host takes calls, since loading one can take minutes.</summary>
 internal sealed class ModelLoader<TModel>(IServiceProvider services) : IHostedLifecycleService
     where TModel : IServedModel
 {

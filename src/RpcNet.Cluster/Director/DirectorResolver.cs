@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
+using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -63,7 +64,8 @@ internal sealed class DirectorResolver : IRpcResolver
     {
         var attempt = _attempts++;
         var director = _directors[attempt % _directors.Count];
-        var channel = new RpcChannel(_transport, _configure(director), _loggers, _time);
+        var options = _configure(director);
+        var channel = new RpcChannel(_transport, options, _loggers, _time);
         await using (channel.ConfigureAwait(false))
         {
             var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey };
@@ -77,7 +79,7 @@ internal sealed class DirectorResolver : IRpcResolver
                         RoutingLog.DirectorFollowed(_logger, director, view.Workers.Count);
                     }
 
-                    var named = view.Workers.Select(ToEndpoint).OfType<ResolvedEndpoint>().ToList();
+                    var named = view.Workers.Select(w => ToEndpoint(w, options.Host)).OfType<ResolvedEndpoint>().ToList();
                     var unconfirmed = _known.Unconfirmed;
                     var workers = _known.Update(attempt, named, isConnected);
                     if (_known.Unconfirmed > unconfirmed)
@@ -122,7 +124,7 @@ internal sealed class DirectorResolver : IRpcResolver
         }
     }
 
-    private ResolvedEndpoint? ToEndpoint(DirectorWorker worker)
+    private ResolvedEndpoint? ToEndpoint(DirectorWorker worker, LocalHost? host)
     {
         if (!NodeId.TryParse(worker.Id, provider: null, out var id) || !IPEndPoint.TryParse(worker.Address, out var address))
         {
@@ -134,6 +136,7 @@ internal sealed class DirectorResolver : IRpcResolver
         {
             Name = worker.Tags.GetValueOrDefault(ClusterMember.LabelTag, worker.Id),
             ServerId = worker.Id,
+            OwnHost = host?.MemberId == worker.Id ? host : null,
             Tags = worker.Tags.ToFrozenDictionary(StringComparer.Ordinal),
             State = worker.IsDoubtful ? ResolvedState.Suspect : ResolvedState.Ready,
             Load = worker.Load?.ToServerLoad(),

@@ -106,7 +106,10 @@ public sealed class DirectorServer : IDirectorService
         using var timer = new PeriodicTimer(Interval, _registry.Time);
         List<DirectorWorker>? sent = null;
         var sentAt = 0L;
-        while (!_drainStarted.IsCancellationRequested)
+
+        // A director that is still joining would report no workers. One that drains still answers its own host.
+        await _registry.Endpoints.Resolved.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (sent is null || !_drainStarted.IsCancellationRequested)
         {
             var workers = View(expression, key, most);
             if (sent is null || !AreEqual(sent, workers) || _registry.Time.GetElapsedTime(sentAt) >= Heartbeat)

@@ -42,6 +42,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     private TimeSpan _nextIdleCheck;
     private Task? _disposal;
     private volatile bool _hasQuorum;
+    private volatile bool _isStarting;
     private long _lastInput;
 
     /// <summary>Creates the node. Nothing runs before <see cref="StartAsync"/>.</summary>
@@ -166,6 +167,8 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     internal IReadOnlyDictionary<NodeId, TimeSpan> StateAges =>
         _loop.Read(static (machine, now) => machine.Table.Live.Concat(machine.Table.Dead).ToDictionary(static e => e.Id, e => now - e.StateSince)) ?? [];
 
+    private FrozenDictionary<string, string> PublishedTags => _isStarting ? StartingTag.AddTo(_tags, _settings.MaxTagBytes) : _tags;
+
     /// <summary>Starts the node. Returns at once; the node tries its seeds in the background until one answers.</summary>
     /// <param name="listening">
     /// Where the process's listener is bound. Other nodes use this address unless <see cref="ClusterOptions.AdvertiseAddress"/>
@@ -194,7 +197,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             }
 
             var identity = new NodeIdentity(_id, generation ?? (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds());
-            var machine = new SwimMachine(_settings, identity, address, _tags, _random, _view);
+            var machine = new SwimMachine(_settings, identity, address, PublishedTags, _random, _view);
             ClusterLog.Started(_logger, _id, identity.Generation, _settings.ClusterName, address);
             _view.Update(machine, isFirst: true);
             _view.Publish();
@@ -296,6 +299,9 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
 
         ObjectDisposedException.ThrowIf(!_loop.Post(static (machine, now, _) => machine.RetrySeeds(now)), this);
         await _seeds.Joined.WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        // The members in the seed's answer are published after that input.
+        await _loop.InvokeAsync(static (_, _) => { }).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -384,6 +390,10 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     /// <summary>A lost connection may mean that its peer is gone.</summary>
     private void ReportLoss(IPEndPoint address) => _loop.Post(static (machine, now, state) => machine.ProbeNow(now, (IPEndPoint)state!), address);
 
+    /// <summary>Tells the members whether this node's host is still starting.</summary>
+    internal ValueTask SetStartingAsync(bool isStarting) =>
+        Interlocked.Exchange(ref _isStarting, isStarting) == isStarting ? default : ChangeTags(static tags => tags, CancellationToken.None);
+
     /// <summary>Replaces the local node's tags by what <paramref name="change"/> makes of them.</summary>
     /// <exception cref="ArgumentException">As for <see cref="UpdateTagsAsync"/>.</exception>
     internal async ValueTask ChangeTags(
@@ -394,7 +404,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         lock (_lifeLock)
         {
             ObjectDisposedException.ThrowIf(_disposal is not null, this);
-            var tags = change(_tags).ToFrozenDictionary(StringComparer.Ordinal);
+            var tags = change(_tags).Where(static t => !StartingTag.Matches(t)).ToFrozenDictionary(StringComparer.Ordinal);
             var size = SwimCodec.MeasureTags(tags);
             if (size > _settings.MaxTagBytes)
             {
@@ -402,6 +412,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             }
 
             _tags = tags;
+            tags = PublishedTags;
             if (_loop.Machine is null)
             {
                 _view.Local = _view.Local with { Tags = tags };

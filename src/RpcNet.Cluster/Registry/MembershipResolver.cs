@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
+using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Cluster.Registry;
 
 /// <summary>Finds the members of this process's cluster.</summary>
-internal sealed class MembershipResolver(Func<CancellationToken, IAsyncEnumerable<ClusterEvent>> subscribe) : IRpcResolver
+internal sealed class MembershipResolver(Func<CancellationToken, IAsyncEnumerable<ClusterEvent>> subscribe, LocalHost? host = null) : IRpcResolver
 {
     public bool WatchesHealth => true;
 
@@ -51,6 +52,9 @@ internal sealed class MembershipResolver(Func<CancellationToken, IAsyncEnumerabl
             yield return list;
         }
 
+        // The node has stopped. Services that call while they're disposed use the last list.
+        await new TaskCompletionSource().Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+
         void Remove(ClusterMember member)
         {
             if (members.TryGetValue(member.Id, out var known) && known.Generation == member.Generation)
@@ -60,10 +64,11 @@ internal sealed class MembershipResolver(Func<CancellationToken, IAsyncEnumerabl
         }
     }
 
-    private static ResolvedEndpoint ToEndpoint(ClusterMember member) => new ResolvedMember(member)
+    private ResolvedEndpoint ToEndpoint(ClusterMember member) => new ResolvedMember(member)
     {
         Name = member.Name,
         Tags = member.Tags,
+        OwnHost = member.IsLocal ? host : null,
         State = member.State == MemberState.Suspect ? ResolvedState.Suspect : ResolvedState.Ready,
     };
 }

@@ -94,7 +94,8 @@ public sealed partial class WorkerRegistry
                     CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             }
 
-            foreach (var worker in watched.Where(w => w.State != RpcEndpointState.Gone && !_watches.ContainsKey(w)))
+            // Connecting to a host that starts slowly would time out, and the backoff would delay its first calls.
+            foreach (var worker in watched.Where(w => w.State != RpcEndpointState.Gone && !w.IsStandby && !_watches.ContainsKey(w)))
             {
                 var stop = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
                 _watches[worker] = (stop, Task.Run(() => WatchAsync(worker, stop.Token), CancellationToken.None));

@@ -7,6 +7,7 @@ using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Cluster.Registry;
+using RpcNet.Lifetime;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster;
@@ -124,6 +125,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     internal ILogger Logger => _logger;
 
+    /// <summary>The host of the local member.</summary>
+    internal LocalHost? Host { get; init; }
+
     /// <summary>
     /// Returns the members with certain tags as the target of a channel. The channel uses this registry's view of them and, by default, its
     /// connections.
@@ -157,7 +161,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
             }
 
             _started = true;
-            Endpoints.Follow(new MembershipResolver(_membership.SubscribeAsync), _subchannels is null ? static _ => false : _subchannels.IsConnected);
+            Endpoints.Follow(new MembershipResolver(_membership.SubscribeAsync, Host), _subchannels is null ? static _ => false : _subchannels.IsConnected);
             Endpoints.Start();
         }
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
+using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Balancing;
@@ -88,6 +89,17 @@ public class RpcEndpoint
 
     /// <summary>The state that the server reported: Ready, Starting or Draining.</summary>
     internal ResolvedState ReportedState { get; private set; }
+
+    /// <summary>
+    /// Whether the server gets the calls that no other can take, although it isn't ready: its host is starting and makes callers wait, or
+    /// it's the caller's own host, which is stopping.
+    /// </summary>
+    internal bool IsStandby => _state switch
+    {
+        RpcEndpointState.Starting => ReportedState == ResolvedState.Ready && Tags.GetValueOrDefault(LocalHost.StartingTag) == LocalHost.StartingValue,
+        RpcEndpointState.Draining => _resolved.OwnHost is { IsStopping: true },
+        _ => false,
+    };
 
     /// <inheritdoc/>
     public override string ToString() => $"{Name} at {Address} ({State}, {InFlight} in flight)";

@@ -1,5 +1,6 @@
 using System.Net;
 using RpcNet.Balancing;
+using RpcNet.Lifetime;
 using RpcNet.Transports;
 using RpcNet.Validation;
 
@@ -80,6 +81,9 @@ public sealed class RpcChannelOptions
 
     /// <summary>The services available to filters; null for none.</summary>
     public IServiceProvider? Services { get; init; }
+
+    /// <summary>The host that the channel belongs to, if that has a server.</summary>
+    internal LocalHost? Host { get; init; } = LocalHost.Current;
 
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Validate()

@@ -10,7 +10,8 @@ internal readonly record struct PeerSettings(
     int MaxMetadataBytes,
     int MaxCallsPerConnection,
     int MaxLanes,
-    int Decompresses = 0)
+    int Decompresses = 0,
+    int HostId = 0)
 {
     public const int MaxBytes = 4096;
 
@@ -27,7 +28,7 @@ internal readonly record struct PeerSettings(
     public void Write(IBufferWriter<byte> output)
     {
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(Decompresses == 0 ? 5 : 6);
+        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1));
         Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
         Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
         Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
@@ -36,6 +37,11 @@ internal readonly record struct PeerSettings(
         if (Decompresses != 0)
         {
             Write(ref writer, SettingKey.Decompresses, Decompresses);
+        }
+
+        if (HostId != 0)
+        {
+            Write(ref writer, SettingKey.HostId, HostId);
         }
 
         writer.Flush();
@@ -70,6 +76,9 @@ internal readonly record struct PeerSettings(
                         break;
                     case SettingKey.Decompresses:
                         settings = settings with { Decompresses = ReadLimit(ref reader, 0) };
+                        break;
+                    case SettingKey.HostId:
+                        settings = settings with { HostId = ReadLimit(ref reader, 0) };
                         break;
                     default:
                         reader.Skip(new SerializationContext());

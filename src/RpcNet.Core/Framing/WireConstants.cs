@@ -46,6 +46,7 @@ internal static class SettingKey
     public const int MaxCallsPerConnection = 4;
     public const int MaxLanes = 5;
     public const int Decompresses = 6;
+    public const int HostId = 7;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

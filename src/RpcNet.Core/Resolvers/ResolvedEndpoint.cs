@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Resolvers;
 
@@ -28,6 +29,9 @@ public record ResolvedEndpoint(string Id, IPEndPoint Address)
 
     /// <summary>The server's last load report; null if there's none.</summary>
     public ServerLoad? Load { get; init; }
+
+    /// <summary>The caller's host, if the server belongs to it too.</summary>
+    internal LocalHost? OwnHost { get; init; }
 }
 
 /// <summary>A server's report about its load.</summary>

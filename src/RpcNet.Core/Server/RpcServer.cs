@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Lifetime;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
@@ -28,6 +29,7 @@ public sealed partial class RpcServer : IConnectionHandler
     private readonly CancellationTokenSource _drainStarted = new();
     private CallCounters _calls;
     private volatile string? _draining;
+    private volatile bool _drainsOwnHost;
     private volatile RpcLimits _limits;
     private volatile int _maxConcurrentCalls;
     private volatile ICallObserver? _callObserver;
@@ -106,6 +108,12 @@ public sealed partial class RpcServer : IConnectionHandler
 
     internal string? DrainReason => _draining;
 
+    /// <summary>The host that the server belongs to; null for a server that takes everyone's calls at once.</summary>
+    internal LocalHost? Host { get; init; }
+
+    /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
+    internal bool SparesOwnHost => Host is not null && !_drainsOwnHost;
+
     internal LogLimiter ViolationLog { get; }
 
     internal LogLimiter UnimplementedLog { get; }
@@ -162,6 +170,13 @@ public sealed partial class RpcServer : IConnectionHandler
     public async Task<bool> DrainAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(reason);
+        _drainsOwnHost = true;
+        return await DrainOthersAsync(reason, timeout, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>As <see cref="DrainAsync"/>, but the server's own host can still call it.</summary>
+    internal async Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken)
+    {
         _draining = reason;
         await _drainStarted.CancelAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, _time);

@@ -13,7 +13,6 @@ internal static class AdminRegistration
     {
         services.AddSingleton(static p => new CallMeter(p.GetRequiredService<TimeProvider>()));
         services.AddSingleton(static p => new Journal(new Lazy<ClusterNode>(p.GetRequiredService<ClusterNode>), Registry(p), p.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<IHostedService>(static p => p.GetRequiredService<Journal>());
         services.AddSingleton(static p => new MemberService(
             p.GetRequiredService<ClusterNode>(),
             p.GetRequiredService<CallMeter>(),

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Microsoft.Extensions.Hosting;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
 
 /// <summary>Keeps what this member saw in the last hour: changes of the cluster, and its own decisions about where calls go.</summary>
-internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> registry, TimeProvider time) : BackgroundService
+internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> registry, TimeProvider time)
 {
     private const int Capacity = 2000;
 
@@ -43,7 +43,8 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         Tags = tags,
     });
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Records events until the token is cancelled.</summary>
+    public async Task RunAsync(CancellationToken stoppingToken)
     {
         StartedAt = time.GetUtcNow();
         registry.Value.Endpoints.StateChanged += OnRouted;
@@ -67,6 +68,7 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
             AdminEventKind.Suspected,
             string.Create(CultureInfo.InvariantCulture, $"{e.Member.Name} doesn't answer {e.Accuser}{(e.Phi is >= 1 ? $" (φ {e.Phi:0.0})" : "")}")),
         NodeRecovered e => (AdminEventKind.Recovered, $"{e.Member.Name} answers again"),
+        TagsChanged e when DescribeTags(e) == $"without {LocalHost.StartingTag}" => (AdminEventKind.TagsChanged, $"{e.Member.Name} is ready"),
         TagsChanged e => (AdminEventKind.TagsChanged, $"{e.Member.Name} has new tags: {DescribeTags(e)}"),
         NodeIdConflict e => (AdminEventKind.Other, $"{e.OtherAddress} uses the same node id as {e.Member.Name}"),
         PartitionDetected e => (

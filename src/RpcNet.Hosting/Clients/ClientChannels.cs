@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Lifetime;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Clients;
@@ -13,6 +14,7 @@ internal sealed class ClientChannels(
     RpcNetRegistration registration,
     IRpcCertificates certificates,
     ITransport transport,
+    LocalHost host,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable
@@ -139,7 +141,7 @@ internal sealed class ClientChannels(
                 : isMember ? certificates.ClusterTargetHost
                 : null,
             SelectIdentity = () => name is null ? certificates.ClientIdentity : certificates.GetClientIdentity(name),
-            ValidateServer = isMember ? certificates.GetWorkerValidator(name, isReported)
+            ValidateServer = isMember ? context => certificates.GetWorkerValidator(name, isReported)(context)
                 : name is null ? certificates.ValidateServer
                 : certificates.GetServerValidator(name),
         },
@@ -157,6 +159,7 @@ internal sealed class ClientChannels(
         Serializer = client.GetSerializer(),
         Filters = isFiltered ? [.. client.Filters.Select(make => make(services))] : [],
         Services = services,
+        Host = registration.HasServer || registration.Servers.Count > 0 ? host : LocalHost.Current,
     };
 
     private RpcLimits Limits(RpcClientOptions client)

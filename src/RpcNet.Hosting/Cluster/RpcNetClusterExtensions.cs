@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
@@ -9,6 +8,7 @@ using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Transports;
+using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Server;
 using RpcNet.Transports;
@@ -23,7 +23,7 @@ public static class RpcNetClusterExtensions
     /// <see cref="WorkerRegistry"/>.
     /// </summary>
     /// <remarks>
-    /// The host starts even if no seed answers, and keeps trying. When it stops, it leaves the cluster first. An
+    /// The host starts even if no seed answers, and keeps trying. It leaves the cluster when it stops. An
     /// <see cref="ILoadBalancer"/> in the container replaces the configured strategy. Register it as transient, because each tag expression
     /// has its own.
     /// </remarks>
@@ -50,13 +50,6 @@ public static class RpcNetClusterExtensions
         builder.Services.TryAddSingleton<IClusterMembership>(static p => p.GetRequiredService<ClusterNode>());
         builder.Services.AddSingleton<IConnectionHandler>(static p => new MemberConnectionHandler(
             p.GetRequiredService<ClusterNode>(), p.GetRequiredService<IRpcCertificates>(), p.GetRequiredService<ILoggerFactory>()));
-        builder.Services.AddSingleton<IHostedService>(static p => new GossipService(
-            new Lazy<RpcNetSettings>(p.GetRequiredService<RpcNetSettings>),
-            new Lazy<ClusterNode>(p.GetRequiredService<ClusterNode>),
-            p.GetRequiredService<RpcNetEndpoint>(),
-            p.GetRequiredService<ClusterStatus>(),
-            p.GetRequiredService<IHostApplicationLifetime>(),
-            p.GetRequiredService<ILoggerFactory>()));
         builder.Services.AddSingleton(static p => new WorkerLoadReporter(p.GetRequiredService<TimeProvider>()));
         registration.Server.Services.Add(static (map, p) => p.GetRequiredService<WorkerLoadReporter>().AddTo(map));
         registration.Server.Served.Add(static (server, p) => p.GetRequiredService<WorkerLoadReporter>().Attach(server));
@@ -66,8 +59,10 @@ public static class RpcNetClusterExtensions
             p.GetRequiredService<ClientChannels>().MemberOptions(),
             Balancing(p),
             p.GetRequiredService<ILoggerFactory>(),
-            p.GetRequiredService<TimeProvider>()));
-        builder.Services.AddSingleton<IHostedService>(static p => new RegistryService(new Lazy<WorkerRegistry>(p.GetRequiredService<WorkerRegistry>)));
+            p.GetRequiredService<TimeProvider>())
+        {
+            Host = p.GetRequiredService<LocalHost>(),
+        });
         AdminRegistration.Add(builder.Services, registration.Server);
         return builder;
     }

@@ -51,12 +51,19 @@ public sealed class RpcNetServerOptions
     public bool EnableDetailedErrors { get; set; }
 
     /// <summary>
-    /// How long a stopping process waits for calls in flight before it cancels them. Raise it for long calls, and
-    /// HostOptions.ShutdownTimeout, which limits the whole stop, with it.
+    /// How long a stopping process waits for calls in flight before it cancels them. Raise it for long calls.
+    /// HostOptions.ShutdownTimeout, which limits the whole stop, grows with it unless the application sets it.
     /// </summary>
     /// <value>0 … 1 h; default 10 s.</value>
     [AllowedRange("00:00:00", "01:00:00")]
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Whether other processes can call before the application's hosted services have started. Turn it on when the start itself depends on
+    /// such a call, as when two services call each other in StartAsync.
+    /// </summary>
+    /// <value>Default false.</value>
+    public bool ServeWhileStarting { get; set; }
 
     /// <summary>What is enforced on every connection, whichever side opened it.</summary>
     internal RpcLimits ToLimits()

@@ -81,6 +81,9 @@ internal static partial class HostingLog
     [LoggerMessage(2026, LogLevel.Error, "These settings have changed but need a restart of the process: {Keys}")]
     public static partial void RestartNeeded(ILogger logger, string keys);
 
+    [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
+    public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
+
     [LoggerMessage(2027, LogLevel.Warning, "Other members can't reach this process: it listens on {EndPoint}, which only this machine can reach, but tells them {Advertised}. Change {Key}")]
     public static partial void AdvertisedElsewhere(ILogger logger, IPEndPoint endPoint, IPEndPoint advertised, string key);
 }

@@ -1,12 +1,15 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Health;
 
-/// <summary>The port is open.</summary>
-internal sealed class ListenerHealthCheck(IRpcNetEndpoint endpoint) : IHealthCheck
+/// <summary>The port is open, and the server takes calls from other processes.</summary>
+internal sealed class ListenerHealthCheck(IRpcNetEndpoint endpoint, LocalHost host) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(endpoint.LocalEndPoint is { } local
-            ? HealthCheckResult.Healthy($"listening on {local}")
-            : new HealthCheckResult(context.Registration.FailureStatus, "not listening"));
+        Task.FromResult(
+            endpoint.LocalEndPoint is not { } local ? new HealthCheckResult(context.Registration.FailureStatus, "not listening")
+            : host.IsStopping ? new HealthCheckResult(context.Registration.FailureStatus, "the application is stopping")
+            : !host.Ready.IsCompleted ? new HealthCheckResult(context.Registration.FailureStatus, "the application is starting")
+            : HealthCheckResult.Healthy($"listening on {local}"));
 }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using RpcNet.Cluster;
@@ -13,7 +12,7 @@ namespace RpcNet.Hosting.Reload;
 /// refuses a configuration with a mistake as a whole.
 /// </summary>
 internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration registration, ReloadTargets targets, ILoggerFactory loggers) :
-    IHostedService, IAsyncDisposable
+    IAsyncDisposable
 {
     private const string Tags = $"{nameof(RpcNetOptions.Cluster)}:{nameof(ClusterOptions.Tags)}:";
 
@@ -24,7 +23,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private Dictionary<string, string?> _inForce = [];
     private Task _following = Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken)
+    public void Start()
     {
         _inForce = Read();
         foreach (var source in registration.Servers.Values.Select(static s => s.Section).Append(section).OfType<IConfiguration>())
@@ -33,19 +32,13 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         }
 
         _following = FollowAsync();
-        return Task.CompletedTask;
-    }
-
-    public async Task StopAsync(CancellationToken cancellationToken)
-    {
-        _subscriptions.ForEach(static s => s.Dispose());
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _following.ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync(CancellationToken.None).ConfigureAwait(false);
+        _subscriptions.ForEach(static s => s.Dispose());
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _following.ConfigureAwait(false);
         _changed.Dispose();
         _stop.Dispose();
     }

@@ -9,38 +9,14 @@ public interface IRpcNetEndpoint
     IPEndPoint? LocalEndPoint { get; }
 }
 
-/// <summary>Tells the hosted services of a process when the port is open and when the cluster node has stopped.</summary>
+/// <summary>The address of one server, set when its port opens and closes.</summary>
 internal sealed class RpcNetEndpoint : IRpcNetEndpoint
 {
-    private readonly TaskCompletionSource<IPEndPoint?> _bound = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _memberStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IPEndPoint? _local;
 
     public IPEndPoint? LocalEndPoint => _local;
 
-    /// <summary>Completes when the listener is up (null: there is none) or has failed.</summary>
-    public Task<IPEndPoint?> Listening => _bound.Task;
-
-    /// <summary>Completes when the cluster node has stopped; at once when there is none.</summary>
-    public Task MemberStopped => HasMember ? _memberStopped.Task : Task.CompletedTask;
-
-    public bool HasMember { get; set; }
-
-    public void Bound(IPEndPoint endPoint)
-    {
-        _local = endPoint;
-        _bound.TrySetResult(endPoint);
-    }
-
-    public void NotListening() => _bound.TrySetResult(null);
-
-    public void Failed(Exception exception)
-    {
-        _bound.TrySetException(exception);
-        _ = _bound.Task.Exception;
-    }
+    public void Bound(IPEndPoint endPoint) => _local = endPoint;
 
     public void Closed() => _local = null;
-
-    public void MemberIsStopped() => _memberStopped.TrySetResult();
 }

@@ -111,7 +111,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         return started.IsRunning ? throw new InvalidOperationException($"The node '{node}' is already running.") : StartAsync(started);
     }
 
-    /// <summary>Stops a node, as SIGTERM does: it leaves the cluster, drains and exits. The time advances as far as it needs.</summary>
+    /// <summary>Stops a node, as SIGTERM does: it drains, leaves the cluster and exits. The time advances as far as it needs.</summary>
     /// <exception cref="InvalidOperationException">The node isn't running, or is paused.</exception>
     public Task StopAsync(string node)
     {

@@ -1,7 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using RpcNet.Client;
+using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Testing.Hosting;
 using RpcNet.Testing.InMemory;
@@ -22,10 +24,14 @@ namespace RpcNet.Testing;
 public sealed class RpcTestHost : IAsyncDisposable
 {
     private readonly RpcChannel _channel;
+    private readonly TimeProvider _time;
+    private readonly JoinedHosts? _joined;
     private int _stopped;
 
-    private RpcTestHost(IHost host, InMemoryNetwork network, InMemoryTransport transport, TimeProvider time)
+    private RpcTestHost(IHost host, InMemoryNetwork network, InMemoryTransport transport, TimeProvider time, JoinedHosts? joined)
     {
+        _time = time;
+        _joined = joined ?? (host.Services.GetService<IClusterMembership>() is { } member ? new JoinedHosts(member, time) : null);
         Host = host;
         Network = network;
         Transport = transport;
@@ -66,8 +72,8 @@ public sealed class RpcTestHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(configure);
         options ??= new RpcTestHostOptions();
-        var network = options.Network ?? new InMemoryNetwork(time: options.Time);
-        var time = options.Time ?? network.Time;
+        var network = options.Network ?? options.Join?.Network ?? new InMemoryNetwork(time: options.Time);
+        var time = options.Time ?? options.Join?._time ?? network.Time;
         var transport = network.CreateTransport(options.HostName ?? $"host-{Guid.NewGuid():N}");
         var host = TestHosting.Build(
             configure,
@@ -77,11 +83,15 @@ public sealed class RpcTestHost : IAsyncDisposable
             options.Settings,
             options.Environment,
             options.HostName,
-            options.ConfigureServices);
+            services =>
+            {
+                options.Join?.UseAsSeed(services);
+                options.ConfigureServices?.Invoke(services);
+            });
         try
         {
             await host.StartAsync(cancellationToken).ConfigureAwait(false);
-            return new RpcTestHost(host, network, transport, time);
+            return new RpcTestHost(host, network, transport, time, options.Join?._joined);
         }
         catch
         {
@@ -97,7 +107,28 @@ public sealed class RpcTestHost : IAsyncDisposable
         where TService : class =>
         _channel.CreateClient<TService>(options);
 
-    /// <summary>Stops the host, as SIGTERM does: it leaves its cluster, drains and closes.</summary>
+    /// <summary>
+    /// Puts a host that something else builds, such as WebApplicationFactory, on this host's network. If both are members, it also joins
+    /// this host's cluster, and its start waits until the hosts that joined before know it.
+    /// </summary>
+    /// <remarks>Replaces the other host's transport, certificates, clock, listen address, seeds and cluster name.</remarks>
+    /// <example><code>factory.WithWebHostBuilder(web => web.ConfigureServices(worker.Join))</code></example>
+    /// <param name="services">The other host's services.</param>
+    /// <exception cref="InvalidOperationException">This host is a member that has stopped.</exception>
+    public void Join(IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        UseAsSeed(services);
+        var transport = Network.CreateTransport($"host-{Guid.NewGuid():N}");
+        TestHosting.UseInMemory(services, transport, _time);
+        services.PostConfigure<RpcNetOptions>(options =>
+        {
+            options.Listen.Address = $"{transport.Address}:{TestHosting.Port}";
+            options.Cluster.AdvertiseAddress = null;
+        });
+    }
+
+    /// <summary>Stops the host, as SIGTERM does: it drains, leaves its cluster and closes.</summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
@@ -112,5 +143,24 @@ public sealed class RpcTestHost : IAsyncDisposable
         await StopAsync().ConfigureAwait(false);
         await _channel.DisposeAsync().ConfigureAwait(false);
         await TestHosting.DisposeAsync(Host).ConfigureAwait(false);
+    }
+
+    private void UseAsSeed(IServiceCollection services)
+    {
+        if (_joined is null || Services.GetService<IClusterMembership>() is null)
+        {
+            return;
+        }
+
+        var seed = EndPoint ?? throw new InvalidOperationException("The host has stopped, so no other host can join it.");
+        var name = Services.GetRequiredService<IOptions<RpcNetOptions>>().Value.Cluster.ClusterName;
+        services.AddOptions<RpcNetOptions>().PostConfigure<IServiceProviderIsService>((options, registered) =>
+        {
+            if (registered.IsService(typeof(IClusterMembership)))
+            {
+                (options.Cluster.Seeds, options.Cluster.ClusterName) = ([seed.ToString()], name);
+            }
+        });
+        services.AddSingleton(p => _joined.CreateIntroduction(p.GetService<IClusterMembership>()));
     }
 }

@@ -31,11 +31,17 @@ internal static class TestHosting
         builder.Configuration.AddInMemoryCollection(defaults);
         builder.Configuration.AddInMemoryCollection(settings);
         configure(builder);
-        builder.Services.Replace(ServiceDescriptor.Singleton<ITransport>(transport));
-        builder.Services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
-        builder.Services.Replace(ServiceDescriptor.Singleton(time));
+        UseInMemory(builder.Services, transport, time);
         configureServices?.Invoke(builder.Services);
         return builder.Build();
+    }
+
+    /// <summary>Replaces an application's sockets, certificates and clock.</summary>
+    public static void UseInMemory(IServiceCollection services, InMemoryTransport transport, TimeProvider time)
+    {
+        services.Replace(ServiceDescriptor.Singleton<ITransport>(transport));
+        services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
+        services.Replace(ServiceDescriptor.Singleton(time));
     }
 
     /// <summary>Creates a channel with a certificate that test hosts trust.</summary>

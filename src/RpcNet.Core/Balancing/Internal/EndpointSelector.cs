@@ -160,8 +160,9 @@ internal sealed class EndpointSelector
             RpcEndpoint[] usable = ready.Length == 0 || ready.Length < PanicShare * (ready.Length + suspect.Length)
                 ? [.. ready, .. suspect]
                 : ready;
-            Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected);
-            LastResort = new EndpointSet([.. ready, .. suspect, .. ejected]);
+            var standby = Array.FindAll(all, static e => e.IsStandby);
+            Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected.Length > 0 ? ejected : standby);
+            LastResort = new EndpointSet([.. ready, .. suspect, .. ejected, .. standby]);
             var established = Array.FindAll(usable, static e => !e.IsWarming);
             Established = established.Length > 0 && established.Length < usable.Length ? new EndpointSet(established) : null;
         }

@@ -34,7 +34,13 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
 
     /// <param name="resolver">The resolver to follow from <see cref="Start"/> on.</param>
     /// <param name="isConnected">Whether there's a working connection to the endpoint with an id.</param>
-    public void Follow(IRpcResolver resolver, Func<string, bool> isConnected) => (Resolver, _isConnected) = (resolver, isConnected);
+    public void Follow(IRpcResolver resolver, Func<string, bool> isConnected)
+    {
+        lock (_gate)
+        {
+            (Resolver, _isConnected) = (resolver, isConnected);
+        }
+    }
 
     public void Start()
     {
@@ -45,11 +51,12 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
 
         lock (_gate)
         {
-            if (_following is null)
+            // A call may come before the resolver is known, as while a member joins its cluster. It waits for the first list.
+            if (_following is null && _isConnected is not null)
             {
                 using (ExecutionContext.SuppressFlow())
                 {
-                    _following = Task.Run(() => FollowAsync(Resolver!, _isConnected!));
+                    _following = Task.Run(() => FollowAsync(Resolver!, _isConnected));
                 }
             }
         }

@@ -304,7 +304,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _accepting = AcceptStreamsAsync();
-        _control = await ControlStream.OpenAsync(_transport, PeerSettings.From(Limits, _options.Compression), cancellationToken).ConfigureAwait(false);
+        var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.Host?.Id ?? 0 };
+        _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));
         MaxInlineBytes = Math.Min(Limits.InlinePayloadBytes, _peer.MaxInlinePayloadBytes);

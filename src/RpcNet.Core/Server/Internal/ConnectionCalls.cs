@@ -6,6 +6,7 @@ namespace RpcNet.Server.Internal;
 internal sealed class ConnectionCalls
 {
     private readonly RpcServer _server;
+    private readonly ConnectionGate _gate;
     private readonly int _limit;
     private readonly SemaphoreSlim _streams;
     private readonly Lock _idleGate = new();
@@ -14,9 +15,10 @@ internal sealed class ConnectionCalls
     private int _onStreams;
     private int _running;
 
-    public ConnectionCalls(RpcServer server, int limit)
+    public ConnectionCalls(RpcServer server, ConnectionGate gate, int limit)
     {
         _server = server;
+        _gate = gate;
         _limit = limit;
         _streams = new SemaphoreSlim(limit);
     }
@@ -32,7 +34,7 @@ internal sealed class ConnectionCalls
     {
         // The order matters: a drain that sees no running call has published its reason before a new call reads it here.
         Interlocked.Increment(ref _running);
-        if (_server.DrainReason is { } reason)
+        if (_gate.Refusal is { } reason)
         {
             End();
             return new RpcFaultException(RpcStatusCode.Unavailable, $"The server accepts no new calls: {reason}");

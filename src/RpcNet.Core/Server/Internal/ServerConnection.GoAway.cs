@@ -6,12 +6,20 @@ namespace RpcNet.Server.Internal;
 /// <summary>GOAWAY: how a connection ends when the server drains.</summary>
 internal sealed partial class ServerConnection
 {
+    private volatile bool _hasTimedOut;
+
     /// <summary>
     /// Asks the client to make no new calls on this connection, and waits for the running ones. Then the client closes the connection.
     /// </summary>
     /// <returns>Whether all calls ended before the token was cancelled.</returns>
     public async Task<bool> DrainAsync(string reason, CancellationToken cancellationToken)
     {
+        // Handlers that outlived an earlier drain don't get the time again.
+        if (_hasTimedOut || !await _gate.DrainsAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return true;
+        }
+
         var drained = false;
         try
         {
@@ -24,6 +32,7 @@ internal sealed partial class ServerConnection
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
+            _hasTimedOut = true;
             await CloseAsync(RpcErrorCode.Draining).ConfigureAwait(false);
         }
 

@@ -17,6 +17,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private readonly CancellationTokenSource _callsEnded = new();
     private readonly ConnectionArrivals _arrivals;
     private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConnectionGate _gate;
     private ControlStream? _control;
     private ClaimsIdentity? _identity;
 
@@ -28,7 +29,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Time = time;
         Logger = logger;
         Deadlines = new DeadlineMonitor(time, Expire);
-        Calls = new ConnectionCalls(server, Limits.CallsPerConnection);
+        _gate = new ConnectionGate(server, _peerSettings.Task, time);
+        Calls = new ConnectionCalls(server, _gate, Limits.CallsPerConnection);
         CallsEnded = _callsEnded.Token;
         _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint);
     }
@@ -80,12 +82,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     {
         try
         {
-            _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression), cancellationToken).ConfigureAwait(false);
-            if (Server.DrainReason is { } reason)
-            {
-                await _control.SendGoAwayAsync(reason, cancellationToken).ConfigureAwait(false);
-            }
-
+            Track(OpenControlAsync());
             while (true)
             {
                 var stream = await Transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);
@@ -150,6 +147,33 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
 
         _ = Transport.CloseAsync(RpcErrorCode.InternalError).AsTask();
+    }
+
+    /// <summary>Sends SETTINGS when the client may call, and GOAWAY if the server drains.</summary>
+    private async Task OpenControlAsync()
+    {
+        try
+        {
+            await _gate.WaitAsync(CallsEnded).ConfigureAwait(false);
+            _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression), CallsEnded).ConfigureAwait(false);
+            if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
+            {
+                await _control.SendGoAwayAsync(Server.DrainReason!, CallsEnded).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The connection has ended.
+        }
+        catch (Exception e)
+        {
+            if (e is not TransportException)
+            {
+                LogStreamFailed(Logger, Transport.RemoteEndPoint, e);
+            }
+
+            await Transport.CloseAsync(RpcErrorCode.InternalError, CancellationToken.None).ConfigureAwait(false);
+        }
     }
 
     private void Track(Task serving)

@@ -6,6 +6,9 @@ internal static class ServerTimeouts
     /// <summary>For a new stream to say its type, and for the client's SETTINGS.</summary>
     public static readonly TimeSpan StreamType = TimeSpan.FromSeconds(10);
 
+    /// <summary>For the SETTINGS that tell a draining server whether the client belongs to its own host.</summary>
+    public static readonly TimeSpan ClientIdentity = TimeSpan.FromSeconds(2);
+
     /// <summary>For the client to close a drained connection, after it has received its last responses.</summary>
     public static readonly TimeSpan ClientClose = TimeSpan.FromSeconds(1);
 }

@@ -11,119 +11,95 @@ using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Server;
 
-/// <summary>
-/// Checks every setting before anything starts, then opens the port. At the stop it waits for the calls in flight and closes the port. Starts
-/// first and stops last.
-/// </summary>
-internal sealed class ListenerService(
-    Lazy<ListenerParts> parts,
+/// <summary>One server of a host, with its port.</summary>
+internal sealed class HostedServer(
+    ListenerParts parts,
     RpcNetRegistration registration,
     RpcNetEndpoint endpoint,
     IHostApplicationLifetime lifetime,
-    ILoggerFactory loggers) : IHostedLifecycleService, IAsyncDisposable
+    ILoggerFactory loggers) : IAsyncDisposable
 {
+    private const string DrainReason = "the server is shutting down";
+
     private readonly ILogger _logger = loggers.CreateLogger(HostingLog.Category);
     private RpcListener? _listener;
     private Task _watching = Task.CompletedTask;
     private volatile bool _stopping;
 
-    private string Address => parts.Value.Address;
+    /// <summary>False in a process that only calls.</summary>
+    public bool HasAddress => Address.Length > 0;
 
-    private string Setting => $"{parts.Value.AddressKey} = '{Address}'";
+    private string Address => parts.Address;
 
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    private string Setting => $"{parts.AddressKey} = '{Address}'";
+
+    public async Task ListenAsync(CancellationToken cancellationToken)
     {
-        if (parts.Value.Name is null)
+        if (HasAddress)
         {
-            // The process's own listener starts before the others and loads the certificates for them.
-            var serves = Address.Length > 0 || registration.Servers.Count > 0;
-            await parts.Value.Certificates.LoadAsync(serves, registration.HasCluster, cancellationToken).ConfigureAwait(false);
-            HostingLog.EngineSelected(_logger, parts.Value.Transport.Name);
+            await BindAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else if (parts.Settings.Options.Listen.Address is { Length: > 0 } unused)
+        {
+            HostingLog.ListenAddressUnused(_logger, parts.AddressKey, unused);
         }
     }
 
-    public async Task StartAsync(CancellationToken cancellationToken)
-    {
-        if (Address.Length == 0)
-        {
-            if (parts.Value.Settings.Options.Listen.Address is { Length: > 0 } unused)
-            {
-                HostingLog.ListenAddressUnused(_logger, parts.Value.AddressKey, unused);
-            }
-
-            endpoint.NotListening();
-            return;
-        }
-
-        try
-        {
-            await ListenAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            endpoint.Failed(e);
-            throw;
-        }
-    }
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public async Task StopAsync(CancellationToken cancellationToken)
+    /// <summary>Waits for the calls of other hosts, and takes no new ones from them.</summary>
+    public async Task DrainOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (_listener is null)
         {
             return;
         }
 
-        _stopping = true;
-        var serving = parts.Value.Server;
-        var drainTimeout = parts.Value.Settings.Options.Server.DrainTimeout;
-        if (await serving.DrainAsync("the server is shutting down", drainTimeout, cancellationToken).ConfigureAwait(false))
+        if (await parts.Server.DrainOthersAsync(DrainReason, timeout, cancellationToken).ConfigureAwait(false))
         {
             HostingLog.Drained(_logger);
         }
         else
         {
-            HostingLog.DrainTimedOut(_logger, serving.CallsInFlight, drainTimeout);
+            HostingLog.DrainTimedOut(_logger, parts.Server.CallsInFlight, timeout);
         }
-
-        // The node says through this port that it leaves, in whatever order the host stops its services.
-        await endpoint.MemberStopped.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _listener.DisposeAsync().ConfigureAwait(false);
-        await _watching.ConfigureAwait(false);
-        endpoint.Closed();
-        HostingLog.ListenerClosed(_logger, _listener.LocalEndPoint);
     }
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Waits for the host's own calls too.</summary>
+    public async Task DrainAllAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var hasCalls = parts.Server.CallsInFlight > 0;
+        if (!await parts.Server.DrainAsync(DrainReason, timeout, cancellationToken).ConfigureAwait(false) && hasCalls)
+        {
+            HostingLog.DrainTimedOut(_logger, parts.Server.CallsInFlight, timeout);
+        }
+    }
 
+    /// <summary>Closes the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        // When another service fails to start, the host doesn't call StopAsync.
         _stopping = true;
         if (_listener is not null)
         {
             await _listener.DisposeAsync().ConfigureAwait(false);
             await _watching.ConfigureAwait(false);
+            endpoint.Closed();
+            HostingLog.ListenerClosed(_logger, _listener.LocalEndPoint);
         }
     }
 
-    private async Task ListenAsync(CancellationToken cancellationToken)
+    private async Task BindAsync(CancellationToken cancellationToken)
     {
-        var tls = ConnectionSettings.ServerTls(parts.Value.Certificates, parts.Value.Name);
-        await parts.Value.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
+        var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
+        await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
         var address = await ResolveAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             _listener = await RpcListener.StartAsync(
-                parts.Value.Transport,
+                parts.Transport,
                 address,
                 tls,
-                parts.Value.Handlers,
+                parts.Handlers,
                 defaults => ConnectionSettings.Listener(
-                    defaults, parts.Value.Settings.Options.Server.ToLimits(), parts.Value.Settings.Options.Transport),
+                    defaults, parts.Settings.Options.Server.ToLimits(), parts.Settings.Options.Transport),
                 loggers,
                 cancellationToken).ConfigureAwait(false);
         }
@@ -132,8 +108,8 @@ internal sealed class ListenerService(
             throw new RpcNetStartupException($"{Setting}: {Remedy(e)}", e);
         }
 
-        HostingLog.Listening(_logger, _listener.LocalEndPoint, string.Join(" and ", parts.Value.Handlers.Select(static h => h.ApplicationProtocol)));
-        if (!registration.HasCluster && parts.Value.Server.Services.Methods.All(static m => m.IsBuiltIn))
+        HostingLog.Listening(_logger, _listener.LocalEndPoint, string.Join(" and ", parts.Handlers.Select(static h => h.ApplicationProtocol)));
+        if (!registration.HasCluster && parts.Server.Services.Methods.All(static m => m.IsBuiltIn))
         {
             HostingLog.NoServices(_logger);
         }
@@ -187,7 +163,7 @@ internal sealed class ListenerService(
         }
         catch (TransportException)
         {
-            // StopAsync closed the listener.
+            // DisposeAsync closed the listener.
         }
     }
 }

@@ -1,0 +1,133 @@
+using System.Net;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster;
+using RpcNet.Hosting.Admin;
+
+namespace RpcNet.Hosting.Cluster;
+
+/// <summary>A host's part in its cluster: the node, and the registry and journal that follow it.</summary>
+internal sealed class HostedMember(
+    ClusterOptions options,
+    ClusterNode node,
+    WorkerRegistry registry,
+    Journal journal,
+    RpcNetEndpoint endpoint,
+    ClusterStatus status,
+    IHostApplicationLifetime lifetime,
+    ILoggerFactory loggers) : IAsyncDisposable
+{
+    /// <summary>How long the registry waits for a seed. Shorter than a call waits for its first list, so that a lone member can call itself.</summary>
+    private static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(4);
+
+    private readonly ILogger _logger = loggers.CreateLogger(HostingLog.Category);
+    private readonly CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+
+    /// <summary>Starts the node, which joins in the background. The port is open.</summary>
+    public async Task StartAsync(bool isStarting, CancellationToken cancellationToken)
+    {
+        var listening = endpoint.LocalEndPoint
+            ?? throw new RpcNetStartupException($"{RpcNetOptions.SectionName}:Listen:Address = '': must be set in a member of a cluster.");
+        if (options.AdvertiseAddress is null && (listening.Address.Equals(IPAddress.Any) || listening.Address.Equals(IPAddress.IPv6Any)))
+        {
+            throw new RpcNetStartupException(
+                $"{RpcNetOptions.SectionName}:Cluster:AdvertiseAddress = '': must be \"ip:port\" (port 0 takes the listener's), since "
+                + $"{RpcNetOptions.SectionName}:Listen:Address binds all addresses and the others must know one.");
+        }
+
+        registry.Host?.MemberId = node.Local.Id.Value;
+        await node.SetStartingAsync(isStarting).ConfigureAwait(false);
+        await node.StartAsync(listening, cancellationToken: cancellationToken).ConfigureAwait(false);
+        if (IPAddress.IsLoopback(listening.Address) && !listening.Address.Equals(node.Local.Address.Address))
+        {
+            HostingLog.AdvertisedElsewhere(_logger, listening, node.Local.Address, $"{RpcNetOptions.SectionName}:Listen:Address");
+        }
+
+        var joining = WatchAsync(JoinAsync());
+        _running = Task.WhenAll(WatchAsync(node.Completion), WatchAsync(journal.RunAsync(_stop.Token)), joining);
+        if (options.Seeds.Count == 0)
+        {
+            await joining.ConfigureAwait(false);
+        }
+    }
+
+    public async Task AnnounceReadyAsync()
+    {
+        try
+        {
+            await node.SetStartingAsync(false).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The node has failed or stopped meanwhile.
+        }
+    }
+
+    /// <summary>
+    /// Leaves the cluster, even after a failed start or when the host's time is up: a member that vanishes counts against the quorum.
+    /// </summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await node.LeaveAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            await node.DisposeAsync().ConfigureAwait(false);
+            await _running.ConfigureAwait(false);
+            status.Joined = false;
+            _stop.Dispose();
+        }
+    }
+
+    /// <summary>Starts the registry after the join. Calls wait for its first list, which then has all members.</summary>
+    private async Task JoinAsync()
+    {
+        var joined = options.Seeds.Count == 0 ? Task.CompletedTask : node.JoinAsync([], _stop.Token).AsTask();
+        await joined.WaitAsync(JoinWait, registry.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await registry.StartAsync(_stop.Token).ConfigureAwait(false);
+
+        // A failure of the node is reported through its Completion.
+        await joined.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        status.Joined = joined.IsCompletedSuccessfully;
+        if (status.Joined && options.Seeds.Count > 0)
+        {
+            HostingLog.Joined(_logger, options.ClusterName ?? ClusterOptions.DefaultClusterName);
+        }
+    }
+
+    private async Task WatchAsync(Task work)
+    {
+        try
+        {
+            await work.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The host stops.
+        }
+        catch (Exception e)
+        {
+            status.Joined = false;
+            HostingLog.MemberFailed(_logger, e.Message, e);
+            Environment.ExitCode = 1;
+            lifetime.StopApplication();
+        }
+    }
+}
+
+/// <summary>What health checks ask of the cluster's part.</summary>
+internal sealed class ClusterStatus
+{
+    private volatile bool _joined;
+
+    /// <summary>Whether a seed has answered, or there is none to ask.</summary>
+    public bool Joined
+    {
+        get => _joined;
+        set => _joined = value;
+    }
+}

@@ -1,0 +1,129 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RpcNet.Lifetime;
+
+namespace RpcNet.Hosting.Lifecycle;
+
+/// <summary>Starts and stops all parts of RpcNet around the application's hosted services.</summary>
+/// <remarks>
+/// This is RpcNet's only hosted service, and it's always the first in the container. So the host calls it first in each phase of the start,
+/// and last in each phase of the stop. The host may stop it twice at once, stop it after a failed start, or only dispose it; each step runs
+/// once. Channels aren't closed here: the container disposes them after the services that use them.
+/// </remarks>
+internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplicationLifetime lifetime, HostOptions options, ILogger logger) :
+    IHostedLifecycleService, IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private TimeSpan _drainTimeout;
+    private Task _opening = Task.CompletedTask;
+    private Task? _draining;
+    private Task? _closing;
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _opening = OpenAsync(cancellationToken);
+        if (options.ServicesStartConcurrently)
+        {
+            // The host would call the next service without awaiting this one.
+            _opening.GetAwaiter().GetResult();
+        }
+
+        return _opening;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        // Only this event comes after StartedAsync of all other services.
+        lifetime.ApplicationStarted.Register(BecomeReady);
+        return Task.CompletedTask;
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        // IHost.StopAsync raises ApplicationStopping only after this phase, and handlers may be waiting for it to end their streams.
+        lifetime.StopApplication();
+        return RunOnce(ref _draining, () => DrainAsync(cancellationToken));
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => RunOnce(ref _closing, () => CloseAsync(_drainTimeout, cancellationToken));
+
+    public ValueTask DisposeAsync() => new(RunOnce(ref _closing, () => CloseAsync(TimeSpan.Zero, CancellationToken.None)));
+
+    private async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        var settings = parts.Settings.Options.Server;
+        var serves = parts.Servers.Any(static server => server.HasAddress);
+        _drainTimeout = serves ? parts.Budget.Fit(settings.DrainTimeout, options, logger) : TimeSpan.Zero;
+        await parts.Certificates.LoadAsync(serves, parts.Member is not null, cancellationToken).ConfigureAwait(false);
+        HostingLog.EngineSelected(logger, parts.Transport.Name);
+        foreach (var server in parts.Servers)
+        {
+            await server.ListenAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        if (parts.Member is { } member)
+        {
+            await member.StartAsync(isStarting: parts.HasApplicationServices && !settings.ServeWhileStarting, cancellationToken).ConfigureAwait(false);
+        }
+
+        parts.Reload.Start();
+        if (settings.ServeWhileStarting)
+        {
+            host.MarkReady();
+        }
+    }
+
+    private void BecomeReady()
+    {
+        if (host.IsStopping)
+        {
+            return;
+        }
+
+        parts.DisposeFirst(this);
+        host.MarkReady();
+
+        // An event can't be awaited, and the tags should be final when IHost.StartAsync returns. This doesn't wait for the network.
+        parts.Member?.AnnounceReadyAsync().GetAwaiter().GetResult();
+    }
+
+    private Task DrainAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(parts.Servers.Select(server => server.DrainOthersAsync(_drainTimeout, cancellationToken)));
+
+    private async Task CloseAsync(TimeSpan drainTimeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Task.WhenAll(parts.Servers.Select(server => server.DrainAllAsync(drainTimeout, cancellationToken))).ConfigureAwait(false);
+            await parts.Reload.DisposeAsync().ConfigureAwait(false);
+            if (parts.Member is { } member)
+            {
+                await member.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(parts.Servers.Select(static server => server.DisposeAsync().AsTask())).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Runs a step of the stop, outside the lock and after the parts have started or failed to.</summary>
+    private Task RunOnce(ref Task? running, Func<Task> step)
+    {
+        host.MarkStopping();
+        lock (_gate)
+        {
+            return running ??= RunAsync();
+        }
+
+        async Task RunAsync()
+        {
+            await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            await step().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using RpcNet.Cluster;
+using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Authorization;
+using RpcNet.Hosting.Clients;
+using RpcNet.Hosting.Cluster;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Reload;
+using RpcNet.Hosting.Server;
+using RpcNet.Lifetime;
+using RpcNet.Server;
+using RpcNet.Transports;
+
+namespace RpcNet.Hosting.Lifecycle;
+
+/// <summary>Puts <see cref="HostLifecycle"/> before all other hosted services, and creates its parts.</summary>
+internal static class LifecycleRegistration
+{
+    public static void Add(IServiceCollection services)
+    {
+        var budget = new ShutdownBudget();
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
+        services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
+        services.AddSingleton<LocalHost>();
+        services.AddTransient<Disposer>();
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
+            p => Create(p, budget, services.Count(static d => d.ServiceType == typeof(IHostedService)) > 1)));
+    }
+
+    private static HostLifecycle Create(IServiceProvider p, ShutdownBudget budget, bool hasApplicationServices)
+    {
+        var registration = p.GetRequiredService<RpcNetRegistration>();
+        var loggers = p.GetRequiredService<ILoggerFactory>();
+        var host = p.GetRequiredService<LocalHost>();
+        var parts = new HostParts
+        {
+            Settings = p.GetRequiredService<RpcNetSettings>(),
+            Certificates = p.GetRequiredService<IRpcCertificates>(),
+            Transport = p.GetRequiredService<ITransport>(),
+            Servers = [CreateServer(p, name: null), .. registration.Servers.Keys.Select(name => CreateServer(p, name))],
+            Member = registration.HasCluster ? CreateMember(p) : null,
+            Reload = new ReloadService(registration.ResolveSection(p), registration, new ReloadTargets(p), loggers),
+            Budget = budget,
+            HasApplicationServices = hasApplicationServices,
+            DisposeFirst = target => p.GetRequiredService<Disposer>().Target = target,
+        };
+
+        // The container disposes in the reverse order of creation, so the channels outlive every hosted service.
+        _ = p.GetRequiredService<ClientChannels>();
+
+        // IHost.StartAsync runs this code, so the value flows into the constructors and start methods of the other hosted services.
+        LocalHost.Current = parts.Servers.Any(static server => server.HasAddress) ? host : LocalHost.Current;
+        return new HostLifecycle(
+            parts,
+            host,
+            p.GetRequiredService<IHostApplicationLifetime>(),
+            p.GetRequiredService<IOptions<HostOptions>>().Value,
+            loggers.CreateLogger(HostingLog.Category));
+    }
+
+    private static HostedServer CreateServer(IServiceProvider p, string? name)
+    {
+        var server = Get<RpcServer>();
+        var certificates = p.GetRequiredService<IRpcCertificates>();
+        IConnectionHandler[] handlers = name is null
+            ? [.. p.GetServices<IConnectionHandler>()]
+            : [new AuditedConnectionHandler(server, p.GetRequiredService<AuthorizationAudit>(), certificates)];
+        return new HostedServer(
+            new ListenerParts(p.GetRequiredService<RpcNetSettings>(), certificates, p.GetRequiredService<ITransport>(), server, Get<ServerAuthorization>(), handlers)
+            {
+                Name = name,
+            },
+            p.GetRequiredService<RpcNetRegistration>(),
+            Get<RpcNetEndpoint>(),
+            p.GetRequiredService<IHostApplicationLifetime>(),
+            p.GetRequiredService<ILoggerFactory>());
+
+        T Get<T>()
+            where T : notnull => name is null ? p.GetRequiredService<T>() : p.GetRequiredKeyedService<T>(name);
+    }
+
+    private static HostedMember CreateMember(IServiceProvider p) => new(
+        p.GetRequiredService<RpcNetSettings>().Options.Cluster,
+        p.GetRequiredService<ClusterNode>(),
+        p.GetRequiredService<WorkerRegistry>(),
+        p.GetRequiredService<Journal>(),
+        p.GetRequiredService<RpcNetEndpoint>(),
+        p.GetRequiredService<ClusterStatus>(),
+        p.GetRequiredService<IHostApplicationLifetime>(),
+        p.GetRequiredService<ILoggerFactory>());
+
+    private sealed class Disposer : IAsyncDisposable
+    {
+        public IAsyncDisposable? Target { get; set; }
+
+        public ValueTask DisposeAsync() => Target?.DisposeAsync() ?? default;
+    }
+}
