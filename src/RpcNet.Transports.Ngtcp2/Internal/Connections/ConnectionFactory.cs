@@ -15,6 +15,10 @@ internal static unsafe class ConnectionFactory
     // a call is acknowledged by a packet of its own, which wakes the peer for nothing.
     private const uint AckThreshold = 10;
 
+    // From 1.15 on, libngtcp2 closes a connection after too many "glitches": frames that have no effect, such as credit for a finished
+    // stream or data that was sent twice. An honest peer can cause one with every stream and every packet, so the limit is above those rates.
+    private const ulong GlitchesPerSecond = 1_000_000;
+
     /// <summary>Starts a client's handshake.</summary>
     public static Connection Connect(
         EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, ResumptionCache cache, TransportConnectOptions options,
@@ -108,6 +112,8 @@ internal static unsafe class ConnectionFactory
         settings.PmtudProbesLen = (nuint)probes;
         settings.HandshakeTimeout = connection.Options.HandshakeTimeout.ToNanoseconds();
         settings.AckThresh = AckThreshold;
+        settings.GlitchRatelimBurst = GlitchesPerSecond;
+        settings.GlitchRatelimRate = GlitchesPerSecond;
 
         // libngtcp2 doesn't grow the windows by itself: FlowControl extends them as the application reads.
         settings.MaxWindow = 0;

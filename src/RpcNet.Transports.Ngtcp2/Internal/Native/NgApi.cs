@@ -11,7 +11,6 @@ internal static unsafe partial class NgApi
 {
     public const string Library = "libngtcp2.so.16";
     public const int CallbacksVersion = 1;
-    public const int SettingsVersion = 2;
     public const int ConnectionInfoVersion = 1;
     public const int TransportParamsVersion = 1;
     public const int PacketInfoVersion = 1;
@@ -26,6 +25,9 @@ internal static unsafe partial class NgApi
     public const uint WriteFlagFin = 2;
     public const uint StreamDataFlagFin = 1;
     public const uint StreamCloseFlagErrorCodeSet = 1;
+
+    /// <summary>Version 3 came with libngtcp2 1.15. Earlier libraries read only the fields of version 2.</summary>
+    public static int SettingsVersion => NativeLibraries.VersionNumber >= 0x010f00 ? 3 : 2;
 
     [LibraryImport(Library, EntryPoint = "ngtcp2_version")]
     public static partial NgInfo* Version(int leastVersion);

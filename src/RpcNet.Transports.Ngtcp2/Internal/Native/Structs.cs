@@ -124,6 +124,8 @@ internal unsafe struct NgSettings
     public uint InitialPktNum;
     public ushort* PmtudProbes;
     public nuint PmtudProbesLen;
+    public ulong GlitchRatelimBurst;
+    public ulong GlitchRatelimRate;
 }
 
 [StructLayout(LayoutKind.Sequential)]
