@@ -16,8 +16,12 @@ internal sealed class PeerCertificateCheck(
     /// <summary>The other certificates that the peer sent, in DER, since .NET disposes them after the handshake.</summary>
     public IReadOnlyList<byte[]> Intermediates { get; private set; } = [];
 
+    /// <summary>Whether a handshake over TCP had an application protocol when the certificate was validated.</summary>
+    public bool HasProtocol { get; private set; }
+
     public bool Accept(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
+        HasProtocol = sender is SslStream { IsServer: false, NegotiatedApplicationProtocol.Protocol.IsEmpty: false };
         _rejection = certificate switch
         {
             null => acceptAbsent ? null : "the peer presented no certificate",

@@ -66,4 +66,7 @@ public sealed class TransportException : IOException
 
     /// <summary>The peer's error code, if it sent one.</summary>
     public long? ApplicationErrorCode { get; }
+
+    /// <summary>Whether a handshake failed before the server had chosen an application protocol. The server may then be any program.</summary>
+    internal bool IsBeforeProtocolChoice { get; init; }
 }

@@ -15,8 +15,9 @@ internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan 
     public async Task<(ITransportConnection Connection, ITransport Engine)> RunAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var start = time.GetTimestamp();
         var favourite = StartAsync(first, options, stop.Token);
-        if (await HasEndedAsync(favourite, cancellationToken).ConfigureAwait(false) && (favourite.IsCompletedSuccessfully || IsAnswer(favourite)))
+        if (await HasEndedAsync(favourite, headStart, cancellationToken).ConfigureAwait(false) && (favourite.IsCompletedSuccessfully || IsAnswer(favourite)))
         {
             return (await favourite.ConfigureAwait(false), first);
         }
@@ -28,21 +29,39 @@ internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan 
         if (!winner.IsCompletedSuccessfully && !IsAnswer(winner))
         {
             var last = winner == favourite ? other : favourite;
-            await Task.WhenAny(last).ConfigureAwait(false);
-            winner = last.IsCompletedSuccessfully || IsAnswer(last) ? last : favourite;
+
+            // A refusal says more than a timeout, so it's reported before the caller gives up.
+            var left = TimeSpan.FromTicks(Math.Max(0, ((0.8 * options.HandshakeTimeout) - time.GetElapsedTime(start)).Ticks));
+            await HasEndedAsync(last, IsRefusal(winner) ? left : Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+            winner = last.IsCompletedSuccessfully || IsAnswer(last) ? last
+                : IsRefusal(other) && !IsRefusal(favourite) ? other
+                : favourite;
         }
 
         await stop.CancelAsync().ConfigureAwait(false);
         _ = DiscardAsync(winner == favourite ? other : favourite);
-        cancellationToken.ThrowIfCancellationRequested();
+        if (cancellationToken.IsCancellationRequested)
+        {
+            _ = DiscardAsync(winner);
+            throw new OperationCanceledException(cancellationToken);
+        }
+
         return (await winner.ConfigureAwait(false), winner == favourite ? first : second);
     }
 
-    /// <summary>Whether the server has answered and refuses the client, so that the other engine would only hear the same.</summary>
+    /// <summary>
+    /// Whether the other engine would only hear the same. The UDP and TCP ports of one number can belong to different programs, so a refusal
+    /// counts only if it comes from a server with our application protocol.
+    /// </summary>
     private static bool IsAnswer(Task<ITransportConnection> connecting) =>
+        connecting.Exception?.InnerException is TransportException { Error: TransportError.HostNotFound }
+            or TransportException { Error: TransportError.AuthenticationFailed, IsBeforeProtocolChoice: false };
+
+    /// <summary>Whether some program has answered, and the handshake with it failed.</summary>
+    private static bool IsRefusal(Task<ITransportConnection> connecting) =>
         connecting.Exception?.InnerException is TransportException
         {
-            Error: TransportError.AuthenticationFailed or TransportError.ApplicationProtocolMismatch or TransportError.HostNotFound
+            Error: TransportError.AuthenticationFailed or TransportError.ApplicationProtocolMismatch
         };
 
     /// <summary>An engine that throws at once has failed like any other.</summary>
@@ -63,11 +82,11 @@ internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan 
         }
     }
 
-    private async Task<bool> HasEndedAsync(Task<ITransportConnection> favourite, CancellationToken cancellationToken)
+    private async Task<bool> HasEndedAsync(Task<ITransportConnection> connecting, TimeSpan limit, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(favourite, Task.Delay(headStart, time, ended.Token)).ConfigureAwait(false);
+        await Task.WhenAny(connecting, Task.Delay(limit, time, ended.Token)).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);
-        return favourite.IsCompleted;
+        return connecting.IsCompleted;
     }
 }

@@ -104,18 +104,21 @@ public sealed class TcpTransport : ITransport
             cancellationToken.ThrowIfCancellationRequested();
             if (e is IOException and not TransportException or SocketException or AuthenticationException or OperationCanceledException)
             {
-                throw Describe(e, target, check.Rejection);
+                throw Describe(e, target, check);
             }
 
             throw;
         }
     }
 
-    private static TransportException Describe(Exception e, IPEndPoint target, string? rejection)
+    private static TransportException Describe(Exception e, IPEndPoint target, PeerCertificateCheck check)
     {
-        if (rejection is not null)
+        if (check.Rejection is { } rejection)
         {
-            return new(TransportError.AuthenticationFailed, $"The certificate of {target} was rejected: {rejection}.", innerException: e);
+            return new(TransportError.AuthenticationFailed, $"The certificate of {target} was rejected: {rejection}.", innerException: e)
+            {
+                IsBeforeProtocolChoice = !check.HasProtocol,
+            };
         }
 
         if (e is AuthenticationException { InnerException: null })
@@ -134,7 +137,10 @@ public sealed class TcpTransport : ITransport
         return new(
             error,
             error == TransportError.HandshakeTimeout ? $"{target} didn't complete the handshake in time." : $"Connecting to {target} failed: {e.Message}",
-            innerException: e);
+            innerException: e)
+        {
+            IsBeforeProtocolChoice = !check.HasProtocol,
+        };
     }
 
     private static bool IsProtocolMismatch(Exception e) =>
