@@ -2,8 +2,15 @@ using System.Globalization;
 using RpcNet.ClusterNode;
 
 // usage: RpcNet.ClusterNode ID=ADDRESS[,ID=ADDRESS...] [SEED[,SEED...]]
+//        RpcNet.ClusterNode server|client TARGET (see SlowWorkHost)
 // Reads commands from standard input, one a line: stats, starve SECONDS, flood ADDRESS SECONDS, stop. The end of the input stops too.
 // Commands are handled on the main thread, so that a starved pool does not keep them waiting.
+if (args[0] is "server" or "client")
+{
+    SlowWorkHost.Run(args[0], args[1]);
+    return;
+}
+
 var seeds = args.Length > 1 ? args[1].Split(',', StringSplitOptions.RemoveEmptyEntries) : [];
 var members = args[0].Split(',').Select(m => m.Split('=')).Select(m => new Member(m[0], m[1], seeds)).ToArray();
 foreach (var member in members)

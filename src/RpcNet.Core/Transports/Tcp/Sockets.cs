@@ -20,6 +20,19 @@ internal static class Sockets
         }
     }
 
+    public static bool HasUnreadData(Socket socket)
+    {
+        try
+        {
+            return socket.Available > 0;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The socket's reader reports it.
+            return false;
+        }
+    }
+
     /// <summary>A socket for both families shows IPv4 addresses as IPv6 ones. This undoes it.</summary>
     public static IPEndPoint Unmapped(EndPoint? endPoint) =>
         endPoint is not IPEndPoint ip ? new IPEndPoint(IPAddress.None, 0)

@@ -1,11 +1,11 @@
+using RpcNet.Transports.Liveness;
+
 namespace RpcNet.Transports.Tcp;
 
 internal sealed partial class TcpConnection
 {
-    private static readonly TimeSpan s_longestWait = TimeSpan.FromHours(1);
-
     private readonly TimeSpan _idleTimeout;
-    private ITimer? _timer;
+    private LivenessTimer? _timer;
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
@@ -20,8 +20,7 @@ internal sealed partial class TcpConnection
             if (_end is null)
             {
                 _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
-                _timer = _time.CreateTimer(
-                    static connection => ((TcpConnection)connection!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                _timer = new LivenessTimer(_time, OnTimer);
                 Arm();
             }
         }
@@ -36,6 +35,7 @@ internal sealed partial class TcpConnection
                 return;
             }
 
+            NoticeUnreadData();
             ExcusePause();
             if (Left(_idleTimeout, Volatile.Read(ref _lastHeard)) <= TimeSpan.Zero)
             {
@@ -59,9 +59,22 @@ internal sealed partial class TcpConnection
 
             Arm();
         }
+
+        // The pool may have no thread for the sender.
+        RunQueuedSender();
     }
 
-    // A process that was paused, or had no free thread, hasn't read what arrived in the meantime. It gets a quarter of the timeout for that.
+    // Data that waits for a thread of the pool is a sign of life too, and may contain a ping.
+    private void NoticeUnreadData()
+    {
+        if (Sockets.HasUnreadData(_socket))
+        {
+            Volatile.Write(ref _lastHeard, _time.GetTimestamp());
+            _owesSign = true;
+        }
+    }
+
+    // A process that was paused hasn't asked the peer for a sign of life in the meantime. It gets a quarter of the timeout for that.
     private void ExcusePause()
     {
         var now = _time.GetTimestamp();
@@ -78,9 +91,9 @@ internal sealed partial class TcpConnection
     private void Arm()
     {
         // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
-        var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? s_longestWait : _idleTimeout / 4;
+        var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : _idleTimeout / 4;
         wait = Min(wait, Min(Left(_idleTimeout, Volatile.Read(ref _lastHeard)), PingDueIn()));
-        _timer!.Change(TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, wait.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        _timer!.Set(wait);
     }
 
     private TimeSpan PingDueIn() => Left(Options.GetKeepAliveInterval(_idleTimeout), Math.Max(Volatile.Read(ref _lastHeard), _lastPing));

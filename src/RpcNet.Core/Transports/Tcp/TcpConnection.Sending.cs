@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpConnection : IValueTaskSource
+internal sealed partial class TcpConnection : IValueTaskSource, IThreadPoolWorkItem
 {
     /// <summary>The most bytes of one stream while others wait.</summary>
     private const int Turn = 16 * 1024;
@@ -26,6 +26,8 @@ internal sealed partial class TcpConnection : IValueTaskSource
     private bool _pongDue;
     private bool _senderWaits;
     private bool _senderIsBorrowed;
+    private bool _senderIsQueued;
+    private bool _senderHasWork;
 
     /// <summary>Adds a stream that has frames other than data to send.</summary>
     internal void SendControl(TcpStream stream)
@@ -66,6 +68,7 @@ internal sealed partial class TcpConnection : IValueTaskSource
     {
         var claimed = _senderWaits;
         _senderWaits = false;
+        _senderHasWork = true;
         return claimed;
     }
 
@@ -73,7 +76,6 @@ internal sealed partial class TcpConnection : IValueTaskSource
     internal void RunSender()
     {
         _senderIsBorrowed = true;
-        _work.RunContinuationsAsynchronously = false;
         _work.SetResult(true);
     }
 
@@ -81,15 +83,48 @@ internal sealed partial class TcpConnection : IValueTaskSource
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _work.GetStatus(token);
 
-    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        // Only now can others resume the sender. Any earlier, it would continue on the pool, out of the timer's reach.
         _work.OnCompleted(continuation, state, token, flags);
+        lock (Gate)
+        {
+            _senderWaits = !_senderHasWork;
+            if (_senderHasWork)
+            {
+                QueueSender();
+            }
+        }
+    }
 
     internal void WakeSender()
     {
         if (TryClaimSender())
         {
-            _work.RunContinuationsAsynchronously = true;
+            QueueSender();
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        if (Interlocked.Exchange(ref _senderIsQueued, false))
+        {
             _work.SetResult(true);
+        }
+    }
+
+    private void QueueSender()
+    {
+        Volatile.Write(ref _senderIsQueued, true);
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+    }
+
+    /// <summary>Sends the next batch on the calling thread if the sender waits for a thread of the pool.</summary>
+    private void RunQueuedSender()
+    {
+        if (Interlocked.Exchange(ref _senderIsQueued, false))
+        {
+            RunSender();
         }
     }
 
@@ -109,7 +144,7 @@ internal sealed partial class TcpConnection : IValueTaskSource
                         hasEnded = _end is not null;
                         _senderIsBorrowed = false;
                         _work.Reset();
-                        _senderWaits = !hasEnded;
+                        _senderHasWork = false;
                     }
                 }
 
@@ -130,7 +165,9 @@ internal sealed partial class TcpConnection : IValueTaskSource
                 {
                     // A writer lends its thread for one batch, not for what others have added in the meantime.
                     _senderIsBorrowed = false;
-                    await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                    _senderHasWork = true;
+                    _work.Reset();
+                    await new ValueTask(this, _work.Version).ConfigureAwait(false);
                 }
             }
         }

@@ -85,7 +85,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         // The connection outlives the call that opened it, so it mustn't keep that call's ambient data.
         using (ExecutionContext.SuppressFlow())
         {
-            _sending = Task.Run(SendAsync);
+            _sending = SendAsync();
             _receiving = Task.Run(ReceiveAsync);
             _running = Task.Run(RunAsync);
             StartTimer();
