@@ -136,8 +136,9 @@ for folder in tests/*.Tests; do
 done
 
 if wanted lint; then
-  ./eng/lint.sh </dev/null &
+  ./eng/lint.sh </dev/null >"$logs/lint.log" 2>&1 &
   if wait $!; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+  tail -n 60 "$logs/lint.log"
 fi
 
 for name in ${waiting[*]-}; do run "$name"; done &
