@@ -9,9 +9,8 @@ public sealed class SurfaceTests(Versions versions)
     public Task Assemblies_ComparedWithTheRelease_PassApiCompat() => Shell.RunAsync(new(
         "dotnet",
         [
-            "msbuild", Path.Combine(versions.Current.Sources, "eng", "ApiCompat.proj"), "-t:Compare", "-nologo", "-nodeReuse:false",
+            "msbuild", Path.Combine(versions.Current.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
             $"-p:Released={versions.Released.Binaries}", $"-p:Current={versions.Current.Binaries}",
-            $"-p:Runtime={Path.GetDirectoryName(typeof(object).Assembly.Location)}",
         ]));
 
     /// <summary>The example shows that the probe works: one that finds nothing in either version would pass.</summary>
