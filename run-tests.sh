@@ -130,7 +130,7 @@ for folder in tests/*.Tests; do
   wanted "$name" || continue
   case $name in
     *.Aspire.* | *.Transports.*) waiting+=("$name") ;;
-    *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.*) alone+=("$name") ;;
+    *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) alone+=("$name") ;;
     *) others+=("$name") ;;
   esac
 done

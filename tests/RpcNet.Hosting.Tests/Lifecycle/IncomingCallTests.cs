@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
 
 namespace RpcNet.Hosting.Tests.Lifecycle;
@@ -127,6 +128,23 @@ public sealed class IncomingCallTests
         await app.StartAsync("app");
         await app.Cluster.StopAsync("app");
         Assert.Equal([Phase.Stopping], healthy);
+    }
+
+    [Fact]
+    public async Task WorkersHealth_CountsTheMembersThatClientsCall()
+    {
+        await using var app = new Application(TargetKind.Cluster);
+        var web = app.Add("web", "orders", configure: RemoveRole);
+        app.Add("orders", configure: RemoveRole);
+        await app.StartAsync("web");
+        Assert.Equal(HealthStatus.Degraded, await CheckAsync());
+        await app.StartAsync("orders");
+        Assert.Equal(HealthStatus.Healthy, await CheckAsync());
+
+        static void RemoveRole(HostApplicationBuilder builder) => builder.Services.AddRpcNet(static o => o.Cluster.Tags.Remove("role"));
+
+        async Task<HealthStatus> CheckAsync() =>
+            (await web.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestContext.Current.CancellationToken)).Entries["rpcnet-workers"].Status;
     }
 
     [Theory]

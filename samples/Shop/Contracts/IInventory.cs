@@ -1,0 +1,21 @@
+using PolyType;
+using RpcNet;
+
+namespace Shop.Contracts;
+
+[RpcService("shop.v1.Inventory")]
+public interface IInventory
+{
+    [RpcMethod(Idempotent = true)]
+    IAsyncEnumerable<Product> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Takes items from the stock, once for each order. If a worker dies, RpcNet repeats the call at another one.</summary>
+    [RpcMethod(Idempotent = true)]
+    Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken = default);
+}
+
+[GenerateShape]
+public sealed partial record Product(string Name, int Stock);
+
+[GenerateShape]
+public sealed partial record Reservation(Guid OrderId, string Product, int Quantity);

@@ -1,0 +1,20 @@
+using PolyType;
+using RpcNet;
+
+namespace Shop.Contracts;
+
+[RpcService("shop.v1.Orders")]
+public interface IOrders
+{
+    /// <summary>Reserves the items and stores the order. It isn't idempotent, so RpcNet never runs it twice.</summary>
+    Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken = default);
+
+    [RpcMethod(Idempotent = true)]
+    Task<Order> GetAsync(Guid id, CancellationToken cancellationToken = default);
+}
+
+[GenerateShape]
+public sealed partial record NewOrder(string Customer, string Product, int Quantity);
+
+[GenerateShape]
+public sealed partial record Order(Guid Id, string Customer, string Product, int Quantity);

@@ -1,0 +1,15 @@
+using Shop.Contracts;
+
+namespace Shop.Inventory;
+
+public static class InventoryWorker
+{
+    public const string Role = "inventory";
+
+    public static void Configure(IHostApplicationBuilder builder)
+    {
+        builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddSqlite<InventoryDatabase>(builder.Configuration.GetConnectionString("Inventory"));
+        builder.Services.AddHostedService<DatabaseMigration<InventoryDatabase>>();
+    }
+}

@@ -1,0 +1,27 @@
+using RpcNet;
+using Shop.Contracts;
+
+namespace Shop.Orders;
+
+internal sealed class OrderService(OrdersDatabase database, IInventory inventory, ILogger<OrderService> logger) : IOrders
+{
+    public async Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrWhiteSpace(order.Customer))
+        {
+            throw new RpcFaultException(RpcStatusCode.InvalidArgument, "An order needs a customer.");
+        }
+
+        var placed = new Order(Guid.CreateVersion7(), order.Customer, order.Product, order.Quantity);
+
+        // Not cancellable: a customer who hangs up must not leave a reservation without an order.
+        await inventory.ReserveAsync(new Reservation(placed.Id, placed.Product, placed.Quantity), CancellationToken.None);
+        database.Orders.Add(placed);
+        await database.SaveChangesAsync(CancellationToken.None);
+        logger.LogInformation("{Customer} ordered {Quantity} x {Product}", placed.Customer, placed.Quantity, placed.Product);
+        return placed;
+    }
+
+    public async Task<Order> GetAsync(Guid id, CancellationToken cancellationToken) =>
+        await database.Orders.FindAsync([id], cancellationToken) ?? throw new RpcFaultException(RpcStatusCode.NotFound, $"There's no order {id}.");
+}

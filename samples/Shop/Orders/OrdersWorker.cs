@@ -1,0 +1,16 @@
+using Shop.Contracts;
+
+namespace Shop.Orders;
+
+public static class OrdersWorker
+{
+    public const string Role = "orders";
+
+    public static void Configure(IHostApplicationBuilder builder)
+    {
+        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
+        builder.Services.AddSqlite<OrdersDatabase>(builder.Configuration.GetConnectionString("Orders"));
+        builder.Services.AddHostedService<DatabaseMigration<OrdersDatabase>>();
+    }
+}

@@ -1,0 +1,34 @@
+using Shop.Contracts;
+
+namespace Shop.Web;
+
+internal static class FrontEnd
+{
+    public static void Configure(WebApplicationBuilder builder)
+    {
+        builder.Services.AddRpcNet().AddCluster(cluster => cluster.Tags["role"] = "web");
+        builder.Services.AddRpcClient<IOrders>("cluster:role=orders");
+        builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
+        builder.Services.AddHealthChecks().AddRpcNet();
+        builder.Services.AddProblemDetails().AddExceptionHandler<FaultHandler>();
+        builder.Services.ConfigureHttpJsonOptions(json =>
+        {
+            json.SerializerOptions.RespectNullableAnnotations = true;
+            json.SerializerOptions.RespectRequiredConstructorParameters = true;
+        });
+    }
+
+    public static void Map(WebApplication app)
+    {
+        app.UseExceptionHandler();
+        app.MapHealthChecks("/healthz");
+        app.MapGet("/", () => Results.Redirect("/products"));
+        app.MapGet("/products", (IInventory inventory, CancellationToken token) => inventory.ListAsync(token).ToListAsync(token));
+        app.MapGet("/orders/{id}", (Guid id, IOrders orders, CancellationToken token) => orders.GetAsync(id, token));
+        app.MapPost("/orders", async (NewOrder order, IOrders orders, CancellationToken token) =>
+        {
+            var placed = await orders.PlaceAsync(order, token);
+            return Results.Created($"/orders/{placed.Id}", placed);
+        });
+    }
+}

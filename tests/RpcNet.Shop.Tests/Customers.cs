@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+using Shop.Contracts;
+
+namespace RpcNet.Shop.Tests;
+
+/// <summary>Places orders without a pause until it's disposed, each under a new name. Never repeats a request.</summary>
+internal sealed class Customers : IAsyncDisposable
+{
+    private const int AtOnce = 8;
+
+    private readonly HttpClient _http;
+    private readonly Task _ordering;
+    private volatile bool _isDone;
+
+    public Customers(HttpClient http)
+    {
+        _http = http;
+        _ordering = Task.WhenAll(Enumerable.Range(0, AtOnce).Select(id => Task.Run(() => OrderAsync(id))));
+    }
+
+    public ConcurrentQueue<string> Served { get; } = new();
+
+    public ConcurrentQueue<string> Failures { get; } = new();
+
+    public async ValueTask DisposeAsync()
+    {
+        _isDone = true;
+        await _ordering;
+    }
+
+    private async Task OrderAsync(int id)
+    {
+        for (var number = 0; !_isDone; number++)
+        {
+            var name = $"customer-{id}-{number}";
+            using var response = await _http.PostAsJsonAsync("/orders", new NewOrder(name, "tea", 1));
+            if (response.IsSuccessStatusCode)
+            {
+                Served.Enqueue(name);
+            }
+            else
+            {
+                Failures.Enqueue($"{name}: {await response.Content.ReadAsStringAsync()}");
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using System.Net;
+using System.Net.Http.Json;
+using Microsoft.AspNetCore.Mvc.Testing;
+using RpcNet.Testing;
+using Shop.Contracts;
+using Shop.Inventory;
+using Shop.Orders;
+
+namespace RpcNet.Shop.Tests;
+
+/// <summary>The front end and its workers in one process, without sockets.</summary>
+public sealed class ShopTests : IAsyncLifetime
+{
+    private readonly Databases _databases = new();
+    private readonly WebApplicationFactory<Program> _factory = new();
+    private RpcTestHost _inventory = null!;
+    private RpcTestHost _orders = null!;
+    private HttpClient _http = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _inventory = await RpcTestHost.StartAsync(InventoryWorker.Configure, new() { Settings = _databases.Settings });
+        _orders = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory });
+        _http = _factory.WithWebHostBuilder(web => web.ConfigureServices(_orders.Join)).CreateClient();
+    }
+
+    [Fact]
+    public async Task Order_InStock_IsStoredAndReserved()
+    {
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "teapot", 2), Token);
+
+        Assert.Equal(HttpStatusCode.Created, response.StatusCode);
+        Assert.Equal("Ada", (await _http.GetFromJsonAsync<Order>(response.Headers.Location, Token))?.Customer);
+        Assert.Equal(1, await CountTeapotsAsync());
+    }
+
+    [Theory]
+    [InlineData("Ada", "teapot", 4, HttpStatusCode.Conflict)]
+    [InlineData("Ada", "coffee", 1, HttpStatusCode.NotFound)]
+    [InlineData("Ada", "teapot", -1, HttpStatusCode.BadRequest)]
+    [InlineData("Ada", null, 1, HttpStatusCode.BadRequest)]
+    [InlineData("", "teapot", 1, HttpStatusCode.BadRequest)]
+    public async Task Order_WithAMistake_IsRefused(string customer, string? product, int quantity, HttpStatusCode status)
+    {
+        using var response = await _http.PostAsJsonAsync("/orders", new { customer, product, quantity }, Token);
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.Equal(3, await CountTeapotsAsync());
+    }
+
+    [Fact]
+    public async Task Reservation_SentTwice_CountsOnce()
+    {
+        var reservation = new Reservation(Guid.NewGuid(), "teapot", 1);
+        await _inventory.CreateClient<IInventory>().ReserveAsync(reservation, Token);
+        await _inventory.CreateClient<IInventory>().ReserveAsync(reservation, Token);
+
+        Assert.Equal(2, await CountTeapotsAsync());
+    }
+
+    [Fact]
+    public async Task OnlyOrderWorker_Replaced_TheNextOrderSucceeds()
+    {
+        await using var next = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory }, Token);
+        await _orders.StopAsync(Token);
+
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "tea", 1), Token);
+
+        Assert.Equal(HttpStatusCode.Created, response.StatusCode);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        await _factory.DisposeAsync();
+        await _orders.DisposeAsync();
+        await _inventory.DisposeAsync();
+        _databases.Dispose();
+    }
+
+    private async Task<int> CountTeapotsAsync() =>
+        (await _http.GetFromJsonAsync<Product[]>("/products", Token))!.Single(product => product.Name == "teapot").Stock;
+}
