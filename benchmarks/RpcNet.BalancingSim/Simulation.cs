@@ -138,7 +138,7 @@ internal sealed class Simulation
         worker.Enter(fails ? 0.001 : _workload.Service(_random, index), After, () =>
         {
             var elapsed = Now - started;
-            selector.Pool.Record(endpoint, TimeSpan.FromSeconds(elapsed), fails ? CallOutcome.Failed : CallOutcome.Answered);
+            selector.Health.Record(endpoint, kind: this, TimeSpan.FromSeconds(elapsed), fails ? CallOutcome.Error : CallOutcome.Answered);
             endpoint.Leave();
             if (_pending.Remove(id))
             {

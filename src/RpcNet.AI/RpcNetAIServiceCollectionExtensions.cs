@@ -5,7 +5,6 @@ using RpcNet.AI.Chat;
 using RpcNet.AI.Embeddings;
 using RpcNet.AI.Models;
 using RpcNet.Balancing;
-using RpcNet.Client;
 using RpcNet.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -30,10 +29,7 @@ public static class RpcNetAIServiceCollectionExtensions
     {
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IChatClient);
         var builder = services.AddRpcClient<IChatService>(target, key).Configure(static options =>
-        {
-            options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() };
-            AllowRetries(options.Retries);
-        });
+            options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() });
         services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(p.GetRequiredKeyedService<IChatService>(key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IChatClient>(key));
         return builder;
@@ -54,16 +50,12 @@ public static class RpcNetAIServiceCollectionExtensions
     public static IRpcClientBuilder AddRpcEmbeddingGenerator(this IServiceCollection services, string? target = null, string? name = null)
     {
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IEmbeddingGenerator);
-        var builder = services.AddRpcClient<IEmbeddingService>(target, key).Configure(static options => AllowRetries(options.Retries));
+        var builder = services.AddRpcClient<IEmbeddingService>(target, key);
         services.TryAddKeyedSingleton<IEmbeddingGenerator<string, Embedding<float>>>(
             key, (p, _) => new RpcEmbeddingGenerator(p.GetRequiredKeyedService<IEmbeddingService>(key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IEmbeddingGenerator<string, Embedding<float>>>(key));
         return builder;
     }
-
-    /// <summary>Calls of models are few and long, so a lost worker takes a large share of them with it. All of them may be sent again.</summary>
-    private static void AllowRetries(RpcRetryOptions retries) =>
-        retries.Budget = retries.Budget == new RpcRetryOptions().Budget ? 1 : retries.Budget;
 
     private static string? ModelOf(IServiceProvider services, string client) =>
         ModelRegistration.ModelOf(services.GetRequiredService<IOptionsMonitor<RpcClientOptions>>().Get(client).Target);

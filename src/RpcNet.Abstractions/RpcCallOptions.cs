@@ -42,34 +42,37 @@ public interface IRpcClient<out TService>
 }
 
 /// <summary>Sets call options for clients.</summary>
+/// <remarks>An object that isn't a generated client, such as a mock in a test, has no call options and is returned as it is.</remarks>
 public static class RpcClientExtensions
 {
     /// <summary>Returns the same client with other call options. They replace all existing ones.</summary>
-    /// <exception cref="ArgumentException">The object isn't a generated client.</exception>
+    /// <exception cref="ArgumentNullException">The client is null.</exception>
     public static TService WithCallOptions<TService>(this TService client, RpcCallOptions? options)
         where TService : class =>
-        AsClient(client).WithCallOptions(options);
+        AsClient(client)?.WithCallOptions(options) ?? client;
 
     /// <summary>Returns the same client with another timeout for each call.</summary>
-    /// <exception cref="ArgumentException">The object isn't a generated client.</exception>
+    /// <exception cref="ArgumentNullException">The client is null.</exception>
     public static TService WithTimeout<TService>(this TService client, TimeSpan timeout)
         where TService : class
     {
         var generated = AsClient(client);
-        return generated.WithCallOptions((generated.CallOptions ?? new RpcCallOptions()) with { Timeout = timeout });
+        return generated?.WithCallOptions((generated.CallOptions ?? new RpcCallOptions()) with { Timeout = timeout }) ?? client;
     }
 
     /// <summary>Returns the same client with other metadata for each call.</summary>
-    /// <exception cref="ArgumentException">The object isn't a generated client.</exception>
+    /// <exception cref="ArgumentNullException">The client is null.</exception>
     public static TService WithMetadata<TService>(this TService client, RpcMetadata metadata)
         where TService : class
     {
         var generated = AsClient(client);
-        return generated.WithCallOptions((generated.CallOptions ?? new RpcCallOptions()) with { Metadata = metadata });
+        return generated?.WithCallOptions((generated.CallOptions ?? new RpcCallOptions()) with { Metadata = metadata }) ?? client;
     }
 
-    private static IRpcClient<TService> AsClient<TService>(TService client)
-        where TService : class =>
-        client as IRpcClient<TService> ?? throw new ArgumentException(
-            $"{client?.GetType().Name ?? "null"} isn't a generated client of {typeof(TService).Name}.", nameof(client));
+    private static IRpcClient<TService>? AsClient<TService>(TService client)
+        where TService : class
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client as IRpcClient<TService>;
+    }
 }

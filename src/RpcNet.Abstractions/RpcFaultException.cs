@@ -43,4 +43,6 @@ public class RpcFaultException : Exception
 
     /// <summary>Metadata that the server sends with the status. A handler can add to it before it throws the exception.</summary>
     public RpcMetadata Trailers { get; init; } = new();
+
+    internal FaultOrigin Origin { get; init; }
 }

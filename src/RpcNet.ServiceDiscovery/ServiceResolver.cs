@@ -8,29 +8,32 @@ using RpcNet.Transports;
 namespace RpcNet.ServiceDiscovery;
 
 /// <summary>
-/// Follows the endpoints of a service. Looks them up again when service discovery reports a change, and every 30 s for changes in DNS.
+/// Follows the endpoints of a service. Looks them up again when service discovery reports a change, and as often as a host name.
+/// A name that doesn't resolve keeps the addresses that it had, and doesn't affect the others.
 /// </summary>
 internal sealed class ServiceResolver(ServiceEndpointResolver services, string name, ITransport transport, TimeProvider time) : IRpcResolver
 {
     private const string DefaultEndpoint = "rpc";
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+    private readonly LookupSchedule _schedule = new(time);
 
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var query = name.StartsWith('_') ? name : $"_{DefaultEndpoint}.{name}";
         HashSet<string>? known = null;
+        Dictionary<string, IEnumerable<ResolvedEndpoint>> addresses = [];
         while (true)
         {
             var source = await services.GetEndpointsAsync(query, cancellationToken).ConfigureAwait(false);
-            var found = new Dictionary<string, ResolvedEndpoint>(StringComparer.Ordinal);
-            foreach (var endpoint in source.Endpoints)
+            var lookups = source.Endpoints.Select(static e => ToHostPort(e.EndPoint)).Distinct().ToDictionary(static e => e, e => ToAddressesAsync(e, cancellationToken));
+            await ((Task)Task.WhenAll(lookups.Values)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            addresses = lookups.ToDictionary(static l => l.Key, l => l.Value.IsCompletedSuccessfully ? l.Value.Result : addresses.GetValueOrDefault(l.Key, []));
+            var found = addresses.Values.SelectMany(static a => a).DistinctBy(static a => a.Id).ToDictionary(static a => a.Id);
+            var failed = lookups.Values.FirstOrDefault(static l => !l.IsCompletedSuccessfully);
+            if (failed is not null && (failed.Exception?.InnerException is FormatException || !lookups.Values.Any(static l => l.IsCompletedSuccessfully)))
             {
-                foreach (var address in await ToAddressesAsync(endpoint.EndPoint, cancellationToken).ConfigureAwait(false))
-                {
-                    found[address.Id] = address;
-                }
+                await failed.ConfigureAwait(false);
             }
 
             if (known is null || !known.SetEquals(found.Keys))
@@ -39,13 +42,15 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
                 yield return [.. found.Values];
             }
 
-            await WaitForChangeAsync(source.ChangeToken, cancellationToken).ConfigureAwait(false);
+            await WaitForChangeAsync(source.ChangeToken, isIncomplete: failed is not null, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<IEnumerable<ResolvedEndpoint>> ToAddressesAsync(EndPoint endPoint, CancellationToken cancellationToken)
+    public void Refresh() => _schedule.Request();
+
+    private async Task<IEnumerable<ResolvedEndpoint>> ToAddressesAsync(string hostPort, CancellationToken cancellationToken)
     {
-        if (!HostPort.TryParse(ToHostPort(endPoint), out var server))
+        if (!HostPort.TryParse(hostPort, out var server))
         {
             throw new FormatException(
                 $"service discovery has no address with a port for '{name}': set Services:{name.Split('.')[^1]}:{EndpointName}:0 to \"host:port\"");
@@ -69,13 +74,15 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
             ? $"{uri.Host}:{uri.Port}"
             : HostPort.Format(endPoint);
 
-    private async Task WaitForChangeAsync(IChangeToken token, CancellationToken cancellationToken)
+    private async Task WaitForChangeAsync(IChangeToken token, bool isIncomplete, CancellationToken cancellationToken)
     {
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var registration = token.RegisterChangeCallback(static state => ((TaskCompletionSource)state!).TrySetResult(), changed);
         using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(changed.Task, Task.Delay(Interval, time, timer.Token)).ConfigureAwait(false);
+        var due = _schedule.WaitAsync(isIncomplete, timer.Token);
+        await Task.WhenAny(changed.Task, due).ConfigureAwait(false);
         await timer.CancelAsync().ConfigureAwait(false);
+        await due.ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Client;
@@ -13,8 +14,8 @@ using RpcNet.Transports;
 namespace RpcNet.Cluster.Director;
 
 /// <summary>
-/// Finds the workers that a director reports, for processes outside the cluster. Follows one of several directors and switches to the next
-/// when the connection is lost. Until then the channel keeps the workers that it knows.
+/// Finds the workers that a director reports, for processes outside the cluster. Follows all of its directors, because one that is cut off
+/// from the cluster still answers. While none answers, the channel keeps the workers that it knows.
 /// </summary>
 internal sealed class DirectorResolver : IRpcResolver
 {
@@ -32,7 +33,7 @@ internal sealed class DirectorResolver : IRpcResolver
     private readonly KnownWorkers _known = new();
     private readonly BackgroundTasks _reports = new();
     private volatile Followed? _followed;
-    private int _attempts;
+    private int _endedStreams;
 
     /// <param name="directors">At least one "host:port".</param>
     /// <param name="tags">The tag expression that the workers must match.</param>
@@ -62,59 +63,84 @@ internal sealed class DirectorResolver : IRpcResolver
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var attempt = _attempts++;
-        var director = _directors[attempt % _directors.Count];
-        var options = _configure(director);
-        var channel = new RpcChannel(_transport, options, _loggers, _time);
-        await using (channel.ConfigureAwait(false))
+        var changes = Channel.CreateBounded<bool>(1);
+        var options = _directors.Select(d => _configure(d)).ToList();
+        var watches = options.ConvertAll(o => new DirectorWatch(new RpcChannel(_transport, o, _loggers, _time), () => changes.Writer.TryWrite(true), _time, _logger));
+        var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey };
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = Task.WhenAll(watches.Select(w => w.RunAsync(request, stopping.Token)));
+        _followed = new Followed(watches, stopping.Token);
+        try
         {
-            var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey };
-            try
+            await foreach (var _ in changes.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             {
-                await foreach (var view in channel.CreateClient<IDirectorService>().WatchAsync(request, cancellationToken).ConfigureAwait(false))
+                if (Merge(watches) is not { } reported)
                 {
-                    if (_followed is null)
-                    {
-                        _followed = new Followed(channel, cancellationToken);
-                        RoutingLog.DirectorFollowed(_logger, director, view.Workers.Count);
-                    }
-
-                    var named = view.Workers.Select(w => ToEndpoint(w, options.Host)).OfType<ResolvedEndpoint>().ToList();
-                    var unconfirmed = _known.Unconfirmed;
-                    var workers = _known.Update(attempt, named, isConnected);
-                    if (_known.Unconfirmed > unconfirmed)
-                    {
-                        RoutingLog.WorkersUnconfirmed(_logger, _known.Unconfirmed, named.Count);
-                    }
-
-                    yield return workers;
+                    continue;
                 }
-            }
-            finally
-            {
-                _followed = null;
-                await _reports.WhenDoneAsync().ConfigureAwait(false);
+
+                var named = reported.Select(w => ToEndpoint(w, options[0].Host)).OfType<ResolvedEndpoint>().ToList();
+                var unconfirmed = _known.Unconfirmed;
+                var workers = _known.Update(_endedStreams + watches.Sum(static w => w.EndedStreams), named, isConnected);
+                if (_known.Unconfirmed > unconfirmed)
+                {
+                    RoutingLog.WorkersUnconfirmed(_logger, _known.Unconfirmed, named.Count);
+                }
+
+                yield return workers;
             }
         }
+        finally
+        {
+            _followed = null;
+            await stopping.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(running, _reports.WhenDoneAsync()).ConfigureAwait(false);
+            foreach (var watch in watches)
+            {
+                _endedStreams += watch.EndedStreams;
+                await watch.Channel.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Returns each worker as the director with the best news sees it; null while it's too early to say.</summary>
+    /// <exception cref="RpcFaultException">No director can be followed; the message says why for each.</exception>
+    private static List<DirectorWorker>? Merge(List<DirectorWatch> watches)
+    {
+        var failures = watches.ConvertAll(static w => w.Failure);
+        if (!failures.Contains(null))
+        {
+            throw new RpcFaultException(RpcStatusCode.Unavailable, string.Join(' ', failures.Select(static f => f!.Message).Distinct()));
+        }
+
+        var lists = watches.Select(static w => w.Workers).OfType<List<DirectorWorker>>().ToList();
+        var workers = lists.SelectMany(static l => l)
+            .GroupBy(static w => (w.Id, w.Generation), static (_, views) => views.MaxBy(static w => (!w.IsDoubtful, w.Load?.Sequence))!)
+            .ToList();
+        var isComplete = lists.Count > 0 && lists.Count + failures.Count(static f => f is not null) >= watches.Count;
+        return isComplete || DirectorWatch.HasHealthy(workers) ? workers : null;
     }
 
     /// <summary>Reports a failed worker to the director, which ejects it for all clients once enough of them have reported it.</summary>
     public void ReportEjection(string id, string reason)
     {
-        if (_followed is { } director)
+        if (_followed is { } followed)
         {
-            _reports.Add(ReportAsync(director, id[..id.LastIndexOf('/')], reason));
+            foreach (var watch in followed.Watches.Where(static w => w.Workers is not null))
+            {
+                _reports.Add(ReportAsync(watch.Channel, id[..id.LastIndexOf('/')], reason, followed.Stopping));
+            }
         }
     }
 
-    private async Task ReportAsync(Followed director, string workerId, string reason)
+    private async Task ReportAsync(RpcChannel director, string workerId, string reason, CancellationToken stopping)
     {
         try
         {
-            await director.Channel.CreateClient<IDirectorService>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(2) })
-                .ReportFailureAsync(workerId, reason, director.Stopping).ConfigureAwait(false);
+            await director.CreateClient<IDirectorService>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(2) })
+                .ReportFailureAsync(workerId, reason, stopping).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (director.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // The channel is being disposed.
         }
@@ -136,6 +162,7 @@ internal sealed class DirectorResolver : IRpcResolver
         {
             Name = worker.Tags.GetValueOrDefault(ClusterMember.LabelTag, worker.Id),
             ServerId = worker.Id,
+            LastingId = worker.Id,
             OwnHost = host?.MemberId == worker.Id ? host : null,
             Tags = worker.Tags.ToFrozenDictionary(StringComparer.Ordinal),
             State = worker.IsDoubtful ? ResolvedState.Suspect : ResolvedState.Ready,
@@ -143,8 +170,8 @@ internal sealed class DirectorResolver : IRpcResolver
         };
     }
 
-    /// <summary>The current director.</summary>
-    /// <param name="Channel">The channel to it.</param>
+    /// <summary>The directors that are followed.</summary>
+    /// <param name="Watches">One for each director.</param>
     /// <param name="Stopping">Cancelled when the client is disposed.</param>
-    private sealed record Followed(RpcChannel Channel, CancellationToken Stopping);
+    private sealed record Followed(List<DirectorWatch> Watches, CancellationToken Stopping);
 }

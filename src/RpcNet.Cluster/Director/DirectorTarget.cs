@@ -11,7 +11,7 @@ public static class DirectorTarget
 {
     /// <summary>Creates a target with the workers that a director reports.</summary>
     /// <param name="directors">
-    /// The directors, as "host:port" separated by commas. The channel follows one and switches to the next when the connection is lost.
+    /// The directors, as "host:port" separated by commas. The channel follows all of them, so one that works is enough.
     /// </param>
     /// <param name="tags">A tag expression that the workers must match, such as "role=worker"; null or empty matches any worker.</param>
     /// <param name="transport">The QUIC engine.</param>

@@ -15,7 +15,7 @@ internal sealed class KnownWorkers
     public int Unconfirmed { get; private set; }
 
     /// <summary>Applies a director's list.</summary>
-    /// <param name="director">A number that identifies this connection to a director.</param>
+    /// <param name="director">A number that changes whenever a connection to a director ends.</param>
     /// <param name="named">The workers on the list. Those that the director suspects have the state Suspect.</param>
     /// <param name="isConnected">Returns whether the client has a connection to the worker with an id.</param>
     /// <returns>The workers to use from now on.</returns>

@@ -40,8 +40,6 @@ public sealed class Worker : RpcEndpoint
     /// <summary>Same as <see cref="InFlight"/>.</summary>
     public int ActiveConnections => InFlight;
 
-    internal WorkerRegistry Registry => _registry;
-
     internal override bool IsLogged => WorkerRegistry.IsWorker(this);
 
     internal ClusterMember Member => ((ResolvedMember)Resolved).Member;
@@ -64,7 +62,7 @@ public sealed class Worker : RpcEndpoint
 internal sealed record ResolvedMember : ResolvedEndpoint
 {
     public ResolvedMember(ClusterMember member)
-        : base(IdOf(member.Identity), member.Address) => (Member, ServerId) = (member, member.Id.Value);
+        : base(IdOf(member.Identity), member.Address) => (Member, ServerId, LastingId) = (member, member.Id.Value, member.Id.Value);
 
     public ClusterMember Member { get; }
 

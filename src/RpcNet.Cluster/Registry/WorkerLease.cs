@@ -8,9 +8,10 @@ namespace RpcNet.Cluster;
 /// </summary>
 public sealed class WorkerLease : IDisposable
 {
+    private readonly EndpointSelector _selector;
     private int _ended;
 
-    internal WorkerLease(Worker worker) => Worker = worker;
+    internal WorkerLease(Worker worker, EndpointSelector selector) => (Worker, _selector) = (worker, selector);
 
     /// <summary>Ends a lease that was never disposed.</summary>
     ~WorkerLease()
@@ -31,7 +32,7 @@ public sealed class WorkerLease : IDisposable
     /// <param name="duration">How long the call took.</param>
     /// <param name="succeeded">False if the worker is at fault.</param>
     public void Complete(TimeSpan duration, bool succeeded) =>
-        Worker.Registry.Endpoints.Record(Worker, duration, succeeded ? CallOutcome.Answered : CallOutcome.Failed);
+        _selector.Pool.All.Record(Worker, kind: _selector, duration, succeeded ? CallOutcome.Answered : CallOutcome.Failed);
 
     /// <summary>Ends the call.</summary>
     public void Dispose()

@@ -114,7 +114,7 @@ public sealed partial class WorkerRegistry
             {
                 using (var use = _subchannels!.Use(worker))
                 {
-                    var service = RpcContracts.Get<ILoadService>().CreateClient(use.Subchannel);
+                    var service = use.CreateClient<ILoadService>();
                     await foreach (var report in service.WatchAsync(cancellationToken).ConfigureAwait(false))
                     {
                         failures = 0;

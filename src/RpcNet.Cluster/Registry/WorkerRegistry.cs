@@ -175,7 +175,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     public bool TrySelect(string? expression, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out WorkerLease? lease)
     {
         StartWatchingLoad();
-        lease = Find(expression).TrySelect(default, [], out var endpoint) ? new WorkerLease((Worker)endpoint) : null;
+        var selector = Find(expression);
+        lease = selector.TrySelect(default, [], out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
         return lease is not null;
     }
 
@@ -192,7 +193,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         StartWatchingLoad();
         var selector = Find(expression);
         RpcEndpoint[] excluded = exclude.IsEmpty ? [] : [.. exclude];
-        return selector.TrySelect(default, excluded, out var endpoint) ? new WorkerLease((Worker)endpoint) : throw selector.CreateFault(excluded);
+        return selector.TrySelect(default, excluded, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : throw selector.CreateFault(excluded);
     }
 
     /// <summary>Returns the member that listens at an address, or null.</summary>
@@ -209,7 +210,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     public void ReportFailure(Worker worker, string reason)
     {
         ArgumentNullException.ThrowIfNull(worker);
-        Endpoints.Eject(worker, reason);
+        Endpoints.All.Eject(worker, reason);
     }
 
     /// <summary>Stops following the membership and closes the connections to workers.</summary>
@@ -225,7 +226,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     /// <summary>Returns this registry's connection to a member. Dispose the result after the call.</summary>
     /// <exception cref="RpcFaultException">Unavailable: the member has been removed.</exception>
-    internal SubchannelPool.SubchannelUse Use(Worker member) =>
+    internal SubchannelLease Use(Worker member) =>
         _subchannels?.Use(member) ?? throw new InvalidOperationException("The registry was created without a transport.");
 
     internal static bool IsWorker(RpcEndpoint endpoint) => s_workers.Matches(endpoint.Tags);
@@ -237,7 +238,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     {
         if (reporters >= quorum)
         {
-            Endpoints.Eject(worker, $"{reporters} clients couldn't reach it ({reason})");
+            Endpoints.All.Eject(worker, $"{reporters} clients couldn't reach it ({reason})");
             return;
         }
 

@@ -5,6 +5,8 @@ namespace RpcNet.Balancing;
 /// <summary>How a channel spreads its calls over the servers of its target, and when it ejects a server.</summary>
 public sealed class RpcBalancingOptions
 {
+    internal const int DefaultMaxCalls = 1024;
+
     /// <summary>How the channel chooses a server for a call.</summary>
     /// <value>Default <see cref="LoadBalancingStrategy.LeastConnections"/>.</value>
     [KnownValue]
@@ -15,12 +17,12 @@ public sealed class RpcBalancingOptions
     public Func<ILoadBalancer>? CreateBalancer { get; set; }
 
     /// <summary>
-    /// The most calls in flight at one server. When all servers are at the limit, further calls fail immediately with ResourceExhausted and
-    /// aren't sent. Lower it for servers that do heavy work and shouldn't queue calls.
+    /// The most calls in flight at one server. With the default, further calls wait until their connection has room. With any other value,
+    /// they fail immediately with ResourceExhausted when all servers are at the limit. Lower it for servers that do heavy work and shouldn't queue calls.
     /// </summary>
     /// <value>1 … 1,000,000; default 1,024, as many as a connection admits.</value>
     [AllowedRange(1, 1_000_000)]
-    public int MaxCallsPerServer { get; set; } = 1024;
+    public int MaxCallsPerServer { get; set; } = DefaultMaxCalls;
 
     /// <summary>
     /// The time in which a new server's share of the calls grows from a tenth to its full share. Raise it for servers that fill caches
@@ -31,8 +33,8 @@ public sealed class RpcBalancingOptions
     public TimeSpan SlowStart { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Consecutive failures before a server is ejected. A server is also ejected when it fails, refuses or delays far more calls than the
-    /// others. 0 disables ejection, for tests and for targets whose servers all fail together.
+    /// Consecutive failures before a server is ejected. Errors that the other servers give too don't count. A server is also ejected when it
+    /// fails, refuses or delays far more calls of a method than the others. 0 disables ejection.
     /// </summary>
     /// <value>0 … 10,000; default 5.</value>
     [AllowedRange(0, 10_000)]
@@ -47,4 +49,21 @@ public sealed class RpcBalancingOptions
     /// Returns an error message for each invalid value, with its key in the configuration section <paramref name="section"/>.
     /// </summary>
     public IEnumerable<string> Validate(string section) => OptionRules.Check(this, section);
+
+    /// <summary>Returns these options with the cluster's limits and times in place of those that have their default values.</summary>
+    internal RpcBalancingOptions Over(RpcBalancingOptions cluster)
+    {
+        var defaults = new RpcBalancingOptions();
+        return new RpcBalancingOptions
+        {
+            Strategy = Strategy,
+            CreateBalancer = CreateBalancer,
+            MaxCallsPerServer = Choose(static o => o.MaxCallsPerServer),
+            SlowStart = Choose(static o => o.SlowStart),
+            FailuresBeforeEjection = Choose(static o => o.FailuresBeforeEjection),
+            EjectionTime = Choose(static o => o.EjectionTime),
+        };
+
+        T Choose<T>(Func<RpcBalancingOptions, T> value) => value(Equals(value(this), value(defaults)) ? cluster : this);
+    }
 }

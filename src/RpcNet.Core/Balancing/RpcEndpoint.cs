@@ -14,7 +14,7 @@ public class RpcEndpoint
 {
     private volatile ResolvedEndpoint _resolved;
     private volatile RpcEndpointState _state;
-    private volatile bool _warming;
+    private int _failuresInARow;
     private int _load;
     private int _reportedByOthers;
     private int _expectedOfOthers;
@@ -29,7 +29,7 @@ public class RpcEndpoint
     {
         ArgumentNullException.ThrowIfNull(resolved);
         _resolved = resolved;
-        Hash = ConsistentHashBalancer.HashOf(resolved.Id);
+        Hash = ConsistentHashBalancer.HashOf(resolved.LastingId ?? resolved.Id);
         UpdateCapacity();
     }
 
@@ -42,7 +42,7 @@ public class RpcEndpoint
     /// <summary>The tags that the server reports.</summary>
     public FrozenDictionary<string, string> Tags => _resolved.Tags;
 
-    /// <summary>Whether the server gets calls, and if not, why.</summary>
+    /// <summary>Whether the server gets calls, and if not, why. Ejected means that at least one target has ejected it.</summary>
     public RpcEndpointState State => _state;
 
     /// <summary>
@@ -59,7 +59,7 @@ public class RpcEndpoint
     public double Capacity => Volatile.Read(ref _capacity);
 
     /// <summary>The smoothed duration of this process's calls, including a penalty for failures. Zero before the first call.</summary>
-    public TimeSpan Latency => TimeSpan.FromMilliseconds(Health.Ewma.Milliseconds);
+    public TimeSpan Latency => TimeSpan.FromMilliseconds(Ewma.Milliseconds);
 
     internal ResolvedEndpoint Resolved => _resolved;
 
@@ -67,16 +67,22 @@ public class RpcEndpoint
 
     internal ulong Hash { get; }
 
-    internal EndpointHealth Health { get; } = new();
+    internal PeakEwma Ewma { get; } = new();
+
+    /// <summary>The state according to the resolver and the server itself: never Ejected.</summary>
+    internal RpcEndpointState ListedState { get; private set; }
+
+    /// <summary>Of the ejections that are in force in any target, the one that ends last; usually null.</summary>
+    internal EndpointEjection? Ejection { get; private set; }
+
+    /// <summary>Whether the server has ever answered a call of this process.</summary>
+    internal bool HasAnswered { get; private set; }
 
     /// <summary>The calls in progress that load balancing uses. May be negative for a moment.</summary>
     internal int Load => Volatile.Read(ref _load);
 
-    /// <summary>Whether the endpoint gets less than its share of calls because it's new or was ejected.</summary>
-    internal bool IsWarming => _warming;
-
-    /// <summary>The timestamp at which the warm-up started.</summary>
-    internal long WarmingSince { get; private set; }
+    /// <summary>The timestamp at which the server appeared or finished starting; null if it was ready on the first list.</summary>
+    internal long? ReadySince { get; set; }
 
     /// <summary>Whether changes of its state are logged. The membership logs those of members that serve no calls.</summary>
     internal virtual bool IsLogged => true;
@@ -118,13 +124,36 @@ public class RpcEndpoint
         UpdateCapacity();
     }
 
-    internal void SetState(RpcEndpointState state) => _state = state;
-
-    internal void SetWarming(bool warming, long now)
+    internal void SetState(RpcEndpointState listed, EndpointEjection? ejection)
     {
-        WarmingSince = now;
-        _warming = warming;
+        (ListedState, Ejection) = (listed, ejection);
+        _state = StateWith(ejection);
     }
+
+    internal RpcEndpointState StateWith(EndpointEjection? ejection) =>
+        ejection is not null && ListedState is RpcEndpointState.Ready or RpcEndpointState.Suspect ? RpcEndpointState.Ejected : ListedState;
+
+    /// <summary>Records the outcome of a call, and returns how many in a row were <see cref="CallOutcome.Failed"/>.</summary>
+    internal int Record(TimeSpan? duration, CallOutcome outcome, long now, long frequency)
+    {
+        // A fast failure must not count as a fast response.
+        var least = outcome == CallOutcome.Answered ? 0.001 : Math.Clamp(Ewma.Milliseconds * 4, 100, 60_000);
+        if (duration is not null || outcome != CallOutcome.Answered)
+        {
+            Ewma.Observe(Math.Max(duration?.TotalMilliseconds ?? 0, least), now, PeakEwma.Decay.TotalSeconds * frequency);
+        }
+
+        if (outcome == CallOutcome.Failed)
+        {
+            return Interlocked.Increment(ref _failuresInARow);
+        }
+
+        HasAnswered = true;
+        ForgetFailures();
+        return 0;
+    }
+
+    internal void ForgetFailures() => Volatile.Write(ref _failuresInARow, 0);
 
     /// <summary>
     /// Applies a load report. The calls of other processes are the reported total minus the local calls at this moment. A call that was on
@@ -152,7 +181,7 @@ public class RpcEndpoint
         var weight = isFirst ? 1 : 1 - Math.Exp((_reportedAt - now) / ticksOfMean);
         _meanOfOthers += (others - _meanOfOthers) * weight;
         _reportedAt = now;
-        var makesCalls = Health.Ewma.Milliseconds > 0;
+        var makesCalls = Ewma.Milliseconds > 0;
         SetOthers(others, makesCalls ? (int)(_meanOfOthers + random.NextDouble()) : others, handedOver);
     }
 

@@ -17,6 +17,9 @@ internal static class Deadlines
         return ticks >= long.MaxValue / 2 ? long.MaxValue : time.GetTimestamp() + (long)ticks;
     }
 
+    /// <summary>Rounds a pause up to whole milliseconds. Timers round down, so a loop that waits for the rest would spin.</summary>
+    public static TimeSpan RoundUp(TimeSpan pause) => TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, pause.TotalMilliseconds)));
+
     /// <summary>Limits the timeout to the range of timers.</summary>
     public static TimeSpan Bound(TimeSpan timeout) =>
         timeout >= Longest ? Timeout.InfiniteTimeSpan : timeout < TimeSpan.Zero ? TimeSpan.Zero : timeout;

@@ -102,6 +102,11 @@ public abstract class RpcCallContext
         _responseMetadata = null;
         _trailers = null;
     }
+
+    /// <summary>Called when the code that handles this call makes a call of its own.</summary>
+    internal virtual void OnNestedCall()
+    {
+    }
 }
 
 /// <summary>Runs the next filter, or the call itself after the last one.</summary>

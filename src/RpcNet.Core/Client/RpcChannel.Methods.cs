@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
+using RpcNet.Framing;
 
 namespace RpcNet.Client;
 
@@ -45,13 +46,14 @@ public sealed partial class RpcChannel
             Named(method, RpcMarshaller.Value<TRequest>(), RpcMarshaller.Value<TResponse>(), idempotent), request, options, cancellationToken);
 
     /// <summary>
-    /// Calls every server of the target and returns the outcome at each, including failures. Skips servers that are starting or draining,
-    /// and doesn't retry.
+    /// Calls every server of the target and returns the outcome at each, including failures. Drained servers are called too. The outcome at a
+    /// server that is still starting is Unavailable. Doesn't retry.
     /// </summary>
     /// <param name="call">Makes the call with a client of one server.</param>
     /// <param name="options">The options of each call.</param>
     /// <param name="maxParallelCalls">How many servers are called at the same time.</param>
     /// <param name="cancellationToken">Cancels all calls.</param>
+    /// <exception cref="RpcFaultException">Unavailable: the target has no servers.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public async ValueTask<ImmutableArray<RpcEndpointOutcome<TResult>>> CallAllAsync<TService, TResult>(
         Func<TService, CancellationToken, ValueTask<TResult>> call,
@@ -62,15 +64,8 @@ public sealed partial class RpcChannel
     {
         ArgumentNullException.ThrowIfNull(call);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxParallelCalls, 1);
-        if (_selector is null)
-        {
-            throw new InvalidOperationException($"{Target.Name} is a single server. Call it directly instead.");
-        }
-
-        await ConnectAsync(waitForReady: false, cancellationToken).ConfigureAwait(false);
         var contract = RpcContracts.Get<TService>();
-        var endpoints = _selector.Endpoints
-            .RemoveAll(static e => e.State is RpcEndpointState.Starting or RpcEndpointState.Draining or RpcEndpointState.Gone);
+        var endpoints = await _router.ListAsync(options, cancellationToken).ConfigureAwait(false);
         var outcomes = new RpcEndpointOutcome<TResult>[endpoints.Length];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = maxParallelCalls, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, endpoints.Length, parallel, async (i, token) =>
@@ -79,6 +74,11 @@ public sealed partial class RpcChannel
             var started = time.GetTimestamp();
             try
             {
+                if (endpoints[i] is { State: RpcEndpointState.Starting, IsStandby: false })
+                {
+                    throw Faults.Unreachable($"{endpoints[i].Name} is starting.");
+                }
+
                 var result = await call(contract.CreateClient(ForEndpoint(endpoints[i]), options), token).ConfigureAwait(false);
                 outcomes[i] = new(endpoints[i], result, fault: null, time.GetElapsedTime(started));
             }
@@ -94,9 +94,7 @@ public sealed partial class RpcChannel
     public RpcInvoker ForEndpoint(RpcEndpoint endpoint)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        return _subchannels is null
-            ? throw new InvalidOperationException($"{Target.Name} is a single server. Use the channel itself.")
-            : new EndpointInvoker(_subchannels, endpoint);
+        return new EndpointInvoker(_router, endpoint);
     }
 
     private RpcUnaryMethod<TRequest, TResponse> Named<TRequest, TResponse>(

@@ -19,12 +19,9 @@ namespace RpcNet.Client;
 /// </remarks>
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 {
-    private readonly RpcInvoker _invoker;
-    private readonly ServerChannel? _server;
-    private readonly EndpointPool? _ownEndpoints;
-    private readonly EndpointSelector? _selector;
-    private readonly SubchannelPool? _subchannels;
-    private readonly bool _ownsSubchannels;
+    private readonly CallRouter _router;
+    private readonly EndpointSelector _selector;
+    private readonly SubchannelPool _subchannels;
 
     /// <summary>Creates a channel. It doesn't connect yet.</summary>
     /// <param name="transport">The QUIC engine.</param>
@@ -47,65 +44,45 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         var logger = SafeLogger.Create<RpcChannel>(loggerFactory);
         random ??= new Random(unchecked((int)time.GetTimestamp()));
         Target = options.Target;
-        if (Target.EndPoint is IPEndPoint address)
+        _subchannels = Target.Subchannels ?? CreateSubchannels(transport, options, logger, time, random);
+        _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateEndpoints(transport, options, logger, time, random).CreateSelector(Target.Name);
+        _router = new CallRouter(_selector, _subchannels, options, logger);
+        _subchannels.StateChanged += OnStateChanged;
+        if (Target.Subchannels is null)
         {
-            _server = new ServerChannel(transport, options.For(address), logger, time, random);
-            _server.StateChanged += change => StateChanged?.Invoke(this, change);
-            _invoker = new SingleServerInvoker(_server, options.Retries, options.DefaultTimeout, logger, time, new RandomSource((ulong)random.NextInt64()));
-            return;
-        }
-
-        if (Target.CreateSelector is { } create)
-        {
-            _selector = create(options.Balancing);
-            _subchannels = Target.Subchannels;
-        }
-        else
-        {
-            var seed = new RandomSource((ulong)random.NextInt64());
-            _ownEndpoints = new EndpointPool(Target.Name, options.Balancing ?? new RpcBalancingOptions(), time, seed, logger);
-            _selector = _ownEndpoints.CreateSelector(Target.Name);
-        }
-
-        if (_subchannels is null)
-        {
-            _ownsSubchannels = true;
-            _subchannels = CreateSubchannels(transport, options, logger, time, random);
             _subchannels.Follow(_selector.Pool);
         }
-
-        _ownEndpoints?.Follow(
-            Target.Resolver ?? new DnsResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);
-        _invoker = new CallRouter(_selector, _subchannels, options.Retries, options.DefaultTimeout, logger);
     }
 
-    /// <summary>Raised when a connection to the target's only server changes its state. Handlers must not block.</summary>
+    /// <summary>Raised when a connection to one of the target's servers changes its state. Handlers must not block.</summary>
     public event EventHandler<RpcChannelStateChange>? StateChanged;
 
-    /// <summary>Raised for each decision about the target's servers, while the call waits. Never for a channel to one address.</summary>
+    /// <summary>Raised for each decision about the target's servers, while the call waits.</summary>
     internal event Action<RoutingDecision>? DecisionMade
     {
-        add => _selector?.Pool.DecisionMade += value;
-        remove => _selector?.Pool.DecisionMade -= value;
+        add => _selector.Pool.DecisionMade += value;
+        remove => _selector.Pool.DecisionMade -= value;
     }
 
     /// <summary>What the channel calls.</summary>
     public RpcTarget Target { get; }
 
-    /// <summary>The target's known servers. Empty for a channel to one address.</summary>
-    public ImmutableArray<RpcEndpoint> Endpoints => _selector?.Endpoints ?? [];
+    /// <summary>The target's known servers.</summary>
+    public ImmutableArray<RpcEndpoint> Endpoints => _selector.Endpoints;
 
     /// <summary>Whether a connection is ready for calls.</summary>
-    public bool IsReady => _server?.IsConnected ?? _selector!.Endpoints.Any(_subchannels!.IsConnected);
+    public bool IsReady => !_router.IsClosed && Endpoints.Any(_subchannels.IsConnected);
 
-    /// <summary>Unary calls in flight on this channel. Streams aren't counted.</summary>
-    public int CallsInFlight => _server?.CallsInFlight ?? _selector!.Endpoints.Sum(static e => e.LocalInFlight);
+    /// <summary>Unary calls in flight on this channel's connections. Streams aren't counted.</summary>
+    public int CallsInFlight => Connections.Sum(static c => c.CallsInFlight);
 
     /// <summary>Frames received for calls that had already ended, on the open connections.</summary>
-    internal long LateFrames => _server?.LateFrames ?? 0;
+    internal long LateFrames => Connections.Sum(static c => c.LateFrames);
 
     /// <summary>The memory used by the queues of all lanes.</summary>
-    internal long LaneBufferBytes => _server?.LaneBufferBytes ?? 0;
+    internal long LaneBufferBytes => Connections.Sum(static c => c.LaneBufferBytes);
+
+    private IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
 
     /// <summary>Creates a client of a contract.</summary>
     /// <exception cref="InvalidOperationException">The interface isn't a contract.</exception>
@@ -118,21 +95,13 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// succeeds.
     /// </summary>
     /// <exception cref="RpcFaultException">Unavailable; the message says why.</exception>
-    public async ValueTask ConnectAsync(bool waitForReady = false, CancellationToken cancellationToken = default)
-    {
-        if (_server is not null)
-        {
-            await _server.ConnectAsync(waitForReady, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
-        await ((CallRouter)_invoker).ConnectAsync(waitForReady, cancellationToken).ConfigureAwait(false);
-    }
+    public ValueTask ConnectAsync(bool waitForReady = false, CancellationToken cancellationToken = default) =>
+        _router.ConnectAsync(waitForReady, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        _invoker.InvokeUnaryAsync(method, request, options, cancellationToken);
+        UnaryClientCall<TRequest, TResponse>.InvokeAsync(_router, method, request, options, onlyServer: null, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
@@ -141,7 +110,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput> input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        _invoker.InvokeClientStreamingAsync(method, request, input, options, cancellationToken);
+        StreamingCalls.SendAsync(_router, method, request, input, options, onlyServer: null, cancellationToken);
 
     /// <inheritdoc/>
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
@@ -150,7 +119,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        _invoker.InvokeStreaming(method, request, input, options, cancellationToken);
+        StreamingCalls.ReceiveAsync(_router, method, request, input, options, onlyServer: null, cancellationToken, CancellationToken.None);
 
     /// <summary>Closes the connections permanently. Calls in flight and later calls fail with Unavailable and the reason.</summary>
     /// <param name="reason">The end of a sentence, such as "worker-a failed". Only the first call's reason is used.</param>
@@ -168,40 +137,69 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>Creates the connections to a target's servers.</summary>
     internal static SubchannelPool CreateSubchannels(
         ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random) => new(
-        endpoint =>
+        (endpoint, stateChanged) =>
         {
             lock (random)
             {
-                return new ServerChannel(
+                return new Subchannel(
                     transport,
                     options.For(endpoint.Address, endpoint.Resolved.HostName, endpoint.Resolved.ServerId),
                     logger,
                     time,
-                    new Random(random.Next()));
+                    new Random(random.Next()),
+                    stateChanged);
             }
         },
         time,
         logger);
 
     /// <summary>Ejects a server for a while.</summary>
-    internal void Eject(RpcEndpoint endpoint, string reason) => _selector!.Pool.Eject(endpoint, reason);
+    internal void Eject(RpcEndpoint endpoint, string reason) => _selector.Health.Eject(endpoint, reason);
+
+    private EndpointPool CreateEndpoints(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random)
+    {
+        var endpoints = new EndpointPool(
+            Target.Name, options.Balancing ?? new RpcBalancingOptions(), time, new RandomSource((ulong)random.NextInt64()), logger, localZone: () => options.Zone);
+        if (Target.EndPoint is IPEndPoint address)
+        {
+            endpoints.Fix(address);
+        }
+        else
+        {
+            endpoints.Follow(Target.Resolver ?? new DnsResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);
+        }
+
+        return endpoints;
+    }
+
+    private void OnStateChanged(RpcEndpoint endpoint, RpcChannelStateChange change)
+    {
+        if (StateChanged is { } handlers && Endpoints.Contains(endpoint))
+        {
+            handlers(this, change);
+        }
+    }
 
     private async ValueTask CloseAsync(string? reason)
     {
-        if (_server is not null)
+        if (_router.TryClose(reason))
         {
-            await _server.CloseAsync(reason).ConfigureAwait(false);
+            _subchannels.StateChanged -= OnStateChanged;
+            _selector.Pool.Release(_selector);
         }
 
-        if (_ownEndpoints is not null)
+        if (Target.Subchannels is null)
         {
-            await _ownEndpoints.DisposeAsync().ConfigureAwait(false);
+            await _subchannels.CloseAsync(reason).ConfigureAwait(false);
+        }
+        else
+        {
+            _subchannels.Recall(static call => call.IsOrphaned, reason);
         }
 
-        if (_ownsSubchannels)
+        if (Target.CreateSelector is null)
         {
-            _subchannels!.CloseReason ??= reason;
-            await _subchannels.DisposeAsync().ConfigureAwait(false);
+            await _selector.Pool.DisposeAsync().ConfigureAwait(false);
         }
     }
 }

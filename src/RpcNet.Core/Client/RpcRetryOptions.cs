@@ -19,7 +19,7 @@ public sealed class RpcRetryOptions
 
     /// <summary>
     /// Retries and hedged requests are limited to this share of the calls, after an initial ten. The limit keeps an outage from multiplying
-    /// the load.
+    /// the load. Calls that leave a lost server don't count.
     /// </summary>
     /// <value>0 … 1; default 0.2.</value>
     [AllowedRange(0.0, 1.0)]

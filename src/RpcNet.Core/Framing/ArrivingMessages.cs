@@ -207,7 +207,7 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
             }
 
             slow.AddRange(_arriving.Where(static a => a.Connection.SlowPeriods >= SlowPeriods));
-            slow.ForEach(static a => a.Refusal = CreateFault(Stalled));
+            slow.ForEach(static a => a.Refusal = CreateFault(Stalled, FaultOrigin.Local));
             late.AddRange(_waiting.Where(a => time.GetElapsedTime(a.WaitingSince) >= LongestWait && RoomFor(a) != Room.ConnectionFull));
             if (_arriving.Count + _waiting.Count > 0)
             {
@@ -231,11 +231,11 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
     private RpcFaultException Refuse(Arrival arrival, string reason)
     {
         Log(arrival, reason);
-        return CreateFault(reason);
+        return CreateFault(reason, FaultOrigin.Backpressure);
     }
 
-    private static RpcFaultException CreateFault(string reason) =>
-        new(RpcStatusCode.ResourceExhausted, $"The server didn't read the whole message: {reason}.") { MayHaveExecuted = false };
+    private static RpcFaultException CreateFault(string reason, FaultOrigin origin) =>
+        new(RpcStatusCode.ResourceExhausted, $"The server didn't read the whole message: {reason}.") { MayHaveExecuted = false, Origin = origin };
 
     private void Log(Arrival arrival, string reason)
     {

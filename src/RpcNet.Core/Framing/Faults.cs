@@ -13,6 +13,7 @@ internal static class Faults
         return new RpcFaultException(status, extension.Message ?? $"The call ended with {status}.", extension.Details)
         {
             MayHaveExecuted = (header.Flags & FrameFlags.NotExecuted) == 0,
+            Origin = header.Flags.HasFlag(FrameFlags.NotExecuted | FrameFlags.SendLater) ? FaultOrigin.Backpressure : FaultOrigin.Server,
             Trailers = extension.Trailers ?? new RpcMetadata(),
         };
     }
@@ -78,10 +79,11 @@ internal static class Faults
 
     /// <summary>The request can't be serialized, so it wasn't sent.</summary>
     public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => e is RpcFaultException fault
-        ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException) { MayHaveExecuted = false }
+        ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException) { MayHaveExecuted = false, Origin = FaultOrigin.Local }
         : new RpcFaultException(RpcStatusCode.InvalidArgument, $"The arguments of {method.FullName} can't be serialized: {e.Message}", innerException: e)
         {
             MayHaveExecuted = false,
+            Origin = FaultOrigin.Local,
         };
 
     /// <summary>A filter must either call the next delegate or set a response.</summary>
@@ -89,10 +91,15 @@ internal static class Faults
         new($"A filter returned without a response for {method.FullName}. It must call next or set context.Response.");
 
     public static RpcFaultException MetadataTooLarge(int bytes, int limit) =>
-        new(RpcStatusCode.ResourceExhausted, $"The metadata has {bytes} bytes, but the limit is {limit}.") { MayHaveExecuted = false };
+        new(RpcStatusCode.ResourceExhausted, $"The metadata has {bytes} bytes, but the limit is {limit}.") { MayHaveExecuted = false, Origin = FaultOrigin.Local };
 
+    /// <summary>There's no connection to the server, so nothing was sent.</summary>
+    public static RpcFaultException Unreachable(string message, Exception? inner = null) =>
+        new(RpcStatusCode.Unavailable, message, innerException: inner) { MayHaveExecuted = false, Origin = FaultOrigin.Connecting };
+
+    /// <summary>The call's connection has ended, or takes no more calls.</summary>
     public static RpcFaultException Unavailable(string message, bool mayHaveExecuted, Exception? inner = null) =>
-        new(RpcStatusCode.Unavailable, message, innerException: inner) { MayHaveExecuted = mayHaveExecuted };
+        new(RpcStatusCode.Unavailable, message, innerException: inner) { MayHaveExecuted = mayHaveExecuted, Origin = FaultOrigin.Connection };
 
     public static RpcFaultException DeadlineExceeded(RpcMethod method, bool mayHaveExecuted = true) =>
         new(RpcStatusCode.DeadlineExceeded, $"The deadline of {method.FullName} passed.") { MayHaveExecuted = mayHaveExecuted };

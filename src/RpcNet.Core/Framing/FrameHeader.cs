@@ -16,6 +16,7 @@ internal enum FrameType : byte
     Item = 7,
     End = 8,
     Headers = 9,
+    Accepted = 10,
     Settings = 0x20,
     GoAway = 0x21,
 }
@@ -34,6 +35,12 @@ internal enum FrameFlags : byte
 
     /// <summary>REQUEST, RESPONSE, ITEM: the payload is compressed.</summary>
     Compressed = 4,
+
+    /// <summary>REQUEST on a call stream: the client sends its items only after ACCEPTED.</summary>
+    AwaitsAcceptance = 8,
+
+    /// <summary>FAULT, with <see cref="NotExecuted"/>: the server has no room for the request now. The client should send it again later.</summary>
+    SendLater = 16,
 }
 
 /// <summary>The header of a frame: 16 bytes, little endian.</summary>

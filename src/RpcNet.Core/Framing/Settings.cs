@@ -11,7 +11,8 @@ internal readonly record struct PeerSettings(
     int MaxCallsPerConnection,
     int MaxLanes,
     int Decompresses = 0,
-    int HostId = 0)
+    int HostId = 0,
+    bool SendsAccepted = false)
 {
     public const int MaxBytes = 4096;
 
@@ -28,7 +29,7 @@ internal readonly record struct PeerSettings(
     public void Write(IBufferWriter<byte> output)
     {
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1));
+        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0));
         Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
         Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
         Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
@@ -42,6 +43,11 @@ internal readonly record struct PeerSettings(
         if (HostId != 0)
         {
             Write(ref writer, SettingKey.HostId, HostId);
+        }
+
+        if (SendsAccepted)
+        {
+            Write(ref writer, SettingKey.SendsAccepted, 1);
         }
 
         writer.Flush();
@@ -79,6 +85,9 @@ internal readonly record struct PeerSettings(
                         break;
                     case SettingKey.HostId:
                         settings = settings with { HostId = ReadLimit(ref reader, 0) };
+                        break;
+                    case SettingKey.SendsAccepted:
+                        settings = settings with { SendsAccepted = ReadLimit(ref reader, 0) != 0 };
                         break;
                     default:
                         reader.Skip(new SerializationContext());

@@ -47,6 +47,7 @@ internal static class SettingKey
     public const int MaxLanes = 5;
     public const int Decompresses = 6;
     public const int HostId = 7;
+    public const int SendsAccepted = 8;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

@@ -21,6 +21,9 @@ public record ResolvedEndpoint(string Id, IPEndPoint Address)
     /// <summary>The id that the server's certificate must have if it names one, such as a member's node id; null doesn't check it.</summary>
     public string? ServerId { get; init; }
 
+    /// <summary>Identifies the server across restarts, so that it keeps its affinity keys; null uses <see cref="Id"/>.</summary>
+    internal string? LastingId { get; init; }
+
     /// <summary>Properties that the server reports, such as <c>zone=eu-1</c> or <c>capacity=4</c>.</summary>
     public FrozenDictionary<string, string> Tags { get; init; } = FrozenDictionary<string, string>.Empty;
 
@@ -55,6 +58,6 @@ public enum ResolvedState
     /// <summary>Shutting down. Gets no new calls.</summary>
     Draining,
 
-    /// <summary>Failed. Its connections are closed immediately, so that the calls in flight can be retried on other servers.</summary>
+    /// <summary>Failed. Calls in flight that can move go to other servers immediately. The others stay while the connection lasts.</summary>
     Failed,
 }

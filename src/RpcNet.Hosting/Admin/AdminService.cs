@@ -124,7 +124,7 @@ internal sealed class AdminService(
         {
             using var use = registry.Value.Use(worker);
             return Record(
-                await RpcContracts.Get<IMemberService>().CreateClient(use.Subchannel).WithTimeout(ActionTimeout).ApplyAsync(action, cancellationToken).ConfigureAwait(false),
+                await use.CreateClient<IMemberService>().WithTimeout(ActionTimeout).ApplyAsync(action, cancellationToken).ConfigureAwait(false),
                 action.By);
         }
         catch (RpcFaultException e) when (e.Status is RpcStatusCode.Unimplemented or RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded

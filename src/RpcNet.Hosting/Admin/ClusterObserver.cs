@@ -215,7 +215,7 @@ internal sealed class ClusterObserver(
         using var use = registry.Value.Use(worker);
         var wasConnected = use.Subchannel.IsConnected;
         var started = time.GetTimestamp();
-        var report = await RpcContracts.Get<IMemberService>().CreateClient(use.Subchannel).WithTimeout(AnswerTimeout)
+        var report = await use.CreateClient<IMemberService>().WithTimeout(AnswerTimeout)
             .ReportAsync(request, cancellationToken).ConfigureAwait(false);
         member.RoundTrip = wasConnected ? time.GetElapsedTime(started) : member.RoundTrip;
         return report;

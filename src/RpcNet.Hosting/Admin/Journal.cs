@@ -89,15 +89,15 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
     private void OnRouted(RpcEndpointChange change)
     {
         var worker = (Worker)change.Endpoint;
-        var (name, health) = (node.Value.Local.Name, worker.Health);
-        if (change.State == RpcEndpointState.Ejected)
+        var name = node.Value.Local.Name;
+        if (change.State == RpcEndpointState.Ejected && worker.Ejection is { } ejection)
         {
-            var pause = time.GetElapsedTime(time.GetTimestamp(), health.EjectedUntil);
-            _ejections[worker.Id.Value] = new Ejection { Member = worker.Id.Value, Reason = health.EjectedBecause, Until = time.GetUtcNow() + pause };
+            var pause = time.GetElapsedTime(time.GetTimestamp(), ejection.Until);
+            _ejections[worker.Id.Value] = new Ejection { Member = worker.Id.Value, Reason = ejection.Reason, Until = time.GetUtcNow() + pause };
             Add(
                 AdminEventKind.Ejected,
                 worker.Id,
-                string.Create(CultureInfo.InvariantCulture, $"{name} sends no calls to {worker.Label} for {pause.TotalSeconds:0} s: {health.EjectedBecause}"));
+                string.Create(CultureInfo.InvariantCulture, $"{name} sends no calls to {worker.Label} for {pause.TotalSeconds:0} s: {ejection.Reason}"));
         }
         else if (_ejections.TryRemove(worker.Id.Value, out _) && change.State is RpcEndpointState.Ready or RpcEndpointState.Suspect)
         {

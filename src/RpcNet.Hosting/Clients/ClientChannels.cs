@@ -114,12 +114,15 @@ internal sealed class ClientChannels(
             "" => RpcTarget.Parse(text.Value),
             TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections),
             TargetText.Director => DirectorTarget.Create(
-                text.Directors, text.Tags, transport, director => Options(director, client, name, isMember: false, isFiltered: false), loggers, time),
+                text.Directors, text.Tags, transport, director => Options(director, ForDirectors(client), name, isMember: false), loggers, time),
             _ => services.GetServices<IRpcTargetProvider>()
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };
         return new RpcChannel(transport, Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director), loggers, time);
     }
+
+    /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>
+    private static RpcClientOptions ForDirectors(RpcClientOptions client) => new() { TargetHost = client.TargetHost, ConnectTimeout = client.ConnectTimeout };
 
     private IEnumerable<string> Schemes() => services.GetServices<IRpcTargetProvider>().Select(static p => p.Scheme);
 
@@ -128,9 +131,8 @@ internal sealed class ClientChannels(
     /// <param name="name">The client's name, for its certificates; null uses those of the process.</param>
     /// <param name="isMember">Whether the servers are members of the cluster, whose certificates may all have the same name.</param>
     /// <param name="isReported">Whether a director reports the members.</param>
-    /// <param name="isFiltered">Whether the client's filters run around the calls.</param>
     private RpcChannelOptions Options(
-        RpcTarget target, RpcClientOptions client, string? name, bool isMember, bool isReported = false, bool isFiltered = true) => new()
+        RpcTarget target, RpcClientOptions client, string? name, bool isMember, bool isReported = false) => new()
     {
         Target = target,
         Tls = new TlsClientOptions
@@ -155,9 +157,10 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
+        Zone = settings.Options.Cluster.Tags.TryGetValue("zone", out var zone) ? zone : null,
         Retries = client.Retries,
         Serializer = client.GetSerializer(),
-        Filters = isFiltered ? [.. client.Filters.Select(make => make(services))] : [],
+        Filters = [.. client.Filters.Select(make => make(services))],
         Services = services,
         Host = registration.HasServer || registration.Servers.Count > 0 ? host : LocalHost.Current,
     };

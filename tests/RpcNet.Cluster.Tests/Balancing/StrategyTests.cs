@@ -214,7 +214,7 @@ public sealed class StrategyTests : RegistryFixture
         var bad = registry.Workers[2];
         for (var i = 0; i < 5; i++)
         {
-            registry.Endpoints.Record(bad, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
+            registry.Endpoints.All.Record(bad, kind: this, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
         }
 
         Assert.Equal(RpcEndpointState.Ejected, bad.State);
@@ -252,7 +252,7 @@ public sealed class StrategyTests : RegistryFixture
         {
             for (var i = 0; i < 5; i++)
             {
-                registry.Endpoints.Record(bad, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
+                registry.Endpoints.All.Record(bad, kind: this, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
             }
         }
     }
@@ -266,7 +266,7 @@ public sealed class StrategyTests : RegistryFixture
         {
             for (var i = 0; i < 20; i++)
             {
-                registry.Endpoints.Record(worker, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
+                registry.Endpoints.All.Record(worker, kind: this, TimeSpan.FromMilliseconds(1), CallOutcome.Failed);
             }
         }
 
@@ -282,7 +282,7 @@ public sealed class StrategyTests : RegistryFixture
         {
             foreach (var worker in registry.Workers)
             {
-                registry.Endpoints.Record(worker, TimeSpan.FromMilliseconds(5), worker.Id.Value != "w0001" || i % 10 != 0 ? CallOutcome.Answered : CallOutcome.Failed);
+                registry.Endpoints.All.Record(worker, kind: this, TimeSpan.FromMilliseconds(5), worker.Id.Value != "w0001" || i % 10 != 0 ? CallOutcome.Answered : CallOutcome.Failed);
             }
         }
 
@@ -300,7 +300,7 @@ public sealed class StrategyTests : RegistryFixture
         {
             foreach (var worker in registry.Workers)
             {
-                registry.Endpoints.Record(worker, TimeSpan.FromMilliseconds(worker.Id.Value == "w0001" ? 100 : 5 + i), CallOutcome.Answered);
+                registry.Endpoints.All.Record(worker, kind: this, TimeSpan.FromMilliseconds(worker.Id.Value == "w0001" ? 100 : 5 + i), CallOutcome.Answered);
             }
         }
 

@@ -114,19 +114,25 @@ public sealed class ClusterClientEndToEndTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Failure_SeenByMembership_CallsInFlightSayWhichWorkerAndWhy()
+    public async Task Failure_SeenByMembership_CallsThatCanMoveDoAndTheOthersStay()
     {
-        var node = (await StartNodesAsync(1))[0];
-        node.Handler = static (_, token) => new ValueTask(Task.Delay(Timeout.Infinite, token));
+        var nodes = await StartNodesAsync(2);
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        nodes[0].Handler = (_, token) => new ValueTask(gate.Task.WaitAsync(token));
         await _registry.StartAsync(Token);
-        var call = Channel(_caller, _registry).CreateClient<IWork>().WriteAsync(1, Token).AsTask();
-        await Eventually.HoldsAsync(() => node.Executed.Count == 1, "the call");
+        var work = Channel(_caller, _registry).CreateClient<IWork>();
+        using var other = _registry.Select(exclude: _registry.Workers[0]);
+        await Eventually.HoldsAsync(() => other.Worker.HasReported, "the connection");
+        _registry.ReportFailure(other.Worker, "so that both calls go to the first");
+        await Eventually.HoldsAsync(() => _registry.Workers[0].HasReported, "the connection");
+        var (read, write) = (work.ReadAsync(1, Token).AsTask(), work.WriteAsync(2, Token).AsTask());
+        await Eventually.HoldsAsync(() => nodes[0].Executed.Count == 2, "the calls");
 
-        _membership.Fail(node.Member());
+        _membership.Fail(nodes[0].Member());
 
-        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => call);
-        Assert.Equal((RpcStatusCode.Unavailable, true), (fault.Status, fault.MayHaveExecuted));
-        Assert.Equal($"The connection to {node.EndPoint} was closed: n0 was removed because it failed.", fault.Message);
+        Assert.Equal("n1", await read.WaitAsync(TimeSpan.FromSeconds(30), Token));
+        gate.SetResult();
+        Assert.Equal("n0", await write);
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public class ClusterClientTests
     {
         await using var workers = await FakeWorkers.StartAsync(
             10,
-            static (worker, _, _, _) => worker[^1] % 2 == 0 ? throw FakeWorkers.Lost(mayHaveExecuted: true) : new(worker),
+            static (worker, _, _, _) => worker[^1] % 2 == 0 ? throw FakeWorkers.Unavailable() : new(worker),
             static o => o.FailuresBeforeEjection = 0);
         const int Count = 20_000;
         var failed = 0;
@@ -122,7 +122,7 @@ public class ClusterClientTests
     public async Task Unary_HalfOfTheWorkersBreakCallsAndOutliersAreEjected_NearlyAllCallsSucceed()
     {
         await using var workers = await FakeWorkers.StartAsync(
-            10, static (worker, _, _, _) => worker[^1] % 2 == 0 ? throw FakeWorkers.Lost(mayHaveExecuted: true) : new(worker));
+            10, static (worker, _, _, _) => worker[^1] % 2 == 0 ? throw FakeWorkers.Unavailable() : new(worker));
         const int Count = 5_000;
         var failed = 0;
 
@@ -277,7 +277,7 @@ public class ClusterClientTests
             async () => await workers.WriteAsync(options: new RpcCallOptions { Timeout = TimeSpan.FromSeconds(3.5) }));
 
         Assert.Equal(4, workers.Calls.Count);
-        Assert.Equal(TimeSpan.FromSeconds(0.5), workers.LastOptions?.Timeout);
+        Assert.Equal(TimeSpan.FromSeconds(0.5), workers.LastTimeout);
         Assert.Contains(error.Status, new[] { RpcStatusCode.DeadlineExceeded, RpcStatusCode.Unavailable });
     }
 
@@ -292,7 +292,6 @@ public class ClusterClientTests
         workers.Membership.JoinMany(1);
 
         Assert.Equal("w0000", await call);
-        Assert.False(workers.LastOptions?.WaitForReady);
     }
 
     [Fact]
@@ -354,7 +353,7 @@ public class ClusterClientTests
     public async Task Stream_ThatSaysHowToResume_SharesTheBudgetOfRetries()
     {
         await using var workers = await FakeWorkers.StartAsync(
-            3, static (worker, _, i, _) => i < 1 ? new(worker) : throw FakeWorkers.Lost(mayHaveExecuted: true), client: o => o.Budget = 0);
+            3, static (worker, _, i, _) => i < 1 ? new(worker) : throw FakeWorkers.Unavailable(), client: o => o.Budget = 0);
 
         var count = 0;
         var error = await Assert.ThrowsAsync<RpcFaultException>(async () =>
@@ -367,7 +366,7 @@ public class ClusterClientTests
 
         // Ten retries are free.
         Assert.Equal(11, count);
-        Assert.Contains("failed after 11 items", error.Message, StringComparison.Ordinal);
+        Assert.Contains("the database is down", error.Message, StringComparison.Ordinal);
         workers.AssertNothingInFlight();
     }
 

@@ -39,7 +39,7 @@ internal sealed class FakeWorkers : IAsyncDisposable
     private FakeWorkers(TimeProvider time, RpcBalancingOptions options, RpcRetryOptions client, ILoggerFactory? loggers)
     {
         Time = time;
-        _pool = new SubchannelPool(endpoint => new FakeSubchannel(this, endpoint.Address), time, NullLogger.Instance);
+        _pool = new SubchannelPool((endpoint, _) => new FakeSubchannel(this, endpoint.Address), time, NullLogger.Instance);
         Registry = new WorkerRegistry(Membership, _pool, options, loggers, time, seed: 1);
         ClientOptions = client;
     }
@@ -55,12 +55,12 @@ internal sealed class FakeWorkers : IAsyncDisposable
 
     public RpcRetryOptions ClientOptions { get; }
 
-    public CallRouter Client { get; private set; } = null!;
+    public RpcChannel Client { get; private set; } = null!;
 
     /// <summary>The workers' names in the order in which calls reached them.</summary>
     public ConcurrentQueue<string> Calls { get; } = new();
 
-    public RpcCallOptions? LastOptions { get; private set; }
+    public TimeSpan? LastTimeout { get; private set; }
 
     public Handler Answer { get; set; } = static (worker, _, _, _) => new(worker);
 
@@ -79,13 +79,15 @@ internal sealed class FakeWorkers : IAsyncDisposable
         workers.Answer = answer ?? workers.Answer;
         workers.Membership.JoinMany(count);
         await workers.Registry.StartAsync(TestContext.Current.CancellationToken);
-        workers.Client = new CallRouter(
-            workers.Registry.GetSelector(null), workers._pool, clientOptions, defaultTimeout: null, (loggers ?? NullLoggerFactory.Instance).CreateLogger("calls"));
+        workers.Client = workers.CreateChannel(loggers);
         return workers;
     }
 
     public static RpcFaultException Lost(bool mayHaveExecuted) =>
-        new(RpcStatusCode.Unavailable, "the connection was lost") { MayHaveExecuted = mayHaveExecuted };
+        mayHaveExecuted ? Framing.Faults.Unavailable("the connection was lost", mayHaveExecuted) : Framing.Faults.Unreachable("the connection was lost");
+
+    /// <summary>What a handler answers when something that it needs is down.</summary>
+    public static RpcFaultException Unavailable() => new(RpcStatusCode.Unavailable, "the database is down");
 
     public ValueTask<string> ReadAsync(int request = 0, RpcCallOptions? options = null, CancellationToken? token = null) =>
         Client.InvokeUnaryAsync(Read, request, options, token ?? TestContext.Current.CancellationToken);
@@ -93,10 +95,11 @@ internal sealed class FakeWorkers : IAsyncDisposable
     public ValueTask<string> WriteAsync(int request = 0, RpcCallOptions? options = null, CancellationToken? token = null) =>
         Client.InvokeUnaryAsync(Write, request, options, token ?? TestContext.Current.CancellationToken);
 
-    /// <summary>A channel to the workers, for what only a channel does.</summary>
-    public RpcChannel CreateChannel() => new(
+    /// <summary>A channel to the workers.</summary>
+    public RpcChannel CreateChannel(ILoggerFactory? loggers = null) => new(
         new InMemoryNetwork().CreateTransport("caller"),
-        new RpcChannelOptions { Target = Registry.Target(), Tls = new TlsClientOptions { ValidateServer = static _ => null } });
+        new RpcChannelOptions { Target = Registry.Target(), Tls = new TlsClientOptions { ValidateServer = static _ => null }, Retries = ClientOptions },
+        loggers);
 
     public void AssertNothingInFlight() => Assert.All(Registry.Workers, static w => Assert.Equal(0, w.InFlight));
 
@@ -106,24 +109,18 @@ internal sealed class FakeWorkers : IAsyncDisposable
         await _pool.DisposeAsync();
     }
 
-    private sealed class FakeSubchannel(FakeWorkers owner, IPEndPoint address) : Subchannel
+    private sealed class FakeSubchannel(FakeWorkers owner, IPEndPoint address) : StubSubchannel
     {
         private readonly string _name = $"w{address.Port - 10_000:0000}";
 
-        public override bool IsConnected => true;
-
-        public override ValueTask ConnectAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
-
-        public override ValueTask CloseAsync(string? reason) => ValueTask.CompletedTask;
-
         public override async ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
-            RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken)
+            RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
         {
             owner.Calls.Enqueue(_name);
-            owner.LastOptions = options;
+            owner.LastTimeout = timeout;
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            using var timer = options?.Timeout is { } timeout
-                ? owner.Time.CreateTimer(static s => ((CancellationTokenSource)s!).Cancel(), deadline, timeout, Timeout.InfiniteTimeSpan)
+            using var timer = timeout is { } limit
+                ? owner.Time.CreateTimer(static s => ((CancellationTokenSource)s!).Cancel(), deadline, limit < TimeSpan.Zero ? TimeSpan.Zero : limit, Timeout.InfiniteTimeSpan)
                 : null;
             try
             {
@@ -140,7 +137,8 @@ internal sealed class FakeWorkers : IAsyncDisposable
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             TRequest request,
             IAsyncEnumerable<TInput> input,
-            RpcCallOptions? options,
+            CallSetup setup,
+            TimeSpan? timeout,
             CancellationToken cancellationToken)
         {
             owner.Calls.Enqueue(_name);
@@ -161,7 +159,8 @@ internal sealed class FakeWorkers : IAsyncDisposable
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             TRequest request,
             IAsyncEnumerable<TInput>? input,
-            RpcCallOptions? options,
+            CallSetup setup,
+            TimeSpan? timeout,
             CancellationToken cancellationToken) =>
             method.ServiceName == "rpcnet.Load"
                 ? throw new RpcFaultException(RpcStatusCode.Unimplemented, "no load") { MayHaveExecuted = false }

@@ -56,10 +56,10 @@ public sealed class RoutingDecisionTests : IDisposable
     }
 
     [Fact]
-    public async Task LostInTheMiddle_IsRetriedUntilTheBudgetRefuses()
+    public async Task Unavailable_IsRetriedUntilTheBudgetRefuses()
     {
         await using var workers = await StartAsync(3, client: static o => (o.Budget, o.MaxAttempts) = (0, 2));
-        workers.Answer = static (_, _, _, _) => throw FakeWorkers.Lost(mayHaveExecuted: true);
+        workers.Answer = static (_, _, _, _) => throw FakeWorkers.Unavailable();
 
         // Ten retries are free.
         for (var i = 0; i < 11; i++)

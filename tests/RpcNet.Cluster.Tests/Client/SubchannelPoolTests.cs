@@ -12,7 +12,7 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly FakeMembership _membership = new();
-    private readonly ConcurrentQueue<CountingSubchannel> _made = new();
+    private readonly ConcurrentQueue<StubSubchannel> _made = new();
     private SubchannelPool? _pool;
     private WorkerRegistry? _registry;
 
@@ -38,7 +38,7 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Leave_CallWithoutEnd_ClosesAfterTheDrainTimeout()
+    public async Task Leave_CallWithoutEnd_ClosesWithThePool()
     {
         await StartAsync();
         var a = _membership.Join("a", 1);
@@ -47,19 +47,14 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
         _membership.Leave(a);
         await Eventually.HoldsAsync(() => _pool.Count == 0, "the retirement");
 
-        _time.Advance(TimeSpan.FromSeconds(29));
+        _time.Advance(TimeSpan.FromHours(1));
         Assert.False(_made.Single().IsClosed);
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                return _made.Single().IsClosed;
-            },
-            "the close at the timeout");
+        await _pool.DisposeAsync();
+        Assert.True(_made.Single().IsClosed);
     }
 
     [Fact]
-    public async Task Failure_CallInProgress_ClosesAtOnce()
+    public async Task Failure_CallInProgress_IsAskedToMove()
     {
         await StartAsync();
         var a = _membership.Join("a", 1);
@@ -68,8 +63,9 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
 
         _membership.Fail(a);
 
-        await Eventually.HoldsAsync(() => _made.Single().IsClosed, "the close in the middle of the call");
-        Assert.Equal("a was removed because it failed", _made.Single().CloseReason);
+        await Eventually.HoldsAsync(() => _made.Single().RecallReason is not null, "the recall");
+        Assert.False(_made.Single().IsClosed);
+        Assert.Equal("a was removed because it failed", _made.Single().RecallReason);
     }
 
     [Fact]
@@ -123,9 +119,9 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     private async Task StartAsync()
     {
         _pool = new SubchannelPool(
-            _ =>
+            (_, _) =>
             {
-                var subchannel = new CountingSubchannel();
+                var subchannel = new StubSubchannel();
                 _made.Enqueue(subchannel);
                 return subchannel;
             },
@@ -133,43 +129,5 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
             NullLogger.Instance);
         _registry = new WorkerRegistry(_membership, _pool, balancing: null, loggerFactory: null, _time, seed: 1);
         await _registry.StartAsync(Token);
-    }
-
-    private sealed class CountingSubchannel : Subchannel
-    {
-        private volatile bool _closed;
-
-        public bool IsClosed => _closed;
-
-        public string? CloseReason { get; private set; }
-
-        public override bool IsConnected => true;
-
-        public override ValueTask ConnectAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
-
-        public override ValueTask CloseAsync(string? reason)
-        {
-            CloseReason = reason;
-            _closed = true;
-            return ValueTask.CompletedTask;
-        }
-
-        public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
-            RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
-            RpcStreamingMethod<TRequest, TInput, TOutput> method,
-            TRequest request,
-            IAsyncEnumerable<TInput> input,
-            RpcCallOptions? options,
-            CancellationToken cancellationToken) => throw new NotSupportedException();
-
-        public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
-            RpcStreamingMethod<TRequest, TInput, TOutput> method,
-            TRequest request,
-            IAsyncEnumerable<TInput>? input,
-            RpcCallOptions? options,
-            CancellationToken cancellationToken) => throw new NotSupportedException();
     }
 }

@@ -59,8 +59,8 @@ public sealed class DirectorTests
 
         await nodes.AdvanceAsync(TimeSpan.FromSeconds(100));
 
-        // Each of the two directors, and each time a reason of its own.
-        Assert.InRange(log.Lines.Count(static line => line.Id == 4005), 6, 8);
+        Assert.InRange(log.Lines.Count(static line => line.Id == 4005), 3, 4);
+        Assert.All(log.Lines.Where(static line => line.Id == 4005), static line => Assert.Matches("remain in use: .*127.0.0.99.*127.0.0.98", line.Text));
         await stop.CancelAsync();
         await nodes.AdvanceUntilAsync(() => call.IsCompleted, TimeSpan.FromSeconds(5));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);

@@ -52,10 +52,10 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public async Task Deadline_WouldPassInThePause_FailsAtOnce()
+    public async Task Deadline_PassesInThePause_IsDeadlineExceeded()
     {
-        var attempts = 0;
-        await using var fixture = await RpcFixture.StartAsync(time: new FakeTimeProvider());
+        var (attempts, time) = (0, new FakeTimeProvider());
+        await using var fixture = await RpcFixture.StartAsync(time: time);
         var channel = await ConnectAsync(fixture, 
             new RpcRetryOptions(),
             _ =>
@@ -64,10 +64,11 @@ public sealed class RetryTests
                 throw new RpcFaultException(RpcStatusCode.Unavailable, "gone");
             });
 
-        var fault = await Eventually.Fault(
-            channel.InvokeUnaryAsync(Idempotent, default, new RpcCallOptions { Timeout = TimeSpan.FromMilliseconds(30) }, default));
+        var call = channel.InvokeUnaryAsync(Idempotent, default, new RpcCallOptions { Timeout = TimeSpan.FromMilliseconds(30) }, default);
+        time.Advance(TimeSpan.FromMilliseconds(30));
+        var fault = await Eventually.Fault(call);
 
-        Assert.Equal((RpcStatusCode.Unavailable, 1), (fault.Status, attempts));
+        Assert.Equal((RpcStatusCode.DeadlineExceeded, 1), (fault.Status, attempts));
     }
 
     [Fact]

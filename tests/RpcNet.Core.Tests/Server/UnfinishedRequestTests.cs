@@ -135,7 +135,7 @@ public sealed class UnfinishedRequestTests
         }
 
         var fault = (await answer)!.Value;
-        Assert.Equal((FrameFlags.NotExecuted, (uint)RpcStatusCode.ResourceExhausted), (fault.Header.Flags, fault.Header.Argument));
+        Assert.Equal((FrameFlags.NotExecuted | FrameFlags.SendLater, (uint)RpcStatusCode.ResourceExhausted), (fault.Header.Flags, fault.Header.Argument));
         Assert.True(fixture.Server.Arriving.ReservedBytes > 0);
     }
 

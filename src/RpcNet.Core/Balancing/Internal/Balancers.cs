@@ -121,7 +121,7 @@ internal sealed class PeakEwmaBalancer(RandomSource random, TimeProvider time) :
     /// </summary>
     private const double Unmeasured = 1e6;
 
-    private readonly double _ticksOfTau = EndpointHealth.LatencyDecay.TotalSeconds * time.TimestampFrequency;
+    private readonly double _ticksOfTau = PeakEwma.Decay.TotalSeconds * time.TimestampFrequency;
 
     public int Select(EndpointSet candidates, in SelectionRequest request)
     {
@@ -138,7 +138,7 @@ internal sealed class PeakEwmaBalancer(RandomSource random, TimeProvider time) :
     private double Cost(RpcEndpoint endpoint, long now)
     {
         var load = Math.Max(0, endpoint.Load);
-        var latency = endpoint.Health.Ewma.Read(now, _ticksOfTau);
+        var latency = endpoint.Ewma.Read(now, _ticksOfTau);
         return latency == 0
             ? load == 0 ? 0 : Unmeasured + load
             : latency * (load + 1) / endpoint.Capacity;

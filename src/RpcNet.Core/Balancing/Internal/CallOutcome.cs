@@ -12,6 +12,9 @@ internal enum CallOutcome
     /// </summary>
     Refused,
 
-    /// <summary>The endpoint failed.</summary>
+    /// <summary>The endpoint answered with an error, or too late. It's at fault only if the others do better with the same method.</summary>
+    Error,
+
+    /// <summary>The endpoint failed, whatever the call was: it can't be reached, or its connection was lost.</summary>
     Failed,
 }

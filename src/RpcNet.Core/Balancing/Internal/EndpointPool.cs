@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Diagnostics;
@@ -7,12 +7,12 @@ using RpcNet.Resolvers;
 namespace RpcNet.Balancing;
 
 /// <summary>
-/// The endpoints of a target. Follows a resolver, tracks each endpoint's state and health, and ejects endpoints that fail.
+/// The endpoints that a resolver lists, with their states and loads. Each target that uses some of them has a <see cref="TargetHealth"/>.
 /// </summary>
 /// <remarks>
 /// All members may be called concurrently. Selectors can be used before the first list has arrived, when they're empty, and after disposal.
 /// </remarks>
-internal sealed partial class EndpointPool : IAsyncDisposable
+internal sealed class EndpointPool : IAsyncDisposable
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
@@ -22,12 +22,11 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     private readonly Func<ResolvedEndpoint, RpcEndpoint> _create;
     private readonly Func<string?> _localZone;
     private readonly ILogger _logger;
-    private readonly OutlierDetector _outliers = new();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, RpcEndpoint> _endpoints = new(StringComparer.Ordinal);
     private readonly ResolverLoop _resolution;
     private readonly ITimer _timer;
-    private ImmutableArray<EndpointSelector> _selectors = [];
+    private readonly List<TargetHealth> _targets;
     private Task? _disposal;
 
     /// <param name="name">The target's name in errors and logs.</param>
@@ -53,6 +52,8 @@ internal sealed partial class EndpointPool : IAsyncDisposable
         _logger = logger;
         _create = create ?? (static resolved => new RpcEndpoint(resolved));
         _localZone = localZone ?? (static () => null);
+        All = new TargetHealth(this, name, filter: null, options, logger);
+        _targets = [All];
         _resolution = new ResolverLoop(this, logger);
         _timer = time.CreateTimer(static pool => ((EndpointPool)pool!).OnTick(), this, TickInterval, TickInterval);
     }
@@ -76,6 +77,15 @@ internal sealed partial class EndpointPool : IAsyncDisposable
 
     public RpcBalancingOptions Options { get; }
 
+    /// <summary>The target that has all endpoints.</summary>
+    public TargetHealth All { get; }
+
+    /// <summary>Whether the pool has one address that never changes. Then there's nothing to compare, and no choice to report.</summary>
+    public bool IsFixed { get; private set; }
+
+    /// <summary>See <see cref="IRpcResolver.WatchesHealth"/>.</summary>
+    public bool WatchesHealth => _resolution.Resolver is { WatchesHealth: true };
+
     public TimeProvider Time { get; }
 
     public RandomSource Random { get; }
@@ -87,7 +97,7 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     public Task Attempted => _resolution.Attempted;
 
     /// <summary>Whether anyone listens to selections.</summary>
-    public bool SelectionsAreObserved => DecisionMade is not null || RoutingMetrics.Selections.Enabled;
+    public bool SelectionsAreObserved => !IsFixed && (DecisionMade is not null || RoutingMetrics.Selections.Enabled);
 
     /// <summary>The number of endpoints.</summary>
     public int Count
@@ -107,6 +117,17 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     public void Follow(IRpcResolver resolver, Func<RpcEndpoint, bool> isConnected) =>
         _resolution.Follow(resolver, id => Find(id) is { } endpoint && isConnected(endpoint));
 
+    /// <summary>Lists one address for good, instead of following a resolver.</summary>
+    public void Fix(IPEndPoint address)
+    {
+        IsFixed = true;
+        _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        Apply([new ResolvedEndpoint(address.ToString(), address)]);
+    }
+
+    /// <summary>Asks the resolver to look again soon, because the list seems to be outdated.</summary>
+    public void Refresh() => _resolution.Resolver?.Refresh();
+
     /// <summary>Starts to resolve endpoints, unless already started.</summary>
     public void Start() => _resolution.Start();
 
@@ -118,17 +139,52 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     public EndpointSelector CreateSelector(
         string name, Func<RpcEndpoint, bool>? filter = null, RpcBalancingOptions? balancing = null, bool keep = true)
     {
-        var selector = new EndpointSelector(this, name, filter, Balancers.Create(balancing ?? Options, Random, Time, _localZone));
+        var options = balancing?.Over(Options) ?? Options;
+        var balancer = Balancers.Create(options, Random, Time, _localZone);
         lock (_gate)
         {
-            selector.Rebuild(_endpoints.Values);
-            if (keep)
+            var target = filter is null && balancing is null ? All : _targets.Find(t => t.Name == name && t.Options == options);
+            if (target is null)
             {
-                _selectors = _selectors.Add(selector);
+                target = new TargetHealth(this, name, filter, options, _logger);
+                target.Rebuild(_endpoints.Values);
+                if (keep)
+                {
+                    _targets.Add(target);
+                }
+            }
+
+            target.Users++;
+            return new EndpointSelector(this, target, balancer);
+        }
+    }
+
+    /// <summary>Stops keeping a selector up to date.</summary>
+    public void Release(EndpointSelector selector) => Change(notices =>
+    {
+        if (--selector.Health.Users == 0 && selector.Health != All && _targets.Remove(selector.Health))
+        {
+            foreach (var endpoint in _endpoints.Values.Where(static e => e.Ejection is not null))
+            {
+                UpdateState(endpoint, "its ejection is over", notices);
+            }
+        }
+    });
+
+    /// <summary>Makes a change under the lock, then updates the targets and raises the events.</summary>
+    public void Change(Action<EndpointNotices> change)
+    {
+        var notices = new EndpointNotices();
+        lock (_gate)
+        {
+            change(notices);
+            if (notices.Any)
+            {
+                Rebuild();
             }
         }
 
-        return selector;
+        Raise(notices);
     }
 
     /// <summary>Returns the endpoint with an id, or null.</summary>
@@ -291,13 +347,16 @@ internal sealed partial class EndpointPool : IAsyncDisposable
 
     private void Upsert(ResolvedEndpoint resolved, bool isFirstList, EndpointNotices notices)
     {
-        if (_endpoints.TryGetValue(resolved.Id, out var endpoint))
+        if (_endpoints.TryGetValue(resolved.Id, out var endpoint) && !endpoint.Address.Equals(resolved.Address))
+        {
+            Remove(resolved.Id, "it has another address", failed: false, notices);
+        }
+        else if (endpoint is not null)
         {
             if (!Equals(endpoint.Resolved, resolved))
             {
                 endpoint.Update(resolved);
                 UpdateState(endpoint, reason: null, notices);
-                notices.Any = true;
                 if (resolved.Load is { } load)
                 {
                     TakeReport(endpoint, load, notices);
@@ -308,12 +367,8 @@ internal sealed partial class EndpointPool : IAsyncDisposable
         }
 
         endpoint = _create(resolved);
-        endpoint.SetState(StateOf(endpoint));
-        if (!isFirstList && Options.SlowStart > TimeSpan.Zero)
-        {
-            endpoint.SetWarming(true, Time.GetTimestamp());
-        }
-
+        endpoint.SetState(StateOf(endpoint), ejection: null);
+        endpoint.ReadySince = isFirstList ? null : Time.GetTimestamp();
         _endpoints[resolved.Id] = endpoint;
         notices.Add(endpoint);
         if (resolved.Load is { } report)
@@ -326,19 +381,26 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     {
         if (_endpoints.Remove(id, out var endpoint))
         {
-            _outliers.Forget(endpoint);
-            endpoint.SetState(RpcEndpointState.Gone);
+            endpoint.SetState(RpcEndpointState.Gone, ejection: null);
             notices.Remove(endpoint, reason, failed);
         }
     }
 
-    private void UpdateState(RpcEndpoint endpoint, string? reason, EndpointNotices notices)
+    /// <summary>Derives an endpoint's state again. Called under the lock.</summary>
+    public void UpdateState(RpcEndpoint endpoint, string? reason, EndpointNotices notices)
     {
-        var state = StateOf(endpoint);
-        if (state != endpoint.State)
+        var before = endpoint.State;
+        if (before == RpcEndpointState.Gone)
         {
-            endpoint.SetState(state);
-            notices.Change(endpoint, state, reason);
+            return;
+        }
+
+        notices.Any = true;
+        endpoint.SetState(StateOf(endpoint), _targets.Select(t => t.EjectionOf(endpoint)).MaxBy(static e => e?.Until));
+        if (endpoint.State != before)
+        {
+            endpoint.ReadySince = before == RpcEndpointState.Starting ? Time.GetTimestamp() : endpoint.ReadySince;
+            notices.Change(endpoint, endpoint.State, reason);
         }
     }
 
@@ -348,7 +410,6 @@ internal sealed partial class EndpointPool : IAsyncDisposable
         _ when HasFlag(endpoint, "draining") => RpcEndpointState.Draining,
         { ReportedState: ResolvedState.Starting } or { Resolved.State: ResolvedState.Starting } => RpcEndpointState.Starting,
         _ when HasFlag(endpoint, "starting") => RpcEndpointState.Starting,
-        { Health.IsEjected: true } => RpcEndpointState.Ejected,
         { Resolved.State: ResolvedState.Suspect } => RpcEndpointState.Suspect,
         _ => RpcEndpointState.Ready,
     };
@@ -356,11 +417,13 @@ internal sealed partial class EndpointPool : IAsyncDisposable
     private static bool HasFlag(RpcEndpoint endpoint, string tag) =>
         endpoint.Tags.TryGetValue(tag, out var value) && !string.Equals(value, "false", StringComparison.OrdinalIgnoreCase);
 
+    private void OnTick() => Change(notices => _targets.ForEach(target => target.Tick(notices)));
+
     private void Rebuild()
     {
-        foreach (var selector in _selectors)
+        foreach (var target in _targets)
         {
-            selector.Rebuild(_endpoints.Values);
+            target.Rebuild(_endpoints.Values);
         }
     }
 
@@ -392,7 +455,7 @@ internal sealed partial class EndpointPool : IAsyncDisposable
         }
     }
 
-    private ILogger LoggerFor(RpcEndpoint endpoint) => endpoint.IsLogged ? _logger : NullLogger.Instance;
+    private ILogger LoggerFor(RpcEndpoint endpoint) => endpoint.IsLogged && !IsFixed ? _logger : NullLogger.Instance;
 
     private async Task StopAsync()
     {

@@ -1,18 +1,27 @@
+using System.Collections.Concurrent;
+
 namespace RpcNet.Balancing;
 
 /// <summary>An endpoint to eject, and why.</summary>
-internal readonly record struct Outlier(RpcEndpoint Endpoint, string Reason, bool IsSlow);
+internal readonly record struct Outlier(RpcEndpoint Endpoint, string Reason, EjectionCause Cause);
 
 /// <summary>
-/// Compares each endpoint with the others. An endpoint isn't part of the group that it's compared with, so three endpoints are enough.
+/// Compares how a target's endpoints do with one method, over the same time. So an error that all of them give, or a method that is slow
+/// everywhere, makes none an outlier.
 /// </summary>
 internal sealed class OutlierDetector
 {
-    /// <summary>The calls an endpoint needs before its share of failures is compared.</summary>
+    /// <summary>The calls that endpoints need on average before their shares of failures are compared.</summary>
     private const int MinCalls = 50;
 
-    /// <summary>An endpoint is ejected when its share of failures exceeds the others' by this much and by three standard deviations.</summary>
+    /// <summary>An endpoint is ejected when its share of failures exceeds the others' by this much, and significantly.</summary>
     private const double ExcessFailureShare = 0.05;
+
+    /// <summary>Standard deviations. Endpoints are compared every second, so three would be reached by chance every few minutes.</summary>
+    private const double Significance = 5;
+
+    /// <summary>A window stays open up to this many calls for each endpoint while a difference isn't significant yet.</summary>
+    private const int MaxCalls = 2000;
 
     /// <summary>An endpoint is slow when its calls take this many times the median of the others, and at least 10 ms more.</summary>
     private const double SlowFactor = 5;
@@ -33,101 +42,136 @@ internal sealed class OutlierDetector
 
     private static readonly TimeSpan MinSlowness = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<RpcEndpoint, CallCounts> _lastCounts = [];
+    private readonly ConcurrentDictionary<RpcEndpoint, CallStatistics> _statistics = new(ReferenceEqualityComparer.Instance);
+    private long _errors;
 
-    /// <summary>Ends an interval: reads the endpoints' counts and returns the outliers. The caller serializes access.</summary>
-    public List<Outlier> Evaluate(IReadOnlyCollection<RpcEndpoint> endpoints)
+    /// <summary>Counts a call between two timestamps, and returns its endpoint's statistics.</summary>
+    public CallStatistics Record(RpcEndpoint endpoint, CallOutcome outcome, string? affinityKey, long startedAt, long now)
+    {
+        var errors = outcome == CallOutcome.Answered ? Volatile.Read(ref _errors) : Interlocked.Increment(ref _errors);
+        var statistics = _statistics.GetOrAdd(endpoint, static _ => new CallStatistics());
+        statistics.Record(outcome, affinityKey, new Moment(startedAt, errors), new Moment(now, errors));
+        return statistics;
+    }
+
+    /// <summary>Forgets an endpoint's calls, and starts a new window for the others.</summary>
+    public void Forget(RpcEndpoint endpoint)
+    {
+        _statistics.TryRemove(endpoint, out _);
+        StartWindow();
+    }
+
+    /// <summary>Whether at least half of the other endpoints have done well since an endpoint's errors began.</summary>
+    public bool OthersSucceed(CallStatistics failing)
+    {
+        var (succeeding, troubled) = (0, 0);
+        foreach (var (endpoint, other) in _statistics)
+        {
+            if (other != failing && endpoint.State == RpcEndpointState.Ready)
+            {
+                troubled += other.IsClean ? 0 : 1;
+                succeeding += other.IsClean && other.LastSuccessStartedAt.IsAtOrAfter(failing.FirstErrorAt) ? 1 : 0;
+            }
+        }
+
+        return succeeding > 0 && succeeding >= troubled;
+    }
+
+    /// <summary>Ends an interval and returns the outliers. The caller serializes access.</summary>
+    public List<Outlier> Evaluate()
     {
         var outliers = new List<Outlier>();
-        var fresh = TakeWindows(endpoints);
-        FindFailing(fresh, outliers);
-        FindRefusing(fresh, endpoints, outliers);
-        FindSlow(endpoints, outliers);
+        var windows = new List<(RpcEndpoint Endpoint, CallCounts Counts)>();
+        foreach (var (endpoint, statistics) in _statistics)
+        {
+            if (endpoint.State == RpcEndpointState.Gone)
+            {
+                _statistics.TryRemove(endpoint, out _);
+            }
+            else if (statistics.Counts is { Calls: >= MinComparedCalls } counts)
+            {
+                windows.Add((endpoint, counts));
+            }
+        }
+
+        var calls = windows.Count == 0 ? 0 : windows.Average(static w => w.Counts.Calls);
+        var isDecided = false;
+        if (windows.Count > 1 && calls >= MinCalls)
+        {
+            isDecided = FindFailing(windows, outliers);
+            FindRefusing(windows, outliers);
+        }
+
+        if (isDecided || calls >= MaxCalls)
+        {
+            StartWindow();
+        }
+
+        FindSlow(outliers);
         return outliers;
     }
 
-    public void Forget(RpcEndpoint endpoint) => _lastCounts.Remove(endpoint);
-
-    /// <summary>Ends the windows that have enough calls, and returns their endpoints.</summary>
-    private List<RpcEndpoint> TakeWindows(IReadOnlyCollection<RpcEndpoint> endpoints)
+    private void StartWindow()
     {
-        var fresh = new List<RpcEndpoint>();
-        foreach (var endpoint in endpoints)
+        foreach (var (_, statistics) in _statistics)
         {
-            var counts = endpoint.Health.TakeWindowOf(MinCalls);
-            if (counts.Calls > 0)
-            {
-                _lastCounts[endpoint] = counts;
-                fresh.Add(endpoint);
-            }
+            statistics.StartWindow();
         }
-
-        return fresh;
     }
 
-    private void FindFailing(List<RpcEndpoint> fresh, List<Outlier> outliers)
+    /// <returns>False if an endpoint fails more often than the others, but that may still be chance.</returns>
+    private static bool FindFailing(List<(RpcEndpoint Endpoint, CallCounts Counts)> windows, List<Outlier> outliers)
     {
-        if (fresh.Count == 0 || _lastCounts.Count < 2)
+        var isDecided = true;
+        var (allCalls, allFailures) = (windows.Sum(static w => (long)w.Counts.Calls), windows.Sum(static w => (long)w.Counts.Failures));
+        foreach (var (endpoint, (calls, failures, _)) in windows)
         {
-            return;
-        }
-
-        var (allCalls, allFailures) = (0L, 0L);
-        foreach (var counts in _lastCounts.Values)
-        {
-            allCalls += counts.Calls;
-            allFailures += counts.Failures;
-        }
-
-        foreach (var endpoint in fresh)
-        {
-            var (calls, failures, _) = _lastCounts[endpoint];
             var share = (double)failures / calls;
             var others = (double)(allFailures - failures) / (allCalls - calls);
+            if (share - others < ExcessFailureShare)
+            {
+                continue;
+            }
+
             var pooled = (double)allFailures / allCalls;
             var deviation = Math.Sqrt(pooled * (1 - pooled) * ((1.0 / calls) + (1.0 / (allCalls - calls))));
-            if (share - others >= ExcessFailureShare && share - others >= 3 * deviation)
+            if (calls < MinCalls || share - others < Significance * deviation)
             {
-                outliers.Add(new(endpoint, FormattableString.Invariant(
-                    $"{share:P1} of its last {calls} calls failed, {others:P1} of the others'"), IsSlow: false));
+                isDecided = false;
+                continue;
             }
+
+            outliers.Add(new(endpoint, FormattableString.Invariant(
+                $"{share:P1} of its last {calls} calls failed, {others:P1} of the others'"), EjectionCause.Failing));
         }
+
+        return isDecided;
     }
 
     /// <summary>
     /// Finds endpoints that refuse calls while the others accept them. If all endpoints refuse a caller, the caller is at fault.
     /// </summary>
-    private void FindRefusing(List<RpcEndpoint> fresh, IReadOnlyCollection<RpcEndpoint> endpoints, List<Outlier> outliers)
+    private static void FindRefusing(List<(RpcEndpoint Endpoint, CallCounts Counts)> windows, List<Outlier> outliers)
     {
-        foreach (var endpoint in fresh)
+        // Each endpoint has the same weight, however many calls it got.
+        var shares = windows.Sum(static w => w.Counts.RefusedShare);
+        foreach (var (endpoint, counts) in windows)
         {
-            var (calls, share) = (_lastCounts[endpoint].Calls, _lastCounts[endpoint].RefusedShare);
-            if (share < ExcessRefusedShare)
-            {
-                continue;
-            }
-
-            // Each endpoint has the same weight, however many calls it got.
-            var others = endpoints.Where(w => w != endpoint)
-                .Select(w => _lastCounts.TryGetValue(w, out var last) ? last : w.Health.Counts)
-                .Where(static c => c.Calls >= MinComparedCalls)
-                .Select(static c => c.RefusedShare)
-                .DefaultIfEmpty(1)
-                .Average();
-            if (share - others >= ExcessRefusedShare)
+            var others = (shares - counts.RefusedShare) / (windows.Count - 1);
+            if (counts.Calls >= MinCalls && counts.RefusedShare - others >= ExcessRefusedShare)
             {
                 outliers.Add(new(endpoint, FormattableString.Invariant(
-                    $"it refused {share:P0} of its last {calls} calls, the others {others:P0} of theirs"), IsSlow: false));
+                    $"it refused {counts.RefusedShare:P0} of its last {counts.Calls} calls, the others {others:P0} of theirs"), EjectionCause.Failing));
             }
         }
     }
 
-    private void FindSlow(IReadOnlyCollection<RpcEndpoint> endpoints, List<Outlier> outliers)
+    private void FindSlow(List<Outlier> outliers)
     {
-        var means = new List<(RpcEndpoint Endpoint, TimeSpan Mean)>(endpoints.Count);
-        foreach (var endpoint in endpoints)
+        var means = new List<(RpcEndpoint Endpoint, TimeSpan Mean)>();
+        foreach (var (endpoint, statistics) in _statistics)
         {
-            if (endpoint.Health.Durations.Take(MinTimedCalls) is { } mean)
+            if (statistics.Durations.Take(MinTimedCalls) is { } mean)
             {
                 means.Add((endpoint, mean));
             }
@@ -152,7 +196,7 @@ internal sealed class OutlierDetector
             }
 
             outliers.Add(new(endpoint, FormattableString.Invariant(
-                $"its calls take {mean.TotalMilliseconds:0} ms (geometric mean), those of the others {median.TotalMilliseconds:0} ms"), IsSlow: true));
+                $"its calls take {mean.TotalMilliseconds:0} ms (geometric mean), those of the others {median.TotalMilliseconds:0} ms"), EjectionCause.Slow));
         }
     }
 }

@@ -7,6 +7,9 @@ namespace RpcNet.Balancing;
 /// <remarks>Racing threads may lose an update. The next call corrects it.</remarks>
 internal sealed class PeakEwma
 {
+    /// <summary>τ, the time constant with which the latency falls.</summary>
+    public static readonly TimeSpan Decay = TimeSpan.FromSeconds(10);
+
     private double _milliseconds;
     private long _stamp;
 

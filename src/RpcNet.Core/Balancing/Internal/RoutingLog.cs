@@ -51,6 +51,9 @@ internal static partial class RoutingLog
     [LoggerMessage(4045, LogLevel.Information, "Retrying {Method}: {Reason}")]
     public static partial void Repeated(ILogger logger, string method, string reason);
 
+    [LoggerMessage(4046, LogLevel.Trace, "An attempt of {Method} failed with {Status}. The call {Outcome} because {Reason}")]
+    public static partial void Decided(ILogger logger, string method, RpcStatusCode status, string outcome, string reason);
+
     [LoggerMessage(4044, LogLevel.Information, "Server {Name} at {Address} doesn't implement {Method}; other servers get its calls")]
     public static partial void MethodUnknown(ILogger logger, string name, IPEndPoint address, string method);
 }

@@ -44,6 +44,8 @@ internal abstract partial class ServerCall(bool isInLane)
 
     public ServerResponseState ResponseState { get; set; }
 
+    public CallProgress Progress { get; set; }
+
     /// <summary>The caller, once somebody has asked for it.</summary>
     public ClaimsPrincipal? User { get; set; }
 
@@ -85,6 +87,7 @@ internal abstract partial class ServerCall(bool isInLane)
             ? Connection.Deadlines.DeadlineAfter(TimeSpan.FromMicroseconds(timeout))
             : long.MaxValue;
         _hasReturned = false;
+        Progress = CallProgress.Admitting;
         return true;
     }
 
@@ -92,7 +95,7 @@ internal abstract partial class ServerCall(bool isInLane)
     protected void Refuse(RpcFaultException refusal)
     {
         RpcTelemetry.CallRefused(refusal.Status, Connection.Logger);
-        WriteFault(refusal, FrameFlags.NotExecuted);
+        WriteFault(refusal, FrameFlags.NotExecuted | (refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.SendLater : FrameFlags.None));
     }
 
     private RpcFaultException? GetRefusal(ServerMethod? method, string name, byte codec, out IRpcSerializer? serializer)
@@ -149,7 +152,7 @@ internal abstract partial class ServerCall(bool isInLane)
             if (fault is not null)
             {
                 ReleaseLimits();
-                WriteFault(fault, IsRefusal(fault) ? FrameFlags.NotExecuted : FrameFlags.None);
+                WriteFault(fault, Progress.IsRefusal(fault, Method.Descriptor) ? FrameFlags.NotExecuted : FrameFlags.None);
             }
 
             await FlushAsync().ConfigureAwait(false);
@@ -160,13 +163,6 @@ internal abstract partial class ServerCall(bool isInLane)
             Free();
         }
     }
-
-    /// <summary>
-    /// Whether a busy handler refused the call, so that the client should try another server. Only for methods that may run twice: the fault may also come
-    /// from a service that the handler has called, after work of its own.
-    /// </summary>
-    private bool IsRefusal(RpcFaultException fault) =>
-        fault is { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false } && Method.Descriptor.Idempotent;
 
     private ValueTask<RpcFaultException?> HandleAsync() =>
         RpcTelemetry.IsServerEnabled || Connection.Server.CallObserver is not null ? HandleMeasuredAsync() : RunPipelineAsync();
@@ -212,6 +208,7 @@ internal abstract partial class ServerCall(bool isInLane)
                 }
 
                 Method.ReadRequest(context);
+                Progress = CallProgress.Filtering;
                 await Method.Pipeline(context).ConfigureAwait(false);
             }
             finally

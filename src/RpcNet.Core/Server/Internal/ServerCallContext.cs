@@ -44,6 +44,14 @@ internal abstract class ServerCallContext(ServerCall call) : RpcCallContext
 
     public FrameExtension ResponseExtension => new() { Metadata = ResponseMetadataOrNull, Trailers = TrailersOrNull };
 
+    internal override void OnNestedCall()
+    {
+        if (_call is { Progress: CallProgress.Entered } call)
+        {
+            call.Progress = CallProgress.Working;
+        }
+    }
+
     public void Detach() => _call = null;
 
     /// <summary>Serializes the response; writes nothing for a method that streams its response.</summary>

@@ -143,7 +143,7 @@ internal sealed partial class ServerConnection
 
         MaxInlineBytes = Math.Min(Limits.InlinePayloadBytes, settings.MaxInlinePayloadBytes);
         MessageLimit = new MessageLimit(settings.MaxMessageBytes, OfServer: false);
-        MaxMetadataBytes = Math.Min(Limits.MetadataBytes, settings.MaxMetadataBytes);
+        MaxMetadataBytes = Math.Min(settings.MaxMetadataBytes, ushort.MaxValue);
         Compression = PayloadCompression.Negotiate(Server.Options.Compression, settings, Logger);
         _peerSettings.TrySetResult(settings);
     }

@@ -117,7 +117,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         RunCancellation(_callsEnded);
     }
 
-    /// <exception cref="RpcFaultException">ResourceExhausted: the metadata exceeds the limit of either side.</exception>
+    /// <exception cref="RpcFaultException">ResourceExhausted: the metadata exceeds the client's limit.</exception>
     public void CheckMetadata(int length)
     {
         if (length > MaxMetadataBytes)
@@ -155,7 +155,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         try
         {
             await _gate.WaitAsync(CallsEnded).ConfigureAwait(false);
-            _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression), CallsEnded).ConfigureAwait(false);
+            _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true }, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {
                 await _control.SendGoAwayAsync(Server.DrainReason!, CallsEnded).ConfigureAwait(false);

@@ -17,7 +17,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Refuses callers that may not call the method; null without such a rule.</summary>
     public Func<RpcCallContext, ValueTask>? Authorize { get; set; }
 
-    public void Compose(FilterPipelines pipelines) => Pipeline = Compose(pipelines.Compose(RunHandlerAsync));
+    public void Compose(FilterPipelines pipelines) => Pipeline = Compose(pipelines.Compose(EnterHandlerAsync));
 
     /// <summary>Describes the method with its messages.</summary>
     public abstract void Describe(DescriptionBuilder builder);
@@ -33,6 +33,21 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     /// <summary>Adds what a method does after its filters.</summary>
     protected virtual RpcFilterDelegate Compose(RpcFilterDelegate filters) => filters;
+
+    private ValueTask EnterHandlerAsync(RpcCallContext context)
+    {
+        var call = ((ServerCallContext)context).Call;
+
+        // A filter may run the handler twice.
+        call.Progress = call.Progress == CallProgress.Filtering ? CallProgress.Entered : CallProgress.Working;
+        var running = RunHandlerAsync(context);
+        if (!running.IsFaulted)
+        {
+            call.Progress = CallProgress.Working;
+        }
+
+        return running;
+    }
 }
 
 internal sealed class UnaryServerMethod<TRequest, TResponse>(

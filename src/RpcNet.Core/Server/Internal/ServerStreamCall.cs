@@ -73,7 +73,25 @@ internal sealed class ServerStreamCall : ServerCall
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
+        if (frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance))
+        {
+            await call.SendAcceptedAsync().ConfigureAwait(false);
+        }
+
         await call.RunAsync().ConfigureAwait(false);
+    }
+
+    private async ValueTask SendAcceptedAsync()
+    {
+        try
+        {
+            WriteFrame(FrameType.Accepted, FrameFlags.None, 0, [], []);
+            await _writer.FlushAsync(endStream: false, Connection.CallsEnded).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TransportException or OperationCanceledException)
+        {
+            Cancel();
+        }
     }
 
     public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => ReadItemsAsync(marshaller, Method.Descriptor);
@@ -226,6 +244,7 @@ internal sealed class ServerStreamCall : ServerCall
     /// <summary>Sends the response metadata ahead of the first message.</summary>
     private void WriteHeaders(ServerCallContext context)
     {
+        Progress = CallProgress.Working;
         if (context.ResponseExtension.Metadata is not { Count: > 0 } metadata)
         {
             return;

@@ -7,7 +7,7 @@ internal static class CallTimeouts
     /// The caller's timeout, or else the method's, or else the channel's. If a call is being handled, at most its remaining time. Null
     /// means no deadline.
     /// </summary>
-    public static TimeSpan? Of(RpcMethod method, RpcCallOptions? options, TimeSpan? channelDefault)
+    public static TimeSpan? Of(RpcMethod method, RpcCallOptions? options, TimeSpan? channelDefault, RpcCallContext? handled)
     {
         var timeout = options?.Timeout ?? method.Timeout ?? channelDefault;
         if (timeout == Timeout.InfiniteTimeSpan)
@@ -15,6 +15,6 @@ internal static class CallTimeouts
             timeout = null;
         }
 
-        return RpcContextAccessor.Current?.RemainingTime is { } remaining && (timeout is null || remaining < timeout) ? remaining : timeout;
+        return handled?.RemainingTime is { } remaining && (timeout is null || remaining < timeout) ? remaining : timeout;
     }
 }

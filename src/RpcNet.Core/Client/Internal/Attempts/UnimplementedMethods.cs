@@ -4,42 +4,43 @@ using RpcNet.Balancing;
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// The servers that have refused a method because they don't know it, as old ones do during a rolling upgrade. A server's methods never
-/// change, so entries don't expire, but those of removed servers are dropped.
+/// The servers that have refused a method because they don't know it, as old ones do during a rolling upgrade. An entry lasts as long as
+/// the connection: the next one may lead to a new version at the same address.
 /// </summary>
 internal sealed class UnimplementedMethods
 {
     private const int MaxMethods = 1024;
 
-    private ImmutableDictionary<string, ImmutableArray<RpcEndpoint>> _servers = ImmutableDictionary.Create<string, ImmutableArray<RpcEndpoint>>(StringComparer.Ordinal);
+    private ImmutableDictionary<string, ImmutableArray<Refusal>> _refusals = ImmutableDictionary.Create<string, ImmutableArray<Refusal>>(StringComparer.Ordinal);
 
     /// <summary>The servers that don't know a method; usually none.</summary>
-    public ImmutableArray<RpcEndpoint> Of(RpcMethod method)
+    public RpcEndpoint[] Of(RpcMethod method)
     {
-        if (_servers.IsEmpty || !_servers.TryGetValue(method.FullName, out var servers))
+        if (_refusals.IsEmpty || !_refusals.TryGetValue(method.FullName, out var refusals))
         {
             return [];
         }
 
-        if (!servers.Any(static e => e.State == RpcEndpointState.Gone))
+        RpcEndpoint[] servers = [.. refusals.Where(static r => r.Holds).Select(static r => r.Server)];
+        if (servers.Length == 0)
         {
-            return servers;
+            ImmutableInterlocked.TryRemove(ref _refusals, method.FullName, out _);
         }
 
-        ImmutableInterlocked.Update(ref _servers, static (all, name) =>
-        {
-            var present = all.GetValueOrDefault(name, []).RemoveAll(static e => e.State == RpcEndpointState.Gone);
-            return present.IsEmpty ? all.Remove(name) : all.SetItem(name, present);
-        }, method.FullName);
-        return _servers.GetValueOrDefault(method.FullName, []);
+        return servers;
     }
 
     /// <returns>False if it was already known.</returns>
-    public bool TryAdd(RpcMethod method, RpcEndpoint endpoint) => ImmutableInterlocked.Update(ref _servers, static (all, added) =>
+    public bool TryAdd(RpcMethod method, RpcEndpoint server, CancellationToken connectionEnded) => ImmutableInterlocked.Update(ref _refusals, all =>
     {
-        var known = all.GetValueOrDefault(added.Method.FullName, []);
-        return known.Contains(added.Endpoint) || (known.IsEmpty && all.Count >= MaxMethods)
+        var known = all.GetValueOrDefault(method.FullName, []).RemoveAll(static r => !r.Holds);
+        return known.Any(r => r.Server == server) || (known.IsEmpty && all.Count >= MaxMethods)
             ? all
-            : all.SetItem(added.Method.FullName, known.Add(added.Endpoint));
-    }, (Method: method, Endpoint: endpoint));
+            : all.SetItem(method.FullName, known.Add(new Refusal(server, connectionEnded)));
+    });
+
+    private readonly record struct Refusal(RpcEndpoint Server, CancellationToken ConnectionEnded)
+    {
+        public bool Holds => !ConnectionEnded.IsCancellationRequested && Server.State != RpcEndpointState.Gone;
+    }
 }

@@ -2,39 +2,33 @@ using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>What a call sends besides its request, and who receives what the server sends besides its response.</summary>
-/// <param name="Options">The caller's options.</param>
+/// <summary>What an attempt sends besides its request, and who receives what the server sends besides its response.</summary>
+/// <param name="Owner">The call.</param>
+/// <param name="Metadata">The request's metadata.</param>
+/// <param name="Received">Keeps the server's metadata for the caller; null if the caller doesn't want it.</param>
 /// <param name="Context">The context that filters share; null without filters.</param>
-internal readonly record struct CallSetup(RpcCallOptions? Options, ClientCallContext? Context)
+internal readonly record struct CallSetup(ICallOwner Owner, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
 {
-    public RpcMetadata? Metadata => Context is null ? Options?.Metadata : Context.RequestMetadataOrNull;
-
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)
         {
-            if (Context is not null)
-            {
-                Context.ResponseMetadata = metadata;
-            }
-
-            if (Context is not { DefersMetadata: true })
-            {
-                Options?.OnResponseMetadata?.Invoke(metadata);
-            }
+            Context?.ResponseMetadata = metadata;
+            Received?.Metadata = metadata;
         }
 
         if (extension.Trailers is { } trailers)
         {
-            if (Context is not null)
-            {
-                Context.Trailers = trailers;
-            }
-
-            if (Context is not { DefersMetadata: true })
-            {
-                Options?.OnTrailers?.Invoke(trailers);
-            }
+            Context?.Trailers = trailers;
+            Received?.Trailers = trailers;
         }
     }
+}
+
+/// <summary>The metadata and trailers of one attempt. The caller gets them only if that attempt counts.</summary>
+internal sealed class ReceivedMetadata
+{
+    public RpcMetadata? Metadata { get; set; }
+
+    public RpcMetadata? Trailers { get; set; }
 }

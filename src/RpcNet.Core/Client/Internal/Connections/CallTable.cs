@@ -156,6 +156,22 @@ internal sealed class CallTable
         return next;
     }
 
+    /// <summary>Takes the calls that a filter chooses. The filter may also see calls that have just ended.</summary>
+    public List<PendingCall> Take(Func<PendingCall, bool> filter)
+    {
+        var taken = new List<PendingCall>();
+        foreach (ref var slot in _slots.AsSpan())
+        {
+            var state = Volatile.Read(ref slot.State);
+            if ((state & StateMask) == Active && filter(slot.Call!) && TryTake(ref slot, state) is { } call)
+            {
+                taken.Add(call);
+            }
+        }
+
+        return taken;
+    }
+
     /// <summary>Takes every call after the connection has ended.</summary>
     public void TakeAll(Action<PendingCall> taken) => TakeDue(long.MaxValue, taken);
 

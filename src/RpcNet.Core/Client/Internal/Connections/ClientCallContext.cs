@@ -15,24 +15,19 @@ internal abstract class ClientCallContext : RpcCallContext
         get => new(new ClaimsIdentity());
         set => throw new InvalidOperationException("Only the server of a call can set its user.");
     }
-
-    /// <summary>
-    /// Whether the caller's metadata callbacks wait until the filters have finished, since a filter may send the call again. For a response
-    /// stream they can't wait: its metadata arrives before the items.
-    /// </summary>
-    public bool DefersMetadata => Method.Kind is RpcMethodKind.Unary or RpcMethodKind.ClientStreaming;
 }
 
 internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 {
     private readonly long _deadline;
     private readonly TimeProvider _time;
+    private readonly CallSetup _setup;
     private bool _hasResponse;
 
     public ClientCallContext(
         RpcMethod method,
         TRequest request,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         TimeProvider time,
         IServiceProvider? services,
@@ -40,14 +35,14 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     {
         Method = method;
         TypedRequest = request;
-        Options = options;
+        _setup = setup;
         Services = services;
         CancellationToken = cancellationToken;
         _time = time;
         _deadline = timeout is { } t ? Deadlines.After(t, time) : long.MaxValue;
-        if (options is { Metadata.Count: > 0 })
+        if (setup.Metadata is { Count: > 0 })
         {
-            RequestMetadata.AddAll(options.Metadata);
+            RequestMetadata.AddAll(setup.Metadata);
         }
     }
 
@@ -111,26 +106,17 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         return new RpcFaultException(RpcStatusCode.Internal, error.Message, innerException: error);
     }
 
-    private RpcCallOptions? Options { get; }
-
     /// <summary>Starts an attempt and discards the metadata of earlier ones.</summary>
     public CallSetup StartAttempt()
     {
         ResetAnswer();
-        return new(Options, this);
+        return _setup with { Metadata = RequestMetadataOrNull, Context = this };
     }
 
-    /// <summary>Passes the metadata of the last attempt to the caller.</summary>
+    /// <summary>Keeps the metadata for the caller as the filters have left it.</summary>
     public void DeliverMetadata()
     {
-        if (ResponseMetadataOrNull is { Count: > 0 } metadata)
-        {
-            Options?.OnResponseMetadata?.Invoke(metadata);
-        }
-
-        if (TrailersOrNull is { Count: > 0 } trailers)
-        {
-            Options?.OnTrailers?.Invoke(trailers);
-        }
+        _setup.Received?.Metadata = ResponseMetadataOrNull is { Count: > 0 } metadata ? metadata : null;
+        _setup.Received?.Trailers = TrailersOrNull is { Count: > 0 } trailers ? trailers : null;
     }
 }

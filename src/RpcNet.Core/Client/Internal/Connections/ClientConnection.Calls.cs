@@ -29,7 +29,7 @@ internal sealed partial class ClientConnection
         }
 
         // Checked after renting the slot: a connection that retires at the same moment either sees the slot in use or is noticed here.
-        if (!IsUsable)
+        if (!IsReady)
         {
             ReturnSlot(slot);
             return null;
@@ -98,12 +98,14 @@ internal sealed partial class ClientConnection
         var lane = PickLane();
         if (!lane.Writer.HasRoom)
         {
-            await lane.Writer.WaitForRoomAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Streams.Interrupted);
+            await lane.Writer.WaitForRoomAsync().WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
             return;
         }
 
         var waiter = _slotWaiters.Add();
-        if (!IsUsable || _calls.Used < _calls.Capacity)
+        if (!IsReady || _calls.Used < _calls.Capacity)
         {
             // A slot has become free in the meantime.
             CancelWait(waiter);
@@ -165,6 +167,45 @@ internal sealed partial class ClientConnection
         return false;
     }
 
+    /// <summary>Ends the calls that a filter chooses with Unavailable, and cancels them at the server. The connection stays open.</summary>
+    public void Recall(Func<ICallOwner, bool> filter, string message)
+    {
+        var calls = _calls.Take(IsChosen);
+        KeyValuePair<uint, PendingCall>[] large;
+        lock (_largeGate)
+        {
+            large = [.. _largeResponses];
+        }
+
+        calls.AddRange(large.Where(l => IsChosen(l.Value)).Select(l => TakeLarge(l.Key)).OfType<PendingCall>());
+        foreach (var call in calls)
+        {
+            call.CompleteWith(Faults.Unavailable(message, mayHaveExecuted: !Withdraw(call, CancelReason.Cancelled)));
+        }
+
+        Streams.Recall(filter, message);
+        OnCallEnded();
+
+        bool IsChosen(PendingCall call) => call.Owner is { } owner && filter(owner);
+    }
+
+    private void MoveCalls()
+    {
+        if (!IsReady)
+        {
+            WakeAllWaiters();
+            Recall(static call => call.CanMove(), $"The server at {_options.EndPoint} has stopped answering.");
+        }
+    }
+
+    private void WakeAllWaiters()
+    {
+        Streams.Interrupt();
+        while (_slotWaiters.WakeNext())
+        {
+        }
+    }
+
     /// <summary>Writes the extension of a request: what travels besides the payload.</summary>
     public void WriteExtension(
         PooledBufferWriter buffer, RpcMetadata? metadata, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
@@ -188,10 +229,10 @@ internal sealed partial class ClientConnection
         }
     }
 
-    /// <exception cref="RpcFaultException">ResourceExhausted; the metadata is larger than one of the sides allows.</exception>
+    /// <exception cref="RpcFaultException">ResourceExhausted; the metadata is larger than the server allows.</exception>
     public void CheckMetadata(int extensionLength)
     {
-        var limit = Math.Min(Limits.MetadataBytes, _peer.MaxMetadataBytes);
+        var limit = Math.Min(_peer.MaxMetadataBytes, ushort.MaxValue);
         if (extensionLength > limit)
         {
             throw Faults.MetadataTooLarge(extensionLength, limit);

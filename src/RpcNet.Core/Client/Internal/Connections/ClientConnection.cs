@@ -16,6 +16,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly RpcChannelOptions _options;
     private readonly ILogger _logger;
     private readonly DeadlineMonitor _deadlines;
+    private readonly Silence _silence;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
@@ -42,6 +43,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _options = options;
         _logger = logger;
         _deadlines = new DeadlineMonitor(time, Expire);
+        _silence = new Silence(time, MoveCalls);
         Ended = _ended.Token;
     }
 
@@ -59,8 +61,16 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Cancelled when the connection has ended.</summary>
     public CancellationToken Ended { get; }
 
-    /// <summary>Whether new calls may start on this connection.</summary>
+    /// <summary>Whether new calls may start on this connection, now or after a silence.</summary>
     public bool IsUsable => _goAway is null && !_lost && Volatile.Read(ref _failure) is null;
+
+    /// <summary>Whether new calls may start now.</summary>
+    public bool IsReady => IsUsable && _silence.Over is null;
+
+    /// <summary>Completes when a silent server is heard again or the connection ends; null while the server answers.</summary>
+    public Task? SilenceOver => _silence.Over;
+
+    public StreamCalls Streams { get; } = new();
 
     /// <summary>The server's reason for GOAWAY, or null.</summary>
     public string? GoAwayReason => _goAway;
@@ -153,6 +163,12 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         Retire();
     }
 
+    /// <summary>The server has stopped answering, but may only be paused. New calls and those that can move go elsewhere.</summary>
+    public void OnSilent() => _silence.Begin();
+
+    /// <summary>The server answers again.</summary>
+    public void OnHeard() => _silence.End(isClosed: false);
+
     /// <summary>Waits until all calls have ended or the connection is lost. Call it after the connection stopped accepting calls.</summary>
     public Task WaitUntilDrainedAsync(CancellationToken cancellationToken)
     {
@@ -165,7 +181,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public bool TryEnterStreamCall()
     {
         Interlocked.Increment(ref _streamCalls);
-        if (IsUsable)
+        if (IsReady)
         {
             return true;
         }
@@ -224,6 +240,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             lane.Writer.Abort(failure);
         }
 
+        _silence.End(isClosed: true);
         _peerSettings.TrySetException(failure);
         _calls.TakeAll(call => CompleteFailed(call, failure));
         List<PendingCall> large;
@@ -252,10 +269,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Stops accepting calls, and wakes the waiters so that they use another connection.</summary>
     private void Retire()
     {
-        while (_slotWaiters.WakeNext())
-        {
-        }
-
+        WakeAllWaiters();
         OnCallEnded();
         Retired?.Invoke(this);
     }

@@ -60,6 +60,7 @@ internal sealed class ClientLane : IAsyncDisposable
                     $"A lane supports at most {WireLimits.MethodsPerLane} methods. Create one RpcMethod instance for each method and reuse it.")
                 {
                     MayHaveExecuted = false,
+                    Origin = FaultOrigin.Local,
                 };
             }
 
@@ -71,6 +72,7 @@ internal sealed class ClientLane : IAsyncDisposable
                     RpcStatusCode.InvalidArgument, $"The method name has {name.Length} bytes; the limit is {WireLimits.MethodNameBytes}.")
                 {
                     MayHaveExecuted = false,
+                    Origin = FaultOrigin.Local,
                 };
             }
 

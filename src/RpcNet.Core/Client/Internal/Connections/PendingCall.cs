@@ -27,6 +27,9 @@ internal abstract class PendingCall : IThreadPoolWorkItem
 
     public ClientLane Lane { get; private set; } = null!;
 
+    /// <summary>Null once the call has ended.</summary>
+    public ICallOwner? Owner => Setup.Owner;
+
     protected ClientConnection Connection { get; private set; } = null!;
 
     protected CallSetup Setup { get; private set; }

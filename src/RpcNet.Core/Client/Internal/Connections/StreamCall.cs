@@ -17,7 +17,8 @@ internal sealed class StreamCall : IAsyncDisposable
     private readonly CancellationTokenSource? _deadline;
     private readonly long _deadlineTimestamp;
     private Task _sending = Task.CompletedTask;
-    private Exception? _sendFailure;
+    private Func<Task>? _sendWhenAccepted;
+    private volatile Exception? _failure;
     private bool _completed;
     private bool _disposed;
 
@@ -40,7 +41,10 @@ internal sealed class StreamCall : IAsyncDisposable
         _lifetime = CancellationTokenSource.CreateLinkedTokenSource(callerToken, connection.Ended, deadline?.Token ?? CancellationToken.None);
         _writer = new StreamFrameWriter(stream, connection.Compression);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes);
+        connection.Streams.Add(this);
     }
+
+    public ICallOwner Owner => _setup.Owner;
 
     public static async ValueTask<StreamCall> OpenAsync(
         ClientConnection connection,
@@ -52,6 +56,7 @@ internal sealed class StreamCall : IAsyncDisposable
     {
         var deadline = timeout is { } t ? Deadlines.CreateSource(t, time) : null;
         var timestamp = timeout is { } left ? Deadlines.After(left, time) : long.MaxValue;
+        var interrupted = connection.Streams.Interrupted;
         if (!connection.TryEnterStreamCall())
         {
             deadline?.Dispose();
@@ -60,7 +65,7 @@ internal sealed class StreamCall : IAsyncDisposable
 
         try
         {
-            using var opening = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline?.Token ?? CancellationToken.None);
+            using var opening = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interrupted, deadline?.Token ?? CancellationToken.None);
             var stream = await connection.Transport
                 .OpenStreamAsync(TransportStreamDirection.Bidirectional, opening.Token).ConfigureAwait(false);
             return new StreamCall(connection, stream, method, setup, deadline, timestamp, cancellationToken);
@@ -74,6 +79,7 @@ internal sealed class StreamCall : IAsyncDisposable
             {
                 OperationCanceledException when cancellationToken.IsCancellationRequested => new OperationCanceledException(cancellationToken),
                 OperationCanceledException when expired => Faults.DeadlineExceeded(method, mayHaveExecuted: false),
+                OperationCanceledException => connection.CreateLostFault(error: null, mayHaveExecuted: false),
                 TransportException lost => connection.CreateLostFault(lost, mayHaveExecuted: false),
                 _ => e,
             };
@@ -92,7 +98,7 @@ internal sealed class StreamCall : IAsyncDisposable
         var call = await OpenAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
-            await call.SendRequestAsync(method.Request, request, endOfInput: true, timeout).ConfigureAwait(false);
+            await call.SendRequestAsync(method.Request, request, FrameFlags.EndOfInput).ConfigureAwait(false);
             return await call.ReadSingleAsync(method.Response).ConfigureAwait(false);
         }
     }
@@ -110,28 +116,22 @@ internal sealed class StreamCall : IAsyncDisposable
         var call = await OpenAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
-            await call.SendRequestAsync(method.Request, request, endOfInput: false, timeout).ConfigureAwait(false);
-            call._sending = call.SendItemsAsync(input, method.Input);
+            await call.SendAsync(method, request, input).ConfigureAwait(false);
             return await call.ReadSingleAsync(method.Output).ConfigureAwait(false);
         }
     }
 
-    /// <summary>The response stream of a started call. The call ends when its enumeration ends.</summary>
+    /// <summary>The response stream of a call. The call ends when its enumeration ends.</summary>
     public static async IAsyncEnumerable<TOutput> StreamAsync<TRequest, TInput, TOutput>(
-        StreamCall call,
+        Func<ValueTask<StreamCall>> open,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        TimeSpan? timeout)
+        IAsyncEnumerable<TInput>? input)
     {
+        var call = await open().ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
-            await call.SendRequestAsync(method.Request, request, endOfInput: input is null, timeout).ConfigureAwait(false);
-            if (input is not null)
-            {
-                call._sending = call.SendItemsAsync(input, method.Input);
-            }
-
+            await call.SendAsync(method, request, input).ConfigureAwait(false);
             while (true)
             {
                 call.ThrowIfCancelled();
@@ -152,6 +152,15 @@ internal sealed class StreamCall : IAsyncDisposable
         }
     }
 
+    /// <summary>Ends the call with Unavailable. May be called from any thread.</summary>
+    public void Recall(string message)
+    {
+        _failure ??= Faults.Unavailable(message, mayHaveExecuted: true);
+
+        // If the call has just ended, the task fails with ObjectDisposedException.
+        _ = _lifetime.CancelAsync().Exception;
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (_disposed)
@@ -160,6 +169,7 @@ internal sealed class StreamCall : IAsyncDisposable
         }
 
         _disposed = true;
+        _connection.Streams.Remove(this);
         if (!_completed)
         {
             _stream.AbortWrite(RpcErrorCode.Cancelled);
@@ -186,8 +196,32 @@ internal sealed class StreamCall : IAsyncDisposable
         }
     }
 
-    private async ValueTask SendRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, bool endOfInput, TimeSpan? timeout)
+    /// <summary>
+    /// Sends the request and starts to send the input. An input can be read only once. So if another server could take the call, the
+    /// input waits until this one has accepted it.
+    /// </summary>
+    private async ValueTask SendAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input)
     {
+        if (input is null)
+        {
+            await SendRequestAsync(method.Request, request, FrameFlags.EndOfInput).ConfigureAwait(false);
+        }
+        else if (_connection.Peer.SendsAccepted && Owner.SurvivesRefusal)
+        {
+            await SendRequestAsync(method.Request, request, FrameFlags.AwaitsAcceptance).ConfigureAwait(false);
+            _sendWhenAccepted = () => SendItemsAsync(input, method.Input);
+        }
+        else
+        {
+            await SendRequestAsync(method.Request, request, FrameFlags.None).ConfigureAwait(false);
+            _sending = SendItemsAsync(input, method.Input);
+        }
+    }
+
+    private async ValueTask SendRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags)
+    {
+        TimeSpan? timeout = _deadlineTimestamp == long.MaxValue ? null : _connection.Deadlines.Remaining(_deadlineTimestamp);
         using var extension = new PooledBufferWriter();
         _connection.WriteExtension(extension, _setup.Metadata, timeout, _connection.SerializerOf(_method), _method);
         _connection.CheckMetadata(extension.Count);
@@ -196,7 +230,7 @@ internal sealed class StreamCall : IAsyncDisposable
         {
             _writer.AppendMessage(
                 FrameType.Request,
-                endOfInput ? FrameFlags.EndOfInput : FrameFlags.None,
+                flags,
                 extension.WrittenSpan,
                 marshaller,
                 _connection.SerializerOf(_method),
@@ -210,7 +244,7 @@ internal sealed class StreamCall : IAsyncDisposable
 
         try
         {
-            await _writer.FlushAsync(endOfInput, _lifetime.Token).ConfigureAwait(false);
+            await _writer.FlushAsync(endStream: flags == FrameFlags.EndOfInput, _lifetime.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TransportException { Error: not TransportError.StreamAborted })
         {
@@ -247,7 +281,7 @@ internal sealed class StreamCall : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _sendFailure = e is RpcSerializationException
+            _failure = e is RpcSerializationException
                 ? new RpcFaultException(RpcStatusCode.InvalidArgument, $"An item of {_method.FullName} cannot be written: {e.Message}", innerException: e)
                 : e;
             _stream.AbortWrite(RpcErrorCode.Cancelled);
@@ -280,6 +314,10 @@ internal sealed class StreamCall : IAsyncDisposable
     {
         switch (frame.Header.Type)
         {
+            case FrameType.Accepted when _sendWhenAccepted is { } send:
+                _sendWhenAccepted = null;
+                _sending = send();
+                return false;
             case FrameType.Headers:
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
                 return false;
@@ -292,7 +330,7 @@ internal sealed class StreamCall : IAsyncDisposable
                 var fault = Fault(frame);
 
                 // If the input failed, the server only reports the cancellation that followed.
-                throw _sendFailure ?? fault;
+                throw _failure ?? fault;
             default:
                 return false;
         }
@@ -378,9 +416,9 @@ internal sealed class StreamCall : IAsyncDisposable
 
     private Exception Translate(Exception e)
     {
-        if (_sendFailure is not null)
+        if (_failure is not null)
         {
-            return _sendFailure;
+            return _failure;
         }
 
         if (_callerToken.IsCancellationRequested)

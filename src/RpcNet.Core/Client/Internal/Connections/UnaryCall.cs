@@ -1,19 +1,15 @@
-using System.Collections.Concurrent;
 using System.Threading.Tasks.Sources;
 using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>A pooled unary call that the caller awaits directly.</summary>
-internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSource<TResponse>, IOnceAwaited
+/// <summary>A pooled unary call on a lane. It must be awaited exactly once.</summary>
+internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSource<TResponse>
 {
-    private const int MaxPooled = 1024;
-
-    private static readonly ConcurrentQueue<UnaryCall<TRequest, TResponse>> Pool = new();
-    private static int _pooled;
+    private static readonly CallPool<UnaryCall<TRequest, TResponse>> Pool = new();
 
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
-    private OnceAwaited<TResponse> _completion;
+    private ManualResetValueTaskSourceCore<TResponse> _completion;
 
     public override RpcMethod Method => _method;
 
@@ -21,15 +17,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
 
     public static UnaryCall<TRequest, TResponse> Rent(RpcUnaryMethod<TRequest, TResponse> method)
     {
-        if (Pool.TryDequeue(out var call))
-        {
-            Interlocked.Decrement(ref _pooled);
-        }
-        else
-        {
-            call = new UnaryCall<TRequest, TResponse>();
-        }
-
+        var call = Pool.Rent();
         call._method = method;
         return call;
     }
@@ -53,7 +41,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
 
     TResponse IValueTaskSource<TResponse>.GetResult(short token)
     {
-        _completion.Claim(token, _method);
         try
         {
             return _completion.GetResult(token);
@@ -68,9 +55,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
 
     void IValueTaskSource<TResponse>.OnCompleted(
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _completion.OnCompleted(this, continuation, state, token, flags);
-
-    void IOnceAwaited.Resume() => _completion.Resume();
+        _completion.OnCompleted(continuation, state, token, flags);
 
     private TResponse ReadOutcome()
     {
@@ -91,13 +76,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
         Reset();
         _method = null!;
         _completion.Reset();
-        if (Interlocked.Increment(ref _pooled) <= MaxPooled)
-        {
-            Pool.Enqueue(this);
-        }
-        else
-        {
-            Interlocked.Decrement(ref _pooled);
-        }
+        Pool.Return(this);
     }
 }

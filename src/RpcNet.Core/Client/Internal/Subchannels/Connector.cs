@@ -6,22 +6,27 @@ using RpcNet.Transports;
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// One connection of a channel. It connects on first use, reconnects with exponential back-off and jitter, and shares each attempt among
+/// Keeps one connection to a server up. It connects on first use, reconnects with exponential back-off and jitter, and shares each attempt among
 /// all callers.
 /// </summary>
-internal sealed partial class ChannelConnection(
+internal sealed partial class Connector(
     ITransport transport, RpcChannelOptions options, TimeProvider time, RandomSource random, ILogger logger)
 {
     /// <summary>If a server sends GOAWAY sooner than this after connecting, the channel backs off before it reconnects.</summary>
     private static readonly TimeSpan MinLifetime = TimeSpan.FromSeconds(1);
 
+    /// <summary>The longest backoff while calls are waiting for this server because there's no other.</summary>
+    private static readonly TimeSpan UrgentBackOff = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _gate = new();
-    private readonly HashSet<Task> _background = [];
+    private readonly BackgroundTasks _background = new();
+    private readonly HashSet<ClientConnection> _draining = [];
     private readonly CancellationTokenSource _disposing = new();
     private volatile ClientConnection? _ready;
     private Task<ClientConnection>? _connecting;
     private RpcFaultException? _lastFailure;
     private long _retryAt;
+    private long _attemptedAt;
     private long _readySince;
     private int _failures;
     private bool _disposed;
@@ -34,14 +39,18 @@ internal sealed partial class ChannelConnection(
     public Action<RpcChannelState, string?>? StateChanged { get; set; }
 
     /// <summary>The connection, if it's ready for new calls; otherwise null.</summary>
-    public ClientConnection? Ready => _ready is { IsUsable: true } ready ? ready : null;
+    public ClientConnection? Ready => _ready is { IsReady: true } ready ? ready : null;
+
+    /// <summary>As <see cref="Ready"/>, but also while the server is silent.</summary>
+    public ClientConnection? Usable => _ready is { IsUsable: true } usable ? usable : null;
 
     /// <summary>Returns the connection, and connects first if necessary.</summary>
-    /// <param name="waitForReady">Whether to retry until the token is cancelled instead of failing.</param>
+    /// <param name="wait">How long to try.</param>
     /// <exception cref="RpcFaultException">Unavailable; nothing was executed.</exception>
     /// <exception cref="ObjectDisposedException">The channel has been disposed.</exception>
-    public async ValueTask<ClientConnection> GetAsync(bool waitForReady, CancellationToken cancellationToken)
+    public async ValueTask<ClientConnection> GetAsync(ConnectionWait wait, CancellationToken cancellationToken)
     {
+        var waitForReady = wait == ConnectionWait.UntilReady;
         while (true)
         {
             if (Ready is { } ready)
@@ -49,7 +58,18 @@ internal sealed partial class ChannelConnection(
                 return ready;
             }
 
-            var (connecting, pause, failure) = StartOrJoin();
+            var (connecting, pause, failure) = StartOrJoin(isUrgent: false);
+            if (wait == ConnectionWait.None)
+            {
+                return Ready ?? throw (_lastFailure is { } last ? Copy(last) : Faults.Unavailable($"The connection to {options.EndPoint} was lost.", mayHaveExecuted: false));
+            }
+
+            if (Usable?.SilenceOver is { } silence)
+            {
+                await silence.WaitAsync(cancellationToken).ConfigureAwait(false);
+                continue;
+            }
+
             if (connecting is null)
             {
                 if (!waitForReady)
@@ -57,7 +77,7 @@ internal sealed partial class ChannelConnection(
                     throw Copy(failure!);
                 }
 
-                await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Deadlines.RoundUp(pause), time, cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -76,16 +96,32 @@ internal sealed partial class ChannelConnection(
         }
     }
 
-    /// <summary>
-    /// Connects in the background unless already connected. Calls that find another connection ready don't wait for this one.
-    /// </summary>
-    /// <exception cref="ObjectDisposedException">The channel has been disposed.</exception>
-    /// <exception cref="RpcFaultException">Unavailable; the channel was closed with a reason.</exception>
-    public void StartConnecting()
+    /// <inheritdoc cref="ISubchannel.StartConnecting"/>
+    public PendingConnection? StartConnecting(bool isUrgent)
     {
-        if (Ready is null)
+        if (Usable is { } usable)
         {
-            StartOrJoin();
+            return usable.SilenceOver is { } silence ? new(silence, StartedAt: null) : null;
+        }
+
+        lock (_gate)
+        {
+            return !_disposed && StartOrJoin(isUrgent).Connecting is { IsCompleted: false } connecting ? new(connecting, _attemptedAt) : null;
+        }
+    }
+
+    /// <inheritdoc cref="ISubchannel.Recall"/>
+    public void Recall(Func<ICallOwner, bool> filter, string? reason)
+    {
+        ClientConnection?[] connections;
+        lock (_gate)
+        {
+            connections = [_ready, .. _draining];
+        }
+
+        foreach (var connection in connections)
+        {
+            connection?.Recall(filter, DescribeClose(reason));
         }
     }
 
@@ -109,11 +145,9 @@ internal sealed partial class ChannelConnection(
     private async Task DisposeCoreAsync()
     {
         Task<ClientConnection>? connecting;
-        Task[] background;
         lock (_gate)
         {
             connecting = _connecting;
-            background = [.. _background];
         }
 
         await _disposing.CancelAsync().ConfigureAwait(false);
@@ -127,18 +161,20 @@ internal sealed partial class ChannelConnection(
             await ready.CloseAsync(ClosedMessage).ConfigureAwait(false);
         }
 
-        await Task.WhenAll(background).ConfigureAwait(false);
+        await _background.WhenDoneAsync().ConfigureAwait(false);
         _disposing.Dispose();
     }
 
-    private string ClosedMessage => _closeReason is null
+    private string ClosedMessage => DescribeClose(_closeReason);
+
+    private string DescribeClose(string? reason) => reason is null
         ? $"The channel to {options.EndPoint} was disposed."
-        : $"The connection to {options.EndPoint} was closed: {_closeReason}.";
+        : $"The connection to {options.EndPoint} was closed: {reason}.";
 
     private static RpcFaultException Copy(RpcFaultException failure) =>
-        Faults.Unavailable(failure.Message, mayHaveExecuted: false, failure.InnerException);
+        Faults.Unreachable(failure.Message, failure.InnerException);
 
-    private (Task<ClientConnection>? Connecting, TimeSpan Pause, RpcFaultException? Failure) StartOrJoin()
+    private (Task<ClientConnection>? Connecting, TimeSpan Pause, RpcFaultException? Failure) StartOrJoin(bool isUrgent)
     {
         lock (_gate)
         {
@@ -167,13 +203,15 @@ internal sealed partial class ChannelConnection(
             }
 
             var now = time.GetTimestamp();
-            if (_lastFailure is not null && now < _retryAt)
+            if (_lastFailure is not null && now < _retryAt && !(isUrgent && time.GetElapsedTime(_attemptedAt, now) >= UrgentBackOff))
             {
                 return (null, time.GetElapsedTime(now, _retryAt), _lastFailure);
             }
 
+            _attemptedAt = now;
+
             // The connection outlives the call that first needed it, so it must not capture that call's context.
-            using (ExecutionContext.SuppressFlow())
+            using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
             {
                 _connecting = Task.Run(ConnectAsync);
             }
@@ -212,10 +250,7 @@ internal sealed partial class ChannelConnection(
             }
             else if (connection.Transport.Path.QuicFailure is not null)
             {
-                lock (_gate)
-                {
-                    Track(Task.Run(() => TryQuicAsync(connection)));
-                }
+                _background.Add(Task.Run(() => TryQuicAsync(connection)));
             }
 
             return connection;
@@ -306,6 +341,7 @@ internal sealed partial class ChannelConnection(
             isReplaced = !_disposed && _ready == current;
             if (isReplaced)
             {
+                _draining.Add(current);
                 _ready = better;
                 _readySince = time.GetTimestamp();
             }
@@ -408,22 +444,8 @@ internal sealed partial class ChannelConnection(
             _changes.Enqueue((RpcChannelState.Idle, null));
         }
 
-        Track(Task.Run(() => RetireAsync(connection)));
-    }
-
-    /// <summary>Lets the disposal wait for a task, which never fails. Called under the lock.</summary>
-    private void Track(Task task)
-    {
-        _background.Add(task);
-        _ = task.ContinueWith(
-            ended =>
-            {
-                lock (_gate)
-                {
-                    _background.Remove(ended);
-                }
-            },
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _draining.Add(connection);
+        _background.Add(Task.Run(() => RetireAsync(connection)));
     }
 
     private async Task RetireAsync(ClientConnection connection)
@@ -436,6 +458,11 @@ internal sealed partial class ChannelConnection(
         catch (OperationCanceledException)
         {
             // The channel is being disposed.
+        }
+
+        lock (_gate)
+        {
+            _draining.Remove(connection);
         }
 
         try

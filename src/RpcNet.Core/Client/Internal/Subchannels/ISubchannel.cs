@@ -1,19 +1,57 @@
 namespace RpcNet.Client.Internal;
 
-/// <summary>Makes calls to one of a channel's servers.</summary>
-internal abstract class Subchannel : RpcInvoker
+/// <summary>Sends attempts to one server. All members may be called concurrently.</summary>
+internal interface ISubchannel
 {
     /// <summary>Whether a connection is ready for calls.</summary>
-    public abstract bool IsConnected { get; }
+    bool IsConnected { get; }
 
-    /// <summary>Connects unless there's already a connection.</summary>
+    /// <summary>The connections that take new calls, now or when their silent server answers again.</summary>
+    IEnumerable<ClientConnection> Connections { get; }
+
+    /// <summary>Starts to connect, unless there's a connection or the last attempt has only just failed.</summary>
+    /// <param name="isUrgent">Whether to shorten the backoff, because the target has no other server left.</param>
+    /// <returns>What to wait for; null if a call can be sent now, or would fail immediately and say why.</returns>
+    PendingConnection? StartConnecting(bool isUrgent);
+
+    /// <summary>Makes all connections.</summary>
     /// <exception cref="RpcFaultException">Unavailable; the message says why.</exception>
-    public abstract ValueTask ConnectAsync(CancellationToken cancellationToken);
+    ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken);
+
+    /// <summary>Sends one attempt through the filters. Await the result exactly once.</summary>
+    ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+        RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken);
+
+    ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput> input,
+        CallSetup setup,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken);
+
+    IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput>? input,
+        CallSetup setup,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken);
+
+    /// <summary>Ends the attempts in flight that a filter chooses, with Unavailable.</summary>
+    /// <param name="filter">Chooses the calls.</param>
+    /// <param name="reason">As in <see cref="CloseAsync"/>.</param>
+    void Recall(Func<ICallOwner, bool> filter, string? reason);
 
     /// <summary>Closes the connections permanently. Calls in flight and later calls fail with Unavailable.</summary>
     /// <param name="reason">
     /// The reason that these calls report: the end of a sentence, such as "worker-a failed". Null when the channel was disposed by its
     /// user.
     /// </param>
-    public abstract ValueTask CloseAsync(string? reason);
+    ValueTask CloseAsync(string? reason);
 }
+
+/// <summary>A connection that calls can wait for.</summary>
+/// <param name="Ended">Completes when the connection is ready or has failed.</param>
+/// <param name="StartedAt">The timestamp at which connecting started; null if the connection exists, but its server is silent.</param>
+internal readonly record struct PendingConnection(Task Ended, long? StartedAt);

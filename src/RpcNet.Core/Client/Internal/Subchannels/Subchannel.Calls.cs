@@ -5,40 +5,34 @@ using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
-internal sealed partial class ServerChannel
+internal sealed partial class Subchannel
 {
     private readonly FilterPipelines _pipelines;
 
     /// <inheritdoc/>
-    public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+    public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        RpcCallOptions? options,
-        CancellationToken cancellationToken)
-    {
-        var timeout = CallTimeouts.Of(method, options, _options.DefaultTimeout);
-        var measures = RpcTelemetry.IsClientEnabled;
-        return !measures && _pipelines.IsEmpty
-            ? InvokeUnaryAsync(method, request, options, timeout, cancellationToken)
-            : GuardedCall<TResponse>.Of(method, measures
-                ? MeasureUnaryAsync(method, request, options, timeout, cancellationToken)
-                : InvokeUnaryAsync(method, request, options, timeout, cancellationToken));
-    }
+        CallSetup setup,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken) => RpcTelemetry.IsClientEnabled
+        ? MeasureUnaryAsync(method, request, setup, timeout, cancellationToken)
+        : UnaryAsync(method, request, setup, timeout, cancellationToken);
 
-    private ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+    private ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) => _pipelines.IsEmpty
-        ? SendUnaryAsync(method, request, new CallSetup(options, Context: null), timeout, cancellationToken)
-        : FilterUnaryAsync(method, request, options, timeout, cancellationToken);
+        ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
+        : FilterUnaryAsync(method, request, setup, timeout, cancellationToken);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<TResponse> MeasureUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
@@ -46,7 +40,7 @@ internal sealed partial class ServerChannel
         var activity = RpcTelemetry.StartClient(method, _peer, _logger);
         try
         {
-            var response = await InvokeUnaryAsync(method, request, options, timeout, cancellationToken).ConfigureAwait(false);
+            var response = await UnaryAsync(method, request, setup, timeout, cancellationToken).ConfigureAwait(false);
             RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), error: null, _logger);
             return response;
         }
@@ -58,25 +52,24 @@ internal sealed partial class ServerChannel
     }
 
     /// <inheritdoc/>
-    public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+    public ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
-        RpcCallOptions? options,
+        CallSetup setup,
+        TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(input);
-        var timeout = CallTimeouts.Of(method, options, _options.DefaultTimeout);
         return RpcTelemetry.IsClientEnabled
-            ? MeasureClientStreamingAsync(method, request, input, options, timeout, cancellationToken)
-            : ClientStreamingAsync(method, request, input, options, timeout, cancellationToken);
+            ? MeasureClientStreamingAsync(method, request, input, setup, timeout, cancellationToken)
+            : ClientStreamingAsync(method, request, input, setup, timeout, cancellationToken);
     }
 
     private async ValueTask<TOutput> MeasureClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
@@ -84,7 +77,7 @@ internal sealed partial class ServerChannel
         var activity = RpcTelemetry.StartClient(method, _peer, _logger);
         try
         {
-            var output = await ClientStreamingAsync(method, request, input, options, timeout, cancellationToken).ConfigureAwait(false);
+            var output = await ClientStreamingAsync(method, request, input, setup, timeout, cancellationToken).ConfigureAwait(false);
             RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), error: null, _logger);
             return output;
         }
@@ -96,20 +89,22 @@ internal sealed partial class ServerChannel
     }
 
     /// <inheritdoc/>
-    public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+    public IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
-        RpcCallOptions? options,
+        CallSetup setup,
+        TimeSpan? timeout,
         CancellationToken cancellationToken) => RpcTelemetry.IsClientEnabled
-        ? MeasureStreamingAsync(method, request, input, options, cancellationToken)
-        : StreamingAsync(method, request, input, options, cancellationToken);
+        ? MeasureStreamingAsync(method, request, input, setup, timeout, cancellationToken)
+        : StreamingAsync(method, request, input, setup, timeout, cancellationToken);
 
     private async IAsyncEnumerable<TOutput> MeasureStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
-        RpcCallOptions? options,
+        CallSetup setup,
+        TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
@@ -118,7 +113,7 @@ internal sealed partial class ServerChannel
         Exception? error = null;
         try
         {
-            var items = StreamingAsync(method, request, input, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            var items = StreamingAsync(method, request, input, setup, timeout, cancellationToken).GetAsyncEnumerator(cancellationToken);
             await using (items.ConfigureAwait(false))
             {
                 while (true)
@@ -187,7 +182,7 @@ internal sealed partial class ServerChannel
             }
         }
 
-        return GuardedCall<TResponse>.Of(method, SendUnaryWhenReadyAsync(method, request, setup, timeout, cancellationToken));
+        return SendUnaryWhenReadyAsync(method, request, setup, timeout, cancellationToken);
     }
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
@@ -206,7 +201,7 @@ internal sealed partial class ServerChannel
         {
             while (true)
             {
-                var connection = await GetConnectionAsync(setup.Options, linked.Token).ConfigureAwait(false);
+                var connection = await GetConnectionAsync(setup.Owner, linked.Token).ConfigureAwait(false);
                 TimeSpan? rest = timeout is null ? null : timeout - _time.GetElapsedTime(started);
                 if (rest <= TimeSpan.Zero)
                 {
@@ -268,8 +263,7 @@ internal sealed partial class ServerChannel
             context.Connection = connection;
         }
 
-        response = call?.Task
-            ?? GuardedCall<TResponse>.Of(method, StreamCall.UnaryAsync(connection, method, request, setup, timeout, _time, cancellationToken));
+        response = call?.Task ?? StreamCall.UnaryAsync(connection, method, request, setup, timeout, _time, cancellationToken);
         return true;
     }
 
@@ -277,12 +271,12 @@ internal sealed partial class ServerChannel
     private async ValueTask<TResponse> FilterUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
         var context = new ClientCallContext<TRequest, TResponse>(
-            method, request, options, timeout, _time, _options.Services, cancellationToken);
+            method, request, setup, timeout, _time, _options.Services, cancellationToken);
         var pipeline = _pipelines.Get(method, this, static channel => [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))] async ValueTask (RpcCallContext context) =>
         {
             var call = (ClientCallContext<TRequest, TResponse>)context;
@@ -309,15 +303,15 @@ internal sealed partial class ServerChannel
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
-        RpcCallOptions? options,
+        CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
         var context = new ClientCallContext<TRequest, TOutput>(
-            method, request, options, timeout, _time, _options.Services, cancellationToken);
+            method, request, setup, timeout, _time, _options.Services, cancellationToken);
         RpcFilterDelegate terminal = async _ =>
         {
-            context.Connection = await GetConnectionAsync(method, options, context.RemainingTime, cancellationToken).ConfigureAwait(false);
+            context.Connection = await GetConnectionAsync(method, setup.Owner, context.RemainingTime, cancellationToken).ConfigureAwait(false);
             context.TypedResponse = await StreamCall.ClientStreamingAsync(
                 context.Connection, method, context.TypedRequest, input, context.StartAttempt(), context.RemainingTime, _time, cancellationToken)
                 .ConfigureAwait(false);
@@ -334,23 +328,39 @@ internal sealed partial class ServerChannel
         return context.FinalResponse;
     }
 
-    private async IAsyncEnumerable<TOutput> StreamingAsync<TRequest, TInput, TOutput>(
+    private IAsyncEnumerable<TOutput> StreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
-        RpcCallOptions? options,
+        CallSetup setup,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken) => _pipelines.IsEmpty
+        ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
+        : FilterStreamingAsync(method, request, input, setup, timeout, cancellationToken);
+
+    private async ValueTask<StreamCall> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        var started = _time.GetTimestamp();
+        var connection = await GetConnectionAsync(method, setup.Owner, timeout, cancellationToken).ConfigureAwait(false);
+        setup.Context?.Connection = connection;
+        return await StreamCall.OpenAsync(connection, method, setup, timeout - _time.GetElapsedTime(started), _time, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async IAsyncEnumerable<TOutput> FilterStreamingAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput>? input,
+        CallSetup setup,
+        TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(
-            method, request, options, CallTimeouts.Of(method, options, _options.DefaultTimeout), _time, _options.Services, cancellationToken);
+            method, request, setup, timeout, _time, _options.Services, cancellationToken);
         StreamCall? call = null;
         RpcFilterDelegate terminal = async _ =>
         {
-            context.Connection = await GetConnectionAsync(method, options, context.RemainingTime, cancellationToken).ConfigureAwait(false);
-            var timeout = context.RemainingTime;
-            call = await StreamCall.OpenAsync(context.Connection, method, context.StartAttempt(), timeout, _time, cancellationToken)
-                .ConfigureAwait(false);
-            context.TypedResponse = StreamCall.StreamAsync(call, method, context.TypedRequest, input, timeout);
+            var opened = call = await OpenStreamAsync(method, context.StartAttempt(), context.RemainingTime, cancellationToken).ConfigureAwait(false);
+            context.TypedResponse = StreamCall.StreamAsync(() => new(opened), method, context.TypedRequest, input);
         };
         try
         {
@@ -372,7 +382,7 @@ internal sealed partial class ServerChannel
 
     /// <summary>Returns a connection, or fails when the call's time is over.</summary>
     private async ValueTask<ClientConnection> GetConnectionAsync(
-        RpcMethod method, RpcCallOptions? options, TimeSpan? timeout, CancellationToken cancellationToken)
+        RpcMethod method, ICallOwner call, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (timeout <= TimeSpan.Zero)
@@ -389,7 +399,7 @@ internal sealed partial class ServerChannel
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit?.Token ?? CancellationToken.None);
         try
         {
-            return await GetConnectionAsync(options, linked.Token).ConfigureAwait(false);
+            return await GetConnectionAsync(call, linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
+using RpcNet.Client;
+
+namespace RpcNet.Cluster.Director;
+
+/// <summary>Follows the workers of one director, and connects again when the stream ends.</summary>
+/// <param name="channel">The channel to the director.</param>
+/// <param name="changed">Called when <see cref="Workers"/> or <see cref="Failure"/> has changed.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">Where to log.</param>
+internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>A director sends its list every second. One that is paused keeps its connection, but its list gets old.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
+
+    private volatile List<DirectorWorker>? _workers;
+    private volatile Exception? _failure;
+    private int _streams;
+
+    public RpcChannel Channel => channel;
+
+    /// <summary>The director's current list; null while it isn't followed.</summary>
+    public List<DirectorWorker>? Workers => _workers;
+
+    /// <summary>Why the director can't be followed; null before the first failure, and after each list.</summary>
+    public Exception? Failure => _failure;
+
+    /// <summary>The number of streams that have ended after bringing a list.</summary>
+    public int EndedStreams => Volatile.Read(ref _streams);
+
+    public static bool HasHealthy(IEnumerable<DirectorWorker> workers) => workers.Any(static w => !w.IsDoubtful);
+
+    /// <summary>Runs until it's cancelled. Never fails.</summary>
+    public async Task RunAsync(DirectorRequest request, CancellationToken cancellationToken)
+    {
+        var random = new RandomSource(ConsistentHashBalancer.HashOf(request.SubsetKey));
+        var isReported = false;
+        for (var failures = 0; !cancellationToken.IsCancellationRequested; failures++)
+        {
+            using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
+            try
+            {
+                await foreach (var view in channel.CreateClient<IDirectorService>().WithTimeout(Timeout.InfiniteTimeSpan).WatchAsync(request, ended.Token).ConfigureAwait(false))
+                {
+                    if (!isReported)
+                    {
+                        RoutingLog.DirectorFollowed(logger, channel.Target.Name, view.Workers.Count);
+                    }
+
+                    var isRepeated = _workers is not null;
+                    silence.CancelAfter(MaxSilence);
+                    (_workers, _failure, failures, isReported) = (view.Workers, null, 0, true);
+                    changed();
+                    if (isRepeated && channel.Endpoints.Length > 1 && !HasHealthy(view.Workers))
+                    {
+                        // The name has other directors, and this one may be cut off from the cluster.
+                        break;
+                    }
+                }
+            }
+            catch (Exception e)
+            {
+                var failure = silence.IsCancellationRequested ? new TimeoutException($"The director at {channel.Target} has stopped answering.") : e;
+                if (isReported && !cancellationToken.IsCancellationRequested)
+                {
+                    RoutingLog.DirectorLost(logger, channel.Target.Name, _workers?.Count ?? 0, failure.Message);
+                }
+
+                (_failure, isReported) = (failure, false);
+            }
+
+            Interlocked.Add(ref _streams, _workers is null ? 0 : 1);
+            _workers = null;
+            changed();
+            await Task.Delay(BackOff.Growing(FirstPause, failures, LongestPause, random), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+
+namespace RpcNet.Balancing;
+
+/// <summary>A target's endpoints at one moment, sorted by how they may be used. Immutable.</summary>
+internal sealed class EndpointSnapshot
+{
+    /// <summary>When less than this share of the endpoints is free of suspicion, suspects get calls again.</summary>
+    private const double PanicShare = 0.5;
+
+    /// <param name="all">The endpoints.</param>
+    /// <param name="stateOf">Returns an endpoint's state in this target.</param>
+    /// <param name="warmingSince">Returns the timestamp at which an endpoint's slow start began; null if it's over.</param>
+    public EndpointSnapshot(RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf, Func<RpcEndpoint, long?> warmingSince)
+    {
+        Array.Sort(all, static (a, b) => string.CompareOrdinal(a.EndpointId, b.EndpointId));
+        All = [.. all];
+        var ready = Array.FindAll(all, e => stateOf(e) == RpcEndpointState.Ready);
+        var suspect = Array.FindAll(all, e => stateOf(e) == RpcEndpointState.Suspect);
+        var ejected = Array.FindAll(all, e => stateOf(e) == RpcEndpointState.Ejected);
+        var standby = Array.FindAll(all, static e => e.IsStandby);
+        RpcEndpoint[] usable = ready.Length == 0 || ready.Length < PanicShare * (ready.Length + suspect.Length)
+            ? [.. ready, .. suspect]
+            : ready;
+        Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected.Length > 0 ? ejected : standby);
+        LastResort = new EndpointSet([.. ready, .. suspect, .. ejected, .. standby]);
+        foreach (var endpoint in usable)
+        {
+            if (warmingSince(endpoint) is { } since)
+            {
+                WarmingSince[endpoint] = since;
+            }
+        }
+
+        var established = Array.FindAll(usable, e => !WarmingSince.ContainsKey(e));
+        Established = established.Length > 0 && established.Length < usable.Length ? new EndpointSet(established) : null;
+    }
+
+    /// <summary>All endpoints in any state, ordered by id.</summary>
+    public ImmutableArray<RpcEndpoint> All { get; }
+
+    /// <summary>The endpoints that calls are sent to.</summary>
+    public EndpointSet Candidates { get; }
+
+    /// <summary>The endpoints to use after a call has tried all candidates.</summary>
+    public EndpointSet LastResort { get; }
+
+    /// <summary>The candidates that aren't warming up; null if that's all or none of them.</summary>
+    public EndpointSet? Established { get; }
+
+    /// <summary>The candidates that get less than their share because they're new or were ejected, and since when.</summary>
+    public Dictionary<RpcEndpoint, long> WarmingSince { get; } = [];
+
+    /// <summary>The endpoints that are left for a call that has tried some.</summary>
+    public EndpointSet Without(ReadOnlySpan<RpcEndpoint> tried) =>
+        tried.IsEmpty ? Candidates : Candidates.Without(tried) is { Count: > 0 } rest ? rest : LastResort.Without(tried);
+}

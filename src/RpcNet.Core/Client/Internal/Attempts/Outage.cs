@@ -1,0 +1,33 @@
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// The time since a target that worked has had no server. In a deployment, the old server's stop often reaches a client before the news of
+/// its replacement, which comes by gossip or DNS. Calls wait out that gap. In a longer outage they fail immediately.
+/// </summary>
+internal sealed class Outage(TimeProvider time)
+{
+    private const long NeverWorked = long.MinValue;
+    private const long Works = long.MaxValue;
+
+    private static readonly TimeSpan Gap = TimeSpan.FromSeconds(2);
+
+    private long _since = NeverWorked;
+
+    public bool IsRecent => Volatile.Read(ref _since) is not (NeverWorked or Works) and var since && time.GetElapsedTime(since) < Gap;
+
+    /// <summary>Notes that a call found no server, and returns <see cref="IsRecent"/>.</summary>
+    public bool Note()
+    {
+        Interlocked.CompareExchange(ref _since, time.GetTimestamp(), Works);
+        return IsRecent;
+    }
+
+    /// <summary>Notes that a server has answered a call. One that began before the outage says nothing about it.</summary>
+    public void OnAnswer(long startedAt)
+    {
+        if (Volatile.Read(ref _since) <= startedAt)
+        {
+            Volatile.Write(ref _since, Works);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// Makes RpcNet's own calls to a member, such as those for its load. They don't count as load themselves, and they end as soon as the
+/// member is silent or has failed, because their callers ask again.
+/// </summary>
+internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, ICallOwner
+{
+    public ConnectionWait ConnectionWait => ConnectionWait.Once;
+
+    public bool SurvivesRefusal => false;
+
+    public bool IsOrphaned => false;
+
+    public bool CanMove() => true;
+
+    public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+        RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
+        subchannel.InvokeUnaryAsync(method, request, SetupOf(options), options?.Timeout, cancellationToken);
+
+    public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, RpcCallOptions? options, CancellationToken cancellationToken) =>
+        subchannel.InvokeClientStreamingAsync(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+
+    public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken) =>
+        subchannel.InvokeStreaming(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+
+    private CallSetup SetupOf(RpcCallOptions? options) => new(this, options?.Metadata, Received: null);
+}
