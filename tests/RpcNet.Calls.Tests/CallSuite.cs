@@ -9,10 +9,10 @@ using RpcNet.Transports;
 namespace RpcNet.Calls.Tests;
 
 /// <summary>
-/// Calls as people who know gRPC expect them, on every transport engine. The cases follow gRPC's interop tests and grpc-dotnet's
-/// functional tests; docs/coming-from/grpc-dotnet.md names those in which RpcNet differs. A subclass names the engine.
+/// Calls as people who know gRPC expect them, on every transport engine and every kind of target. The cases follow gRPC's interop tests and grpc-dotnet's
+/// functional tests; docs/coming-from/grpc-dotnet.md names those in which RpcNet differs. A subclass names the engine and the target.
 /// </summary>
-public abstract partial class CallSuite : IAsyncLifetime
+public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
 {
     /// <summary>Milliseconds; a test that needs longer hangs.</summary>
     private const int Limit = 60_000;
@@ -51,6 +51,7 @@ public abstract partial class CallSuite : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         Assert.SkipWhen(UnsupportedReason is not null, $"{Engine} can't load here: {UnsupportedReason}");
+        Assert.SkipUnless(AllTests || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
         ServerTransport = CreateTransport();
         ClientTransport = CreateTransport();
         return default;
@@ -106,9 +107,9 @@ public abstract partial class CallSuite : IAsyncLifetime
         IPEndPoint? endPoint = null,
         TimeSpan? idleTimeout = null,
         TimeSpan? connectTimeout = null,
-        bool hasIdentity = true) => Own(new RpcChannel(ClientTransport, new RpcChannelOptions
+        bool hasIdentity = true) => Own(Task.Run(() => Targets.ConnectAsync(target, ClientTransport, endPoint ?? EndPoint, found => new RpcChannelOptions
         {
-            Target = endPoint ?? EndPoint,
+            Target = found,
             Tls = new TlsClientOptions
             {
                 TargetHost = "localhost",
@@ -121,7 +122,7 @@ public abstract partial class CallSuite : IAsyncLifetime
             KeepAliveInterval = (idleTimeout ?? TimeSpan.FromSeconds(4)) / 4,
             ConnectTimeout = connectTimeout ?? TimeSpan.FromSeconds(20),
             MaxReconnectDelay = TimeSpan.FromMilliseconds(200),
-        }));
+        }, _owned.Push)).Result);
 
     /// <summary>A loaded machine may hold up a side for longer than the default idle timeout.</summary>
     private static TransportListenerOptions ToleratePauses(TransportListenerOptions options) => new()

@@ -6,7 +6,7 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Calls.Tests;
 
-public sealed class InMemoryCalls : CallSuite
+public abstract class InMemoryCalls(TargetKind target) : CallSuite(target)
 {
     private readonly InMemoryNetwork _network = new();
     private int _transports;
@@ -23,7 +23,7 @@ public sealed class InMemoryCalls : CallSuite
         new InMemoryPath(_network, (InMemoryTransport)ClientTransport, (InMemoryTransport)ServerTransport, target);
 }
 
-public sealed class Ngtcp2Calls : CallSuite
+public abstract class Ngtcp2Calls(TargetKind target) : CallSuite(target)
 {
     protected override string Engine => "Ngtcp2";
 
@@ -32,7 +32,7 @@ public sealed class Ngtcp2Calls : CallSuite
     protected override ITransport CreateTransport() => new Ngtcp2Transport();
 }
 
-public sealed class TcpCalls : CallSuite
+public abstract class TcpCalls(TargetKind target) : CallSuite(target)
 {
     protected override string Engine => "Tcp";
 
@@ -43,7 +43,7 @@ public sealed class TcpCalls : CallSuite
     private protected override BreakablePath CreatePath(IPEndPoint target) => new TcpPath(target);
 }
 
-public sealed class SystemNetQuicCalls : CallSuite
+public abstract class SystemNetQuicCalls(TargetKind target) : CallSuite(target)
 {
     protected override string Engine => "SystemNetQuic";
 

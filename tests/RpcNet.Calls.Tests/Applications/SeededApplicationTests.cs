@@ -1,0 +1,31 @@
+using RpcNet.Calls.Tests.Deployments;
+
+namespace RpcNet.Calls.Tests.Applications;
+
+public sealed class SeededApplicationTests
+{
+    /// <summary>One seed, such as "17", whose story then includes the hosts' logs, or a range such as "100-199".</summary>
+    private static readonly int[] Range = Array.ConvertAll(
+        (Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? "1-2000" : "1-24")).Split('-'), int.Parse);
+
+    public static TheoryData<int> Seeds => new(Enumerable.Range(Range[0], Range[^1] - Range[0] + 1));
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task Application_OnADayOfItsLife_KeepsTheInvariants(int seed)
+    {
+        await using var deployment = new Deployment(seed);
+        var random = new Random(unchecked((int)(seed * 2654435761 * seed >> 7)));
+        var story = new Story(deployment, includesLogs: Range.Length == 1);
+        try
+        {
+            await new Day(deployment, new Application(deployment, story, random), story).RunAsync(new Random(random.Next()));
+        }
+        catch (Exception e)
+        {
+            story.Check(false, e.ToString());
+        }
+
+        Assert.True(story.IsClean, $"RPCNET_SEEDS={seed}\n{story}");
+    }
+}

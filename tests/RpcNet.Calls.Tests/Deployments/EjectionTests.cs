@@ -1,0 +1,62 @@
+using RpcNet.Balancing;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Client;
+
+namespace RpcNet.Calls.Tests.Deployments;
+
+/// <summary>A server is ejected only if others do better with the same calls.</summary>
+public sealed class EjectionTests : TargetTests
+{
+    [Theory]
+    [MemberData(nameof(Several))]
+    public async Task Errors_ThatAllServersGive_EjectNone(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(3);
+        var channel = d.Channel(kind);
+        var client = channel.CreateClient<IJobs>();
+        Func<int, Job>[] days =
+        [
+            static i => new Job(Throws: i is >= 100 and < 130),
+            static i => new Job(i % 2 == 0 ? JobKind.Read : JobKind.Write, Throws: i % 2 == 0),
+            static i => new Job(JobKind.Read, Throws: i % 3 > 0),
+        ];
+        foreach (var day in days)
+        {
+            Assert.Contains("Internal", await d.RepeatAsync(200, i => client.RunAsync(day(i))));
+            await d.AdvanceAsync(1);
+            Assert.Empty(Ejected(channel));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Several))]
+    public async Task SlowRole_BesideAFastOne_IsComparedWithItself(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(4);
+        for (var i = 0; i < 3; i++)
+        {
+            await d.StartAsync(d.Add("stock"));
+        }
+
+        await d.AdvanceAsync(1);
+        var (fast, slow) = (d.Channel(kind), d.Channel(kind, role: "stock"));
+        await LoadAsync();
+        Assert.Empty(Ejected(slow));
+
+        d.OnJob = (worker, _, token) => Task.Delay(TimeSpan.FromMilliseconds(worker == d.Workers[0] ? 200 : 0), d.Cluster.Time, token);
+        await LoadAsync();
+        Assert.Equal(d.Workers[0].Node.Address, Assert.Single(Ejected(fast)).Address);
+
+        async Task LoadAsync()
+        {
+            for (var i = 0; i < 3; i++)
+            {
+                await d.FinishAsync(await d.BeginAsync(fast.CreateClient<IJobs>(), new Job(Milliseconds: 5), 40));
+                await d.FinishAsync(await d.BeginAsync(slow.CreateClient<IJobs>(), new Job(Milliseconds: 200), 30));
+            }
+        }
+    }
+
+    private static IEnumerable<RpcEndpoint> Ejected(RpcChannel channel) =>
+        channel.Endpoints.Where(static e => e.State == RpcEndpointState.Ejected && !e.Address.Address.Equals(NamingTransport.Unused));
+}

@@ -1,0 +1,72 @@
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Transports;
+using RpcNet.Transports.Ngtcp2;
+
+namespace RpcNet.Calls.Tests;
+
+/// <summary>The suite for each engine and each kind of target.</summary>
+public static class Matrix
+{
+    private static readonly string[] Engines =
+    [
+        .. new (string Name, string? Obstacle)[]
+        {
+            ("InMemory", null),
+            ("Ngtcp2", Ngtcp2Transport.UnsupportedReason),
+            ("Tcp", TcpTransport.UnsupportedReason),
+            ("SystemNetQuic", SystemNetQuicTransport.UnsupportedReason),
+        }.Where(static e => e.Obstacle is null).Select(static e => e.Name),
+    ];
+
+    /// <summary>Pairwise: each case meets every target and every engine, and the cases differ in which target meets which engine.</summary>
+    internal static bool IsInFastTier(string test, string engine, TargetKind target) =>
+        Engines[(test[test.IndexOf('.', test.IndexOf('+'))..].Sum(static c => c) + (int)target) % Engines.Length] == engine;
+
+    public sealed class InMemoryByAddress() : InMemoryCalls(TargetKind.Address);
+
+    public sealed class InMemoryByName() : InMemoryCalls(TargetKind.Name);
+
+    public sealed class InMemoryByNames() : InMemoryCalls(TargetKind.Names);
+
+    public sealed class InMemoryByCluster() : InMemoryCalls(TargetKind.Cluster);
+
+    public sealed class InMemoryByDirector() : InMemoryCalls(TargetKind.Director);
+
+    public sealed class InMemoryByService() : InMemoryCalls(TargetKind.Service);
+
+    public sealed class Ngtcp2ByAddress() : Ngtcp2Calls(TargetKind.Address);
+
+    public sealed class Ngtcp2ByName() : Ngtcp2Calls(TargetKind.Name);
+
+    public sealed class Ngtcp2ByNames() : Ngtcp2Calls(TargetKind.Names);
+
+    public sealed class Ngtcp2ByCluster() : Ngtcp2Calls(TargetKind.Cluster);
+
+    public sealed class Ngtcp2ByDirector() : Ngtcp2Calls(TargetKind.Director);
+
+    public sealed class Ngtcp2ByService() : Ngtcp2Calls(TargetKind.Service);
+
+    public sealed class TcpByAddress() : TcpCalls(TargetKind.Address);
+
+    public sealed class TcpByName() : TcpCalls(TargetKind.Name);
+
+    public sealed class TcpByNames() : TcpCalls(TargetKind.Names);
+
+    public sealed class TcpByCluster() : TcpCalls(TargetKind.Cluster);
+
+    public sealed class TcpByDirector() : TcpCalls(TargetKind.Director);
+
+    public sealed class TcpByService() : TcpCalls(TargetKind.Service);
+
+    public sealed class SystemNetQuicByAddress() : SystemNetQuicCalls(TargetKind.Address);
+
+    public sealed class SystemNetQuicByName() : SystemNetQuicCalls(TargetKind.Name);
+
+    public sealed class SystemNetQuicByNames() : SystemNetQuicCalls(TargetKind.Names);
+
+    public sealed class SystemNetQuicByCluster() : SystemNetQuicCalls(TargetKind.Cluster);
+
+    public sealed class SystemNetQuicByDirector() : SystemNetQuicCalls(TargetKind.Director);
+
+    public sealed class SystemNetQuicByService() : SystemNetQuicCalls(TargetKind.Service);
+}

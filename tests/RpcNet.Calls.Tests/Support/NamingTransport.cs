@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using System.Net;
+using RpcNet.Transports;
+
+namespace RpcNet.Calls.Tests.Support;
+
+/// <summary>An engine whose names the test resolves.</summary>
+internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyList<IPAddress>> resolve) : ITransport
+{
+    /// <summary>Connections to this address are refused without touching the network.</summary>
+    public static readonly IPAddress Unused = IPAddress.IPv6Loopback;
+
+    public string Name => engine.Name;
+
+    public bool CompletesOnCallersContext => engine.CompletesOnCallersContext;
+
+    public ConcurrentQueue<ITransportConnection> Connections { get; } = new();
+
+    public ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken) =>
+        resolve(name.Host) is { Count: > 0 } addresses ? new(addresses) : throw new TransportException(TransportError.HostNotFound, $"'{name.Host}' is unknown");
+
+    public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
+        engine.ListenAsync(options, cancellationToken);
+
+    public async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
+    {
+        if (options.EndPoint is IPEndPoint { Address: var address } && address.Equals(Unused))
+        {
+            throw new TransportException(TransportError.ConnectionRefused, "nothing listens there");
+        }
+
+        var connection = await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+        Connections.Enqueue(connection);
+        return connection;
+    }
+}
