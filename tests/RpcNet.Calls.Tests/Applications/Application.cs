@@ -61,6 +61,9 @@ internal sealed class Application
             {
                 await AddWorkerAsync(tier);
             }
+
+            // A host doesn't wait for its seed, so a role exists only a moment after its first start.
+            await _deployment.AdvanceAsync(0.1);
         }
     }
 

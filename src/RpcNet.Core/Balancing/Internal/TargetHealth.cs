@@ -26,12 +26,16 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     private readonly ConcurrentDictionary<object, OutlierDetector> _detectors = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<RpcEndpoint, EndpointEjection> _ejections = [];
     private volatile EndpointSnapshot _snapshot = new([], static e => e.State, static _ => null);
+    private long _changedAt;
 
     public string Name => name;
 
     public RpcBalancingOptions Options => options;
 
     public EndpointSnapshot Snapshot => _snapshot;
+
+    /// <summary>The timestamp at which the last candidate went; null while there's one.</summary>
+    public long? EmptySince => _snapshot.Candidates.Count == 0 ? Volatile.Read(ref _changedAt) : null;
 
     /// <summary>The number of selectors that use this object. Guarded by the pool's lock.</summary>
     public int Users { get; set; }
@@ -83,6 +87,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     public void Rebuild(IEnumerable<RpcEndpoint> endpoints)
     {
         var before = _snapshot.Candidates;
+        _changedAt = before.Count > 0 ? pool.Time.GetTimestamp() : _changedAt;
         _snapshot = new EndpointSnapshot([.. filter is null ? endpoints : endpoints.Where(filter)], e => e.StateWith(EjectionOf(e)), WarmingSince);
         if (!_detectors.IsEmpty)
         {

@@ -16,9 +16,10 @@ internal sealed class Outage(TimeProvider time)
     public bool IsRecent => Volatile.Read(ref _since) is not (NeverWorked or Works) and var since && time.GetElapsedTime(since) < Gap;
 
     /// <summary>Notes that a call found no server, and returns <see cref="IsRecent"/>.</summary>
-    public bool Note()
+    /// <param name="emptySince">The timestamp at which the resolver reported the last server gone; null if it still lists one.</param>
+    public bool Note(long? emptySince)
     {
-        Interlocked.CompareExchange(ref _since, time.GetTimestamp(), Works);
+        Interlocked.CompareExchange(ref _since, emptySince ?? time.GetTimestamp(), Works);
         return IsRecent;
     }
 

@@ -138,7 +138,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
                 // The call knows why it's waiting. More attempts that can't be sent would only fill logs and traces.
                 history.Servers.Add(endpoint);
             }
-            else
+            else if (lease.Subchannel.IsConnected || !await TrySkipUnreachableAsync(call, endpoint, lease).ConfigureAwait(false))
             {
                 attempt = Begin(call, endpoint, lease);
             }
@@ -158,6 +158,26 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         }
 
         return attempt;
+    }
+
+    /// <summary>Records why a server can't be reached without running the filters, unless it's the call's last. Returns whether it did.</summary>
+    private async ValueTask<bool> TrySkipUnreachableAsync(ClientCall call, RpcEndpoint endpoint, SubchannelLease lease)
+    {
+        call.History.Servers.Add(endpoint);
+        try
+        {
+            if (HasOtherServer(call))
+            {
+                await lease.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
+            }
+
+            return false;
+        }
+        catch (RpcFaultException fault)
+        {
+            call.ContinueAfter(new Attempt(endpoint, lease, Received: null, _pool.Time.GetTimestamp()), fault);
+            return true;
+        }
     }
 
     /// <summary>
@@ -224,5 +244,5 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
     /// the caller learns the cause instead of DeadlineExceeded.
     /// </summary>
     private bool AwaitsReplacement(ClientCall call) =>
-        !_pool.IsFixed && recorder.Outage.Note() && call.History.Attempts == 0 && !(call.Remaining < call.Timeout / 2) && !(call.Remaining < 2 * Pause);
+        !_pool.IsFixed && recorder.Outage.Note(selector.Health.EmptySince) && call.History.Attempts == 0 && !(call.Remaining < call.Timeout / 2) && !(call.Remaining < 2 * Pause);
 }
