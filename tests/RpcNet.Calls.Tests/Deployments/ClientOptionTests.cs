@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
@@ -217,6 +218,30 @@ public sealed class ClientOptionTests : TargetTests
         d.OnJob = async (_, _, _) => subject = Context.PeerCertificate?.Subject;
         await d.RunAsync(() => caller.Node.Services.GetRequiredKeyedService<IJobs>(Partner).RunAsync(new Job()));
         Assert.Equal($"CN={Partner}", subject);
+    }
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task UseSerializer_OneThatTheServerLacks_IsRefused(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1);
+        var client = d.Client(kind, static o => o.UseSerializer(new Foreign()));
+        Assert.Contains("codec 200", (await d.FaultAsync(() => client.RunAsync(new Job()))).Message, StringComparison.Ordinal);
+    }
+
+    private sealed class Foreign : IRpcSerializer
+    {
+        public byte CodecId => 200;
+
+        public string Name => "foreign";
+
+        public void Serialize<T>(IBufferWriter<byte> writer, T value) => writer.Write("?"u8);
+
+        public void WriteArgumentCount(IBufferWriter<byte> writer, int count) => Serialize(writer, count);
+
+        public T Deserialize<T>(ref ReadOnlyMemory<byte> payload) => throw new NotSupportedException();
+
+        public int ReadArgumentCount(ref ReadOnlyMemory<byte> payload) => throw new NotSupportedException();
     }
 
     private sealed class First : ILoadBalancer
