@@ -7,7 +7,9 @@ await (args switch
     ["help"] => HelpProbe.RunAsync(),
     ["tool"] => ToolProbe.RunAsync(),
     ["cluster"] => ClusterProbe.RunAsync(),
+    ["slow-start-caller"] => SlowStartProbe.CallAsync(),
+    ["slow-start-worker"] => SlowStartProbe.ServeAsync(),
     ["write-files"] => FilesProbe.WriteAsync(),
     ["open-files"] => FilesProbe.OpenAsync(),
-    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, write-files or open-files."),
+    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, write-files or open-files."),
 });
