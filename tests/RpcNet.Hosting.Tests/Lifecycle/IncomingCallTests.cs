@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Tests.Support;
+using RpcNet.Testing;
 
 namespace RpcNet.Hosting.Tests.Lifecycle;
 
@@ -82,6 +85,62 @@ public sealed class IncomingCallTests
         await app.StartAsync("caller", "worker");
 
         Assert.Equal("migrated", await app.FinishAsync(call!));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task OnlyServer_AfterCallsFailedDuringALongStart_AnswersAtOnce(TargetKind kind)
+    {
+        await using var app = new Application(kind);
+        var faults = new List<RpcFaultException>();
+        app.Add("caller", "worker");
+        app.Add("worker", hook: async (_, phase, _) =>
+        {
+            while (phase == Phase.Start && faults.Count < 10)
+            {
+                await app.DelayAsync(1);
+                faults.Add(await Assert.ThrowsAsync<RpcFaultException>(() => app.ClientOf("caller").AskAsync()));
+            }
+        });
+        await app.StartAsync("caller");
+
+        await app.Cluster.StartAsync("worker");
+
+        Assert.Equal("worker", await app.FinishAsync(app.Cluster.RunAsync(() => app.ClientOf("caller").AskAsync())));
+        Assert.All(faults, static fault => Assert.True(!fault.MayHaveExecuted && fault.Message.Contains("starting", StringComparison.Ordinal), fault.Message));
+    }
+
+    [Theory(Timeout = 120_000)]
+    [InlineData(Phase.Execute, false)]
+    [InlineData(Phase.Start, true)]
+    public async Task Members_ThatCallEachOtherWhileStarting_BothStart(Phase phaseOfOne, bool oneServesEarly)
+    {
+        var token = TestContext.Current.CancellationToken;
+        await using var seed = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddCluster(), cancellationToken: token);
+        var answers = new ConcurrentQueue<string>();
+
+        var starting = StartAsync("one", "other", phaseOfOne, oneServesEarly);
+        await using var other = await StartAsync("other", "one", Phase.Start, servesEarly: false);
+        await using var one = await starting;
+
+        await Eventually.TrueAsync(() => answers.Count == 2, "both calls are answered");
+        Assert.Equal(["one", "other"], answers);
+
+        Task<RpcTestHost> StartAsync(string name, string callee, Phase calling, bool servesEarly) => RpcTestHost.StartAsync(
+            builder => HookedService.Add(
+                builder.Services.AddRpcClient<IAnswers>($"cluster:service={callee}").Services,
+                isFirst: true,
+                () => builder.Services.AddRpcNet(o => o.Server.ServeWhileStarting = servesEarly)
+                    .AddService<IAnswers>(new Answers(name)).AddCluster(o => o.Tags["service"] = name),
+                async (p, phase, _) =>
+                {
+                    if (phase == calling)
+                    {
+                        answers.Enqueue(await p.GetRequiredService<IAnswers>().WithCallOptions(new RpcCallOptions { WaitForReady = true }).AskAsync());
+                    }
+                }),
+            new() { Join = seed },
+            token);
     }
 
     [Theory]
