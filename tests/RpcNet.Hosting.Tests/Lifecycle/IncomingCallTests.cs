@@ -89,7 +89,7 @@ public sealed class IncomingCallTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task OnlyServer_AfterCallsFailedDuringALongStart_AnswersAtOnce(TargetKind kind)
+    public async Task OnlyServer_AfterCallsFailedDuringALongStart_AnswersAfterTheShortestBackoff(TargetKind kind)
     {
         await using var app = new Application(kind);
         var faults = new List<RpcFaultException>();
@@ -100,6 +100,9 @@ public sealed class IncomingCallTests
             {
                 await app.DelayAsync(1);
                 faults.Add(await Assert.ThrowsAsync<RpcFaultException>(() => app.ClientOf("caller").AskAsync()));
+
+                // The shortest backoff is 100 ms ± 20 %.
+                await app.DelayAsync(0.125);
             }
         });
         await app.StartAsync("caller");

@@ -366,15 +366,23 @@ internal sealed partial class Connector(
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _disposing.Token);
+        ITransportConnection? connection = null;
         try
         {
-            var connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired), linked.Token).ConfigureAwait(false);
+            connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired), linked.Token).ConfigureAwait(false);
             return await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
         {
+            lock (_gate)
+            {
+                // A starting server may be ready at any moment, so the backoff doesn't grow. The timeout already spaces the attempts.
+                _failures = connection is null ? _failures : 0;
+            }
+
+            var hint = connection is null ? "" : ". The server accepted the connection, so its application may still be starting";
             throw new TransportException(
-                TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s");
+                TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s{hint}");
         }
     }
 
