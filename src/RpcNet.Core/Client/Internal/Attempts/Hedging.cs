@@ -5,9 +5,7 @@ namespace RpcNet.Client.Internal;
 /// <summary>Sends a slow call to a second server too.</summary>
 internal static class Hedging
 {
-    /// <summary>
-    /// The first answer counts, also one such as NotFound. After a fault that may be the server's own, the call waits for the other one.
-    /// </summary>
+    /// <summary>The first answer counts, also an error. If a server is unavailable or refuses the call, the call waits for the other.</summary>
     public static async ValueTask<(T Result, ReceivedMetadata? Received)> RunAsync<T>(ClientCall call, Func<Attempt, ValueTask<T>> send, TimeSpan delay)
     {
         call.ThrowIfEnded();
@@ -29,13 +27,10 @@ internal static class Hedging
 
             var winner = await Task.WhenAny(running).ConfigureAwait(false);
             received = call.Received;
-            if (running.Find(r => r != winner) is { } other && FaultOf(winner) is { } fault && !IsAnswer(fault))
+            if (running.Find(r => r != winner) is { } other && !IsAnswer(winner))
             {
                 await ((Task)other).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (FaultOf(other) is not { Status: RpcStatusCode.DeadlineExceeded } || fault.Status is RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented)
-                {
-                    (winner, received) = (other, call.Received);
-                }
+                (winner, received) = (other, call.Received);
             }
 
             return await winner.ConfigureAwait(false);
@@ -89,9 +84,6 @@ internal static class Hedging
         }
     }
 
-    private static RpcFaultException? FaultOf(Task task) => task.Exception?.InnerException as RpcFaultException;
-
-    private static bool IsAnswer(RpcFaultException fault) =>
-        fault.Status is not (RpcStatusCode.Unimplemented or RpcStatusCode.ResourceExhausted)
-        && AttemptRecorder.OutcomeOf(fault) is CallOutcome.Answered or CallOutcome.Refused;
+    private static bool IsAnswer(Task outcome) => outcome.Exception?.InnerException is not RpcFaultException fault
+        || (fault.MayHaveExecuted && fault.Status != RpcStatusCode.Unavailable);
 }

@@ -257,9 +257,8 @@ internal sealed partial class Connector(
         }
         catch (Exception e)
         {
-            var failure = e as RpcFaultException ?? Faults.Unavailable(
+            var failure = e as RpcFaultException ?? Faults.Unreachable(
                 _disposing.IsCancellationRequested ? ClosedMessage : $"Cannot connect to {options.EndPoint}: {Reason(e)}.",
-                mayHaveExecuted: false,
                 e);
             lock (_gate)
             {
