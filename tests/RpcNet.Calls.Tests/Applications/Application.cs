@@ -13,9 +13,9 @@ namespace RpcNet.Calls.Tests.Applications;
 internal sealed record Tier(string Role, TargetKind Target, int Workers, LoadBalancingStrategy Strategy, int Connections, bool Hedges, bool HasFilter)
 {
     /// <summary>One server that restarts in place, for which callers wait.</summary>
-    public bool IsSingle => Target is TargetKind.Address or TargetKind.Name;
+    internal bool IsSingle => Target is TargetKind.Address or TargetKind.Name;
 
-    public RpcCallOptions CallOptions => new() { WaitForReady = IsSingle };
+    internal RpcCallOptions CallOptions => new() { WaitForReady = IsSingle };
 
     public void Configure(RpcClientOptions options)
     {

@@ -95,6 +95,22 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
+    [MemberData(nameof(All))]
+    public async Task Stream_CallerStillReadsWhenTheServerStops_ArrivesWhole(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1);
+        var items = d.Client(kind).DownloadAsync(new Job(Milliseconds: 100));
+        var reading = d.Cluster.RunAsync(() => items.CountAsync(async (_, token) =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2), d.Cluster.Time, token);
+            return true;
+        }).AsTask());
+        await d.AdvanceAsync(0.2);
+        await d.RemoveAsync(d.Workers[0]);
+        Assert.Equal(2, await d.FinishAsync(reading));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Director_CutOffFromTheCluster_TheOtherIsUsed(bool isOneName)

@@ -29,9 +29,17 @@ internal sealed class ConnectionCalls
     /// <summary>Calls that haven't ended, including those whose last frame is being sent.</summary>
     public int Running => Volatile.Read(ref _running);
 
+    /// <summary>Whether the client has asked for any method besides RpcNet's own.</summary>
+    public bool HasCalledApplication { get; private set; }
+
     /// <summary>Counts a call, or returns why the server doesn't take it.</summary>
     public RpcFaultException? TryStart(ServerMethod method, bool isInLane)
     {
+        if (!method.IsBuiltIn)
+        {
+            HasCalledApplication = true;
+        }
+
         // The order matters: a drain that sees no running call has published its reason before a new call reads it here.
         Interlocked.Increment(ref _running);
         if (_gate.Refusal is { } reason)

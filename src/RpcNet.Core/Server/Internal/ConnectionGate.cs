@@ -33,9 +33,6 @@ internal sealed class ConnectionGate(RpcServer server, Task<PeerSettings> peer, 
             cancellationToken.ThrowIfCancellationRequested();
             _isOpen = true;
         }
-
-        // GOAWAY should follow the SETTINGS at once.
-        _ = await DrainsAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Whether the server drains this connection. On a new connection, waits briefly for the client to say who it is.</summary>

@@ -28,7 +28,10 @@ internal sealed partial class ServerConnection
             await SendGoAwayAsync(reason, cancellationToken).ConfigureAwait(false);
             await Calls.WaitUntilIdleAsync(cancellationToken).ConfigureAwait(false);
             drained = true;
-            await Transport.Closed.WaitAsync(ServerTimeouts.ClientClose, Time, cancellationToken).ConfigureAwait(false);
+
+            // The handlers have ended, but the client may still be reading their responses, or sending a request that will be refused.
+            var patience = Calls.HasCalledApplication || !_arrivals.IsEmpty ? Timeout.InfiniteTimeSpan : ServerTimeouts.ClientClose;
+            await Transport.Closed.WaitAsync(patience, Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {

@@ -155,6 +155,13 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         try
         {
             await _gate.WaitAsync(CallsEnded).ConfigureAwait(false);
+            if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
+            {
+                // The drain doesn't wait for this connection. A call sent between SETTINGS and GOAWAY could be left without an answer.
+                await Transport.CloseAsync(RpcErrorCode.Draining, CancellationToken.None).ConfigureAwait(false);
+                return;
+            }
+
             _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true }, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {

@@ -9,6 +9,6 @@ internal static class ServerTimeouts
     /// <summary>For the SETTINGS that tell a draining server whether the client belongs to its own host.</summary>
     public static readonly TimeSpan ClientIdentity = TimeSpan.FromSeconds(2);
 
-    /// <summary>For the client to close a drained connection, after it has received its last responses.</summary>
+    /// <summary>For a client that has never called the application to close a drained connection.</summary>
     public static readonly TimeSpan ClientClose = TimeSpan.FromSeconds(1);
 }
