@@ -108,6 +108,9 @@ public sealed class ClientOptionTests : TargetTests
         await using var d = await Deployment.StartAsync(1);
         var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2 });
         var running = await d.BeginAsync(client, new Job(Milliseconds: 5000), 2);
+
+        // By then, the dead address of a name is back from its ejection.
+        await d.AdvanceAsync(3);
         var fault = await d.FaultAsync(() => client.RunAsync(new Job()));
         Assert.Equal((RpcStatusCode.ResourceExhausted, false), (fault.Status, fault.MayHaveExecuted));
         await d.FinishAsync(running);

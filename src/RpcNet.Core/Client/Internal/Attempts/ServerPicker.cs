@@ -213,8 +213,14 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         }
 
         var shortage = selector.CreateFault(servers.Excluded);
+        if (HasOtherServer(call))
+        {
+            // It has come since the check above, so the fault is wrong.
+            return;
+        }
+
         var isFull = shortage.Status == RpcStatusCode.ResourceExhausted;
-        var waits = !isFull && (history.Fault?.Status ?? shortage.Status) == RpcStatusCode.Unavailable && (AwaitsReplacement(call) || call.WaitsForReady);
+        var waits = !isFull && !RetryPolicy.IsUnknownMethod(history.Fault) && (AwaitsReplacement(call) || call.WaitsForReady);
         if (servers.Connecting(_pool.Time.GetTimestamp()) is { Count: > 0 } connecting)
         {
             await call.WaitAsync(Task.WhenAny(connecting.Select(static c => c.Ended)), Pause).ConfigureAwait(false);
@@ -226,7 +232,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         else
         {
             call.ThrowIfEnded();
-            throw history.Fault is null || (isFull && RetryPolicy.IsUnknownMethod(history.Fault))
+            throw history.Fault is null || (isFull && !call.MayHaveExecuted)
                 ? call.Conclude(shortage, received: null)
                 : call.Conclude(history.Fault, history.Received);
         }
