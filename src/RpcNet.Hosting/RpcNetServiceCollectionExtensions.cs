@@ -185,6 +185,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 MaxConcurrentCalls = options.Server.MaxConcurrentCalls,
                 MaxConnections = options.Server.MaxConnections,
                 MaxArrivingBytes = options.Server.MaxArrivingBytes,
+                PauseTimeout = options.Transport.GetPauseTimeout(provider.GetService<IHostEnvironment>()),
                 EnableDetailedErrors = options.Server.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,

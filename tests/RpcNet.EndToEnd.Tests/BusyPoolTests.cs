@@ -14,7 +14,8 @@ public sealed class BusyPoolTests
             SlowWorkPair.RequireSlowTier();
         }
 
-        await using var pair = new SlowWorkPair(engine, isCluster: false);
+        // The process must stay audible: it doesn't help here that peers wait for paused ones.
+        await using var pair = new SlowWorkPair(engine, isCluster: false, ("RpcNet__Transport__PauseTimeout", "00:00:00"));
         await pair.BeginAsync("hold", "download", "echo");
         pair[side].Send("starve 4");
         await pair[side].ExpectAsync("starve ended");
@@ -22,7 +23,22 @@ public sealed class BusyPoolTests
     }
 
     [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Pool_BlockedForLongerThanGossipWaits_FailsNoCall(string engine, string side)
+    {
+        SlowWorkPair.RequireSlowTier();
+        await using var pair = new SlowWorkPair(engine, isCluster: true);
+
+        // Over TCP, a server refuses a message that stops arriving from a client that it still hears.
+        await pair.BeginAsync((engine, side) == ("Tcp", "client") ? ["hold", "download"] : ["hold", "download", "echo"]);
+        pair[side].Send("starve 20");
+        await pair[side].ExpectAsync("starve ended");
+        await pair.AssertCallsFinishAsync();
+    }
+
+    [Theory]
     [InlineData(false)]
+    [InlineData(true)]
     public async Task Handlers_ThatBlockTheirThreads_AllAnswerOverTcp(bool isCluster)
     {
         SlowWorkPair.RequireSlowTier();

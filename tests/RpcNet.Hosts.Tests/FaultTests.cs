@@ -67,12 +67,14 @@ public sealed class FaultTests
         await bed.AssertNoFailuresAsync(except: (_, f) => f.At < healed);
     }
 
-    [Fact]
-    public async Task Host_WhosePacketsAreAllLost_IsRemovedAndComesBack()
+    [Theory]
+    [InlineData("Auto")]
+    [InlineData("Tcp")]
+    public async Task Host_WhosePacketsAreAllLost_IsRemovedAndComesBack(string engine)
     {
         Requirements.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
-        await bed.StartInOrderAsync(4);
+        await bed.StartInOrderAsync(4, settings: new Dictionary<string, string> { ["RpcNet__Transport__Engine"] = engine });
         await bed.WaitForCallsAsync(200);
         var mute = bed.Pods[1];
         var others = bed.Pods.Where(p => p != mute).ToList();
@@ -119,8 +121,8 @@ public sealed class FaultTests
         await TestBed.WaitForViewAsync(bed.Pods);
         await bed.WaitForCallsAsync(50);
 
-        // Its own calls met their deadlines while it stood still.
-        await bed.AssertNoFailuresAsync(except: (pod, f) => pod == paused || IsInterrupted(f));
+        // Its own calls met their deadlines while it stood still. So may those that waited for it because they can't move.
+        await bed.AssertNoFailuresAsync(except: (pod, f) => pod == paused || f is { Method: "Place" or "List", Status: "DeadlineExceeded" });
     }
 
     /// <summary>Whether the method may not be sent again, and its worker went away.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
 
 namespace RpcNet.Client;
@@ -34,9 +35,16 @@ public sealed class RpcChannelOptions
     [AllowedRange("00:00:00.01", "00:05:00")]
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time without any packet from the server after which a connection counts as lost.</summary>
+    /// <summary>The time without any packet from the server after which a connection counts as lost, unless the server is paused.</summary>
     /// <value>Default 2.5 s; at least 100 ms.</value>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>
+    /// How long calls wait for a server whose process is paused, for example at a breakpoint. A server that was killed or can't be reached is lost
+    /// after the idle timeout.
+    /// </summary>
+    /// <value>Default 40 s; zero to treat a pause like a failure; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
+    public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>How often an idle connection sends a keep-alive.</summary>
     /// <value>Default 1 s; shorter than <see cref="IdleTimeout"/>.</value>
@@ -91,6 +99,7 @@ public sealed class RpcChannelOptions
         ArgumentNullException.ThrowIfNull(Target, $"{nameof(RpcChannelOptions)}.{nameof(Target)}");
         OptionRules.ThrowIfWrong(this);
         ArgumentOutOfRangeException.ThrowIfLessThan(ConnectionReceiveWindow, StreamReceiveWindow);
+        PauseTolerance.ThrowIfInvalid(PauseTimeout, nameof(PauseTimeout));
         Limits.Validate();
         OptionRules.ThrowIfWrong(Compression);
         if ((Balancing?.Validate(nameof(Balancing)) ?? []).Concat(Retries.Validate(nameof(Retries))).FirstOrDefault() is { } complaint)

@@ -1,5 +1,6 @@
 using System.Net;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Framing;
 
@@ -16,13 +17,15 @@ internal class ArrivalShare
 }
 
 /// <summary>The share of one connection. Guarded by <see cref="ArrivingMessages"/>, except for <see cref="AddReceived"/>.</summary>
-internal sealed class ConnectionArrivals(ArrivingMessages all, IPEndPoint remoteEndPoint) : ArrivalShare
+internal sealed class ConnectionArrivals(ArrivingMessages all, IPEndPoint remoteEndPoint, PeerWatch? watch = null) : ArrivalShare
 {
     private long _received;
 
     public ArrivingMessages All { get; } = all;
 
     public IPEndPoint RemoteEndPoint { get; } = remoteEndPoint;
+
+    public PauseAllowance Pauses { get; } = new(watch);
 
     /// <summary>Periods in a row in which almost nothing arrived.</summary>
     public int SlowPeriods { get; set; }

@@ -111,6 +111,7 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
             if (arrival.Connection.Bytes == 0)
             {
                 arrival.Connection.SlowPeriods = 0;
+                arrival.Connection.Pauses.Reset();
             }
 
             if (network.IsEmpty)
@@ -203,7 +204,8 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
             _timer = null;
             foreach (var connection in _arriving.Select(static a => a.Connection).ToHashSet())
             {
-                connection.SlowPeriods = connection.TakeReceived() < connection.Bytes / SlowestPart ? connection.SlowPeriods + 1 : 0;
+                var isSlow = connection.TakeReceived() < connection.Bytes / SlowestPart && !connection.Pauses.Excuses(Period);
+                connection.SlowPeriods = isSlow ? connection.SlowPeriods + 1 : 0;
             }
 
             slow.AddRange(_arriving.Where(static a => a.Connection.SlowPeriods >= SlowPeriods));

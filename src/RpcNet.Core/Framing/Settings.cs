@@ -1,5 +1,6 @@
 using System.Buffers;
 using Nerdbank.MessagePack;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Framing;
 
@@ -12,9 +13,12 @@ internal readonly record struct PeerSettings(
     int MaxLanes,
     int Decompresses = 0,
     int HostId = 0,
-    bool SendsAccepted = false)
+    bool SendsAccepted = false,
+    PauseSettings Pauses = default)
 {
     public const int MaxBytes = 4096;
+
+    private const int MinIdleMilliseconds = 100;
 
     public static PeerSettings Default { get; } = From(new RpcLimits());
 
@@ -29,7 +33,7 @@ internal readonly record struct PeerSettings(
     public void Write(IBufferWriter<byte> output)
     {
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0));
+        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3));
         Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
         Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
         Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
@@ -48,6 +52,13 @@ internal readonly record struct PeerSettings(
         if (SendsAccepted)
         {
             Write(ref writer, SettingKey.SendsAccepted, 1);
+        }
+
+        if (Pauses != default)
+        {
+            Write(ref writer, SettingKey.IdleTimeout, Pauses.IdleMilliseconds);
+            Write(ref writer, SettingKey.TetherToken, Pauses.TetherToken);
+            Write(ref writer, SettingKey.TetherPort, Pauses.TetherPort);
         }
 
         writer.Flush();
@@ -89,6 +100,15 @@ internal readonly record struct PeerSettings(
                     case SettingKey.SendsAccepted:
                         settings = settings with { SendsAccepted = ReadLimit(ref reader, 0) != 0 };
                         break;
+                    case SettingKey.IdleTimeout:
+                        settings = settings with { Pauses = settings.Pauses with { IdleMilliseconds = ReadLimit(ref reader, MinIdleMilliseconds) } };
+                        break;
+                    case SettingKey.TetherToken:
+                        settings = settings with { Pauses = settings.Pauses with { TetherToken = reader.ReadInt64() } };
+                        break;
+                    case SettingKey.TetherPort:
+                        settings = settings with { Pauses = settings.Pauses with { TetherPort = reader.ReadUInt16() } };
+                        break;
                     default:
                         reader.Skip(new SerializationContext());
                         break;
@@ -109,7 +129,7 @@ internal readonly record struct PeerSettings(
         return value >= minimum ? value : throw new RpcProtocolException($"A setting has the value {value}, but the minimum is {minimum}.");
     }
 
-    private static void Write(ref MessagePackWriter writer, int key, int value)
+    private static void Write(ref MessagePackWriter writer, int key, long value)
     {
         writer.Write(key);
         writer.Write(value);

@@ -48,6 +48,9 @@ internal static class SettingKey
     public const int Decompresses = 6;
     public const int HostId = 7;
     public const int SendsAccepted = 8;
+    public const int IdleTimeout = 9;
+    public const int TetherToken = 10;
+    public const int TetherPort = 11;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Server;
 
@@ -15,14 +16,16 @@ public sealed partial class RpcListener : IAsyncDisposable
     private readonly Dictionary<SslApplicationProtocol, IConnectionHandler> _handlers;
     private readonly ConcurrentDictionary<Task, byte> _connections = new();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly LoopbackTethers _tethers;
     private readonly ILogger _logger;
     private readonly Task _accepting;
     private Task? _disposal;
 
-    private RpcListener(ITransportListener listener, IReadOnlyList<IConnectionHandler> handlers, ILogger logger)
+    private RpcListener(ITransportListener listener, IReadOnlyList<IConnectionHandler> handlers, LoopbackTethers tethers, ILogger logger)
     {
         _listener = listener;
         _handlers = handlers.ToDictionary(static h => h.ApplicationProtocol);
+        _tethers = tethers;
         _logger = logger;
 
         // Handlers must not see the ambient data of the code that starts the listener, such as its Activity.
@@ -65,8 +68,11 @@ public sealed partial class RpcListener : IAsyncDisposable
             DefaultStreamErrorCode = RpcErrorCode.Cancelled,
             DefaultCloseErrorCode = RpcErrorCode.NoError,
         };
-        var listener = await transport.ListenAsync(configure?.Invoke(options) ?? options, cancellationToken).ConfigureAwait(false);
-        return new RpcListener(listener, handlers, SafeLogger.Create<RpcListener>(loggerFactory));
+        options = configure?.Invoke(options) ?? options;
+        options = options.At(options.EndPoint);
+        options.DefersIdleTimeout = handlers.Any(static h => h.ApplicationProtocol == RpcProtocol.Alpn);
+        var listener = await transport.ListenAsync(options, cancellationToken).ConfigureAwait(false);
+        return new RpcListener(listener, handlers, new LoopbackTethers(options, loggerFactory), SafeLogger.Create<RpcListener>(loggerFactory));
     }
 
     /// <summary>Stops accepting connections, ends their handlers, and closes the port.</summary>
@@ -86,6 +92,7 @@ public sealed partial class RpcListener : IAsyncDisposable
         await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_connections.Keys).ConfigureAwait(false);
         await _listener.DisposeAsync().ConfigureAwait(false);
+        await _tethers.DisposeAsync().ConfigureAwait(false);
         _stopping.Dispose();
     }
 
@@ -96,6 +103,7 @@ public sealed partial class RpcListener : IAsyncDisposable
             while (true)
             {
                 var connection = await _listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
+                _tethers.OfferTo(connection);
                 var serving = Task.Run(() => ServeAsync(connection));
                 _connections[serving] = 0;
                 _ = serving.ContinueWith(

@@ -9,6 +9,7 @@ using RpcNet.Lifetime;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
 
 namespace RpcNet.Server;
@@ -43,6 +44,7 @@ public sealed partial class RpcServer : IConnectionHandler
         options.Limits.Validate();
         OptionRules.ThrowIfWrong(options.Compression);
         OptionRules.ThrowIfWrong(options);
+        PauseTolerance.ThrowIfInvalid(options.PauseTimeout, nameof(options.PauseTimeout));
         Services = services;
         Options = options;
         _limits = options.Limits;

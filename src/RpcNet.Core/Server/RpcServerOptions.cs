@@ -1,3 +1,4 @@
+using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
 
 namespace RpcNet.Server;
@@ -43,6 +44,13 @@ public sealed class RpcServerOptions
     /// </summary>
     /// <value>Default 5 s.</value>
     public TimeSpan HandlerExitTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long calls wait for a client whose process is paused, for example at a breakpoint. A client that was killed or can't be reached is lost
+    /// after the idle timeout.
+    /// </summary>
+    /// <value>Default 40 s; zero to treat a pause like a failure; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
+    public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>The serializers that clients can use. Default: MessagePack.</summary>
     public IReadOnlyList<IRpcSerializer> Serializers { get; init; } = [Serialization.MessagePackRpcSerializer.Default];

@@ -66,6 +66,16 @@ public abstract class TransportConnectionOptions
     /// <summary>The error code that is sent when a connection is disposed without being closed first.</summary>
     public long DefaultCloseErrorCode { get; init; }
 
+    /// <summary>
+    /// Whether the layer above tells the peer the idle timeout. A QUIC handshake then announces none, because the libraries would apply it to a
+    /// paused peer too. It needs keep-alives, without which silence proves nothing.
+    /// </summary>
+    internal bool DefersIdleTimeout
+    {
+        get => field && IdleTimeout != Timeout.InfiniteTimeSpan && KeepAliveInterval != Timeout.InfiniteTimeSpan;
+        set;
+    }
+
     /// <summary>Validates the options. Engines call it first.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the property and the valid range.</exception>
     public virtual void Validate()

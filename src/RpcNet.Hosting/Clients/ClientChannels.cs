@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
@@ -152,6 +153,7 @@ internal sealed class ClientChannels(
         Connections = client.Connections,
         ConnectTimeout = client.ConnectTimeout,
         IdleTimeout = settings.Options.Transport.IdleTimeout,
+        PauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>()),
         KeepAliveInterval = settings.Options.Transport.KeepAliveInterval,
         StreamReceiveWindow = settings.Options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Hosting;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Ngtcp2;
 using RpcNet.Validation;
 
@@ -37,13 +39,22 @@ public sealed class RpcNetTransportOptions
     public RpcTransportEngine Engine { get; set; }
 
     /// <summary>
-    /// A caller's connection that is silent for this long is considered dead. It's kept open by packets at two fifths of this interval, but at least
+    /// A caller's connection that is silent for this long is considered dead, unless the peer is paused (PauseTimeout).
+    /// It's kept open by packets at two fifths of this interval, but at least
     /// every 30 s. Raise it for thousands of mostly silent connections, or for networks that are often interrupted for seconds. A server uses its clients'
     /// value, up to its own or 20 s, whichever is longer.
     /// </summary>
     /// <value>100 ms … 1 h; default 2.5 s.</value>
     [AllowedRange("00:00:00.1", "01:00:00")]
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>
+    /// How long calls that can't move wait for a server or client whose process is paused, for example at a breakpoint. Other calls leave a paused
+    /// server after IdleTimeout. Zero treats a pause like a failure.
+    /// </summary>
+    /// <value>0 … 1 day; default null: 40 s, and no limit in the Development environment.</value>
+    [AllowedRange("00:00:00", "1.00:00:00")]
+    public TimeSpan? PauseTimeout { get; set; }
 
     /// <summary>
     /// Bytes that a peer may send on one stream before this side has read them; a connection has 16 times as many. Raise it for
@@ -72,6 +83,9 @@ public sealed class RpcNetTransportOptions
     internal TimeSpan KeepAliveInterval => IdleTimeout * 0.4 < LongestKeepAliveInterval ? IdleTimeout * 0.4 : LongestKeepAliveInterval;
 
     internal int ConnectionReceiveWindow => (int)Math.Min(16L * StreamReceiveWindow, int.MaxValue);
+
+    internal TimeSpan GetPauseTimeout(IHostEnvironment? environment) =>
+        PauseTimeout ?? (environment?.IsDevelopment() == true ? Timeout.InfiniteTimeSpan : PauseTolerance.DefaultTimeout);
 
     /// <summary>Names and values of the settings that only the ngtcp2 engine has and that differ from their defaults.</summary>
     internal IEnumerable<string> SetForNgtcp2()

@@ -1,5 +1,4 @@
 using RpcNet.Testing.InMemory;
-using RpcNet.Testing.VirtualTime;
 
 namespace RpcNet.Testing;
 
@@ -27,10 +26,11 @@ public sealed partial class RpcTestCluster
     }
 
     /// <summary>
-    /// Pauses a node, as SIGSTOP does: its timers don't fire, and messages to it wait. Time continues for the other nodes.
+    /// Pauses a node, as SIGSTOP does: its timers don't fire, and messages to it wait. Time continues for the other nodes. Calls in
+    /// flight that can't move wait for the node, up to <c>RpcNet:Transport:PauseTimeout</c>.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node isn't running, or is paused.</exception>
-    public Task PauseAsync(string node) => StopClockAsync(node, static clock => clock.Pause());
+    public Task PauseAsync(string node) => StopClockAsync(node, isSuspended: false);
 
     /// <summary>
     /// Suspends a node's machine, like a closed laptop or a migrated virtual machine. Unlike with <see cref="PauseAsync"/>, the node's
@@ -38,7 +38,7 @@ public sealed partial class RpcTestCluster
     /// lasted.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node isn't running, or is paused.</exception>
-    public Task SuspendAsync(string node) => StopClockAsync(node, static clock => clock.Suspend());
+    public Task SuspendAsync(string node) => StopClockAsync(node, isSuspended: true);
 
     /// <summary>Changes a node's time of day, as an administrator or NTP does. A negative change sets it back.</summary>
     /// <remarks>The node's monotonic clock and timers aren't affected, nor is the time of the other nodes.</remarks>
@@ -64,6 +64,7 @@ public sealed partial class RpcTestCluster
         return _pump.DoAsync(() =>
         {
             resumed.IsPaused = false;
+            resumed.Transport!.IsSuspended = false;
             resumed.Clock!.Resume();
             Network.SetReading(resumed.Transport!, reading: true);
         });
@@ -111,7 +112,7 @@ public sealed partial class RpcTestCluster
         });
     }
 
-    private Task StopClockAsync(string node, Action<NodeClock> pause)
+    private Task StopClockAsync(string node, bool isSuspended)
     {
         var paused = Running(node);
         if (paused.IsPaused)
@@ -122,7 +123,9 @@ public sealed partial class RpcTestCluster
         return _pump.DoAsync(() =>
         {
             paused.IsPaused = true;
-            pause(paused.Clock!);
+            paused.Transport!.IsSuspended = isSuspended;
+            Action stop = isSuspended ? paused.Clock!.Suspend : paused.Clock!.Pause;
+            stop();
             Network.SetReading(paused.Transport!, reading: false);
         });
     }

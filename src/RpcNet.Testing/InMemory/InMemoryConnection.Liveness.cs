@@ -1,32 +1,51 @@
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Testing.InMemory;
 
-internal sealed partial class InMemoryConnection
+internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProbe
 {
     private ITimer? _timer;
     private TimeSpan _idleTimeout;
     private long _lastHeard;
     private long _lastPing;
 
+    public PeerWatch? Watch { get; private set; }
+
+    bool IPeerProbe.IsProxied => false;
+
     private TimeProvider Time => _end.Transport.Time;
+
+    void IPeerProbe.Ask()
+    {
+        // The result is read from the peer's state, so there's nothing to send.
+    }
+
+    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) =>
+        _peer._halted || _peer._gone is not null ? ProbeResult.Gone
+        : _linkToPeer.IsPartitioned || _peer._linkToPeer.IsPartitioned || _peer._end.Transport.IsSuspended ? ProbeResult.Nothing
+        : _peer._end.Transport.IsReading ? ProbeResult.Answered
+        : ProbeResult.Acknowledged;
 
     private void Start()
     {
         _idleTimeout = Smaller(_end.Options.IdleTimeout, _peer._end.Options.IdleTimeout);
+        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, this);
         _lastHeard = _lastPing = Time.GetTimestamp();
         _timer = Time.CreateTimer(
             static connection => ((InMemoryConnection)connection!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Arm();
+        Arm(Watch?.FirstCheck ?? TimeSpan.MaxValue);
     }
 
     // What arrives is acknowledged, which also resets the sender's idle timeout, unless the link back is cut.
     private void OnReceived()
     {
         _lastHeard = Time.GetTimestamp();
+        Watch?.OnHeard();
         if (!_linkToPeer.IsCut)
         {
-            _peer._lastHeard = _lastHeard;
+            _peer._lastHeard = _peer.Time.GetTimestamp();
+            _peer.Watch?.OnHeard();
         }
     }
 
@@ -50,22 +69,23 @@ internal sealed partial class InMemoryConnection
                 }
             }
 
-            if (IdleDue() <= TimeSpan.Zero)
+            var silence = Time.GetElapsedTime(_lastHeard);
+            if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
             {
                 End(new TransportException(
-                    TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} for {_idleTimeout}."));
+                    TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} for {silence}."));
                 _out.Dispose();
             }
             else
             {
-                Arm();
+                Arm(nextCheck);
             }
         }
     }
 
-    private void Arm()
+    private void Arm(TimeSpan nextCheck)
     {
-        var wait = Smaller(Never(IdleDue()), Never(KeepAliveDue()));
+        var wait = Smaller(Never(nextCheck), Never(KeepAliveDue()));
         if (wait != Timeout.InfiniteTimeSpan)
         {
             _timer!.Change(TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
@@ -73,9 +93,6 @@ internal sealed partial class InMemoryConnection
 
         static TimeSpan Never(TimeSpan due) => due == TimeSpan.MaxValue ? Timeout.InfiniteTimeSpan : due < TimeSpan.Zero ? TimeSpan.Zero : due;
     }
-
-    private TimeSpan IdleDue() =>
-        _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : _idleTimeout - Time.GetElapsedTime(_lastHeard);
 
     private TimeSpan KeepAliveDue() =>
         _end.Options.KeepAliveInterval == Timeout.InfiniteTimeSpan

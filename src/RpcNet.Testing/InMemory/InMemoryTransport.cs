@@ -43,6 +43,9 @@ public sealed partial class InMemoryTransport : ITransport
     /// <summary>Whether the process was killed.</summary>
     internal bool IsHalted => _halted;
 
+    /// <summary>Whether the whole machine stands still, so that peers can't tell it from one that has failed.</summary>
+    internal bool IsSuspended { get; set; }
+
     /// <summary>False while the process is paused. Messages to it wait.</summary>
     internal bool IsReading
     {

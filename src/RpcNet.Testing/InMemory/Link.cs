@@ -13,6 +13,9 @@ internal sealed class Link(InMemoryNetwork network, InMemoryTransport to)
     /// <summary>Whether messages are held.</summary>
     public bool IsCut => _cut || !to.IsReading;
 
+    /// <summary>Whether messages don't even reach the receiver's machine.</summary>
+    public bool IsPartitioned => _cut;
+
     /// <summary>Overrides the network's conditions; null uses them.</summary>
     public LinkConditions? Conditions
     {

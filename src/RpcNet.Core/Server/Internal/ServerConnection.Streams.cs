@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -74,8 +75,7 @@ internal sealed partial class ServerConnection
         ITransportStream stream, FrameReader reader, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, CallsEnded);
-        using var timer = Time.CreateTimer(
-            static source => ((CancellationTokenSource)source!).Cancel(), limit, ServerTimeouts.StreamType, Timeout.InfiniteTimeSpan);
+        using var timer = new PeerTimeout(Transport, ServerTimeouts.StreamType, Time, limit);
         try
         {
             var type = await reader.ReadVarIntAsync(limit.Token).ConfigureAwait(false);
@@ -145,6 +145,7 @@ internal sealed partial class ServerConnection
         MessageLimit = new MessageLimit(settings.MaxMessageBytes, OfServer: false);
         MaxMetadataBytes = Math.Min(settings.MaxMetadataBytes, ushort.MaxValue);
         Compression = PayloadCompression.Negotiate(Server.Options.Compression, settings, Logger);
+        _pauses!.Apply(settings.Pauses);
         _peerSettings.TrySetResult(settings);
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -18,6 +19,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private readonly ConnectionArrivals _arrivals;
     private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConnectionGate _gate;
+    private PauseTolerance? _pauses;
     private ControlStream? _control;
     private ClaimsIdentity? _identity;
 
@@ -32,7 +34,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
         Calls = new ConnectionCalls(server, _gate, Limits.CallsPerConnection);
         CallsEnded = _callsEnded.Token;
-        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint);
+        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint, PeerWatch.Of(transport));
     }
 
     public RpcServer Server { get; }
@@ -80,6 +82,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     /// <summary>Accepts the client's streams until the connection ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        _pauses = new PauseTolerance(Transport, Server.Options.PauseTimeout, Time);
         try
         {
             Track(OpenControlAsync());
@@ -99,6 +102,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
+            await _pauses.DisposeAsync().ConfigureAwait(false);
             await EndAsync().ConfigureAwait(false);
         }
     }
@@ -162,7 +166,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 return;
             }
 
-            _control = await ControlStream.OpenAsync(Transport, PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true }, CallsEnded).ConfigureAwait(false);
+            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, Pauses = _pauses!.Settings };
+            _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {
                 await _control.SendGoAwayAsync(Server.DrainReason!, CallsEnded).ConfigureAwait(false);

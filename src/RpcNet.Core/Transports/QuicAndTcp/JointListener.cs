@@ -1,4 +1,6 @@
 using System.Net;
+using RpcNet.Transports.Liveness;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports.QuicAndTcp;
 
@@ -20,7 +22,13 @@ internal sealed class JointListener(ITransportListener quic, ITransportListener 
     {
         cancellationToken.ThrowIfCancellationRequested();
         await Task.WhenAny(Begin()).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return await Take().ConfigureAwait(false);
+        var connection = await Take().ConfigureAwait(false);
+        if (PeerWatch.Of(connection)?.Probe is Tether tether && tcp is TcpTransportListener listener)
+        {
+            tether.GetAcceptor = () => listener.Tethers;
+        }
+
+        return connection;
     }
 
     public async ValueTask DisposeAsync()

@@ -1,12 +1,15 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.QuicAndTcp;
 
 /// <summary>A connection by TCP that would rather be one by QUIC.</summary>
-internal sealed class SecondChoiceConnection(ITransportConnection tcp, TransportError quicFailure) : ITransportConnection
+internal sealed class SecondChoiceConnection(ITransportConnection tcp, TransportError quicFailure) : ITransportConnection, IWatchedConnection
 {
+    public PeerWatch? Watch => PeerWatch.Of(tcp);
+
     public TransportPath Path { get; } = tcp.Path with { QuicFailure = quicFailure };
 
     public SslApplicationProtocol ApplicationProtocol => tcp.ApplicationProtocol;

@@ -80,6 +80,11 @@ internal static class NativeOptions
         var first = PowerOfTwo(options.GuaranteedStreamWindow);
         var streams = Math.Max(options.MaxInboundBidirectionalStreams, LocalStreams);
         (native.IdleTimeout, native.KeepAliveInterval) = Silence(options.IdleTimeout, options.KeepAliveInterval);
+        if (SilenceMonitor.IsUsedFor(options))
+        {
+            native.IdleTimeout = Timeout.InfiniteTimeSpan;
+        }
+
         native.HandshakeTimeout = options.HandshakeTimeout;
         native.DefaultStreamErrorCode = options.DefaultStreamErrorCode;
         native.DefaultCloseErrorCode = options.DefaultCloseErrorCode;

@@ -8,6 +8,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.SystemNetQuic;
 
@@ -18,7 +19,7 @@ namespace RpcNet.Transports.SystemNetQuic;
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
-internal sealed class SystemNetQuicConnection : ITransportConnection
+internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedConnection
 {
     private readonly QuicConnection _native;
     private readonly TransportConnectionOptions _options;
@@ -32,6 +33,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection
     // If a native open is cancelled while it waits for the peer's limit, its stream id is lost, and later streams never open. So it isn't
     // cancelled, and the next caller uses the pending open.
     private readonly ConcurrentQueue<Task<QuicStream>>[] _abandonedOpens = [new(), new()];
+    private readonly SilenceMonitor? _silence;
     private readonly Task _pump;
     private readonly Lock _gate = new();
     private Task? _closing;
@@ -48,9 +50,12 @@ internal sealed class SystemNetQuicConnection : ITransportConnection
         LocalEndPoint = native.LocalEndPoint;
         RemoteCertificate = native.RemoteCertificate as X509Certificate2;
         var capacity = options.MaxInboundBidirectionalStreams + options.MaxInboundUnidirectionalStreams;
-        _inbound = Channel.CreateBounded<QuicStream>(new BoundedChannelOptions(Math.Max(capacity, 1)) { SingleWriter = true });
+        _inbound = Channel.CreateBounded<QuicStream>(new BoundedChannelOptions(Math.Max(capacity, 1)));
+        _silence = SilenceMonitor.IsUsedFor(options) ? new SilenceMonitor(native, options, EndAsIdle) : null;
         _pump = PumpAsync();
     }
+
+    public PeerWatch? Watch => _silence?.Watch;
 
     public SslApplicationProtocol ApplicationProtocol => _native.NegotiatedApplicationProtocol;
 
@@ -154,6 +159,14 @@ internal sealed class SystemNetQuicConnection : ITransportConnection
             : e;
     }
 
+    // Closing waits for the peer, so the application hears of the end first.
+    private void EndAsIdle()
+    {
+        _closed.TrySetResult(new TransportException(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} within the idle timeout."));
+        _inbound.Writer.TryComplete();
+        _ = CloseOnce(_options.DefaultCloseErrorCode);
+    }
+
     private async Task PumpAsync()
     {
         while (true)
@@ -168,7 +181,8 @@ internal sealed class SystemNetQuicConnection : ITransportConnection
                 _closed.TrySetResult(IsEnd(e)
                     ? ErrorMapping.OfConnection(e, _native.RemoteEndPoint)
                     : new TransportException(TransportError.Internal, $"System.Net.Quic failed: {e.Message}", innerException: e));
-                _inbound.Writer.Complete();
+                _inbound.Writer.TryComplete();
+                _silence?.Dispose();
                 return;
             }
 
@@ -218,6 +232,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection
 
     private async Task DisposeOnceAsync()
     {
+        _silence?.Dispose();
         await _native.DisposeAsync().ConfigureAwait(false);
         await _pump.ConfigureAwait(false);
         while (_inbound.Reader.TryRead(out var untaken))

@@ -1,4 +1,5 @@
 using RpcNet.Framing;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -18,9 +19,13 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         StreamWindow = 2,
         BidirectionalStreams = 3,
         UnidirectionalStreams = 4,
+        Route = 5,
     }
 
-    public static async Task SendAsync(Stream stream, TransportConnectionOptions options, CancellationToken cancellationToken)
+    /// <summary>The connection as the peer sees it; null from a peer that doesn't wait for paused ones.</summary>
+    public TcpRoute? Route { get; init; }
+
+    public static async Task SendAsync(Stream stream, TransportConnectionOptions options, TcpRoute route, CancellationToken cancellationToken)
     {
         var idle = options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : (long)options.IdleTimeout.TotalMilliseconds;
         ReadOnlySpan<(Id Id, long Value)> settings =
@@ -29,6 +34,7 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
             (Id.StreamWindow, options.GuaranteedStreamWindow),
             (Id.BidirectionalStreams, options.MaxInboundBidirectionalStreams),
             (Id.UnidirectionalStreams, options.MaxInboundUnidirectionalStreams),
+            (Id.Route, route.Value),
         ];
         var body = new byte[MaxBytes];
         var length = 0;
@@ -89,6 +95,7 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
                 Id.StreamWindow => settings with { StreamWindow = value },
                 Id.BidirectionalStreams => settings with { BidirectionalStreams = value },
                 Id.UnidirectionalStreams => settings with { UnidirectionalStreams = value },
+                Id.Route => settings with { Route = new TcpRoute(value) },
                 _ => settings,
             };
         }

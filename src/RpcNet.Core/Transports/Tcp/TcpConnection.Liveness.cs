@@ -2,7 +2,7 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpConnection
+internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
 {
     private readonly TimeSpan _idleTimeout;
     private LivenessTimer? _timer;
@@ -13,6 +13,27 @@ internal sealed partial class TcpConnection
     /// <summary>Whether the peer has sent something since this side last did. Then it needs a sign that this side is alive.</summary>
     private bool _owesSign;
 
+    public PeerWatch? Watch { get; }
+
+    public bool IsProxied { get; }
+
+    void IPeerProbe.Ask() => Ping();
+
+    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) => TcpAcknowledgements.GetResult(_socket, sinceAsked);
+
+    private void OnHeard()
+    {
+        Volatile.Write(ref _lastHeard, _time.GetTimestamp());
+        Watch?.OnHeard();
+    }
+
+    private void Ping()
+    {
+        _lastPing = _time.GetTimestamp();
+        _pingDue = true;
+        WakeSender();
+    }
+
     private void StartTimer()
     {
         lock (Gate)
@@ -21,7 +42,7 @@ internal sealed partial class TcpConnection
             {
                 _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
                 _timer = new LivenessTimer(_time, OnTimer);
-                Arm();
+                Arm(TimeSpan.MaxValue);
             }
         }
     }
@@ -37,19 +58,18 @@ internal sealed partial class TcpConnection
 
             NoticeUnreadData();
             ExcusePause();
-            if (Left(_idleTimeout, Volatile.Read(ref _lastHeard)) <= TimeSpan.Zero)
+            var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
+            if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
             {
                 End(
-                    new TransportException(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} for {_idleTimeout}."),
+                    new TransportException(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} for {silence.TotalSeconds:0.#} s."),
                     new Frame(FrameKind.Fail, (long)Failure.Idle));
                 return;
             }
 
             if (PingDueIn() <= TimeSpan.Zero)
             {
-                _lastPing = _time.GetTimestamp();
-                _pingDue = true;
-                WakeSender();
+                Ping();
             }
             else if (_owesSign)
             {
@@ -57,7 +77,7 @@ internal sealed partial class TcpConnection
                 WakeSender();
             }
 
-            Arm();
+            Arm(nextCheck);
         }
 
         // The pool may have no thread for the sender.
@@ -69,7 +89,7 @@ internal sealed partial class TcpConnection
     {
         if (Sockets.HasUnreadData(_socket))
         {
-            Volatile.Write(ref _lastHeard, _time.GetTimestamp());
+            OnHeard();
             _owesSign = true;
         }
     }
@@ -79,7 +99,7 @@ internal sealed partial class TcpConnection
     {
         var now = _time.GetTimestamp();
         var quarter = _idleTimeout / 4;
-        if (_idleTimeout != Timeout.InfiniteTimeSpan && _time.GetElapsedTime(_lastLook, now) > 2 * quarter)
+        if (Watch is { ToleratesPauses: false } && _time.GetElapsedTime(_lastLook, now) > 2 * quarter)
         {
             var excused = now - (long)((_idleTimeout - quarter).TotalSeconds * _time.TimestampFrequency);
             Volatile.Write(ref _lastHeard, Math.Max(Volatile.Read(ref _lastHeard), excused));
@@ -88,11 +108,11 @@ internal sealed partial class TcpConnection
         _lastLook = now;
     }
 
-    private void Arm()
+    private void Arm(TimeSpan nextCheck)
     {
         // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
         var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : _idleTimeout / 4;
-        wait = Min(wait, Min(Left(_idleTimeout, Volatile.Read(ref _lastHeard)), PingDueIn()));
+        wait = Min(wait, Min(nextCheck, PingDueIn()));
         _timer!.Set(wait);
     }
 

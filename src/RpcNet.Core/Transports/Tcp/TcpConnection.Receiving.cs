@@ -21,7 +21,7 @@ internal sealed partial class TcpConnection
             var kept = 0;
             while (await _tls.ReadAsync(buffer.AsMemory(kept), CancellationToken.None).ConfigureAwait(false) is var read and > 0)
             {
-                Volatile.Write(ref _lastHeard, _time.GetTimestamp());
+                OnHeard();
                 kept += read;
                 var used = Receive(buffer.AsSpan(0, kept));
                 buffer.AsSpan(used, kept - used).CopyTo(buffer);

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -54,6 +55,8 @@ internal sealed partial class TcpConnection : ITransportConnection
         _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
         _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
         _idleTimeout = options.GetIdleTimeout(peerSettings.IdleTimeout);
+        IsProxied = peerSettings.Route?.IsProxied(TcpRoute.Of(socket, tls.IsServer)) ?? false;
+        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, peerSettings.Route is null ? null : this);
     }
 
     public SslApplicationProtocol ApplicationProtocol { get; }

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -180,7 +181,7 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
     private async Task<TcpConnection> ExchangeSettingsAsync(
         Socket socket, SslStream tls, TransportConnectionOptions options, PeerCertificateCheck check)
     {
-        await PeerSettings.SendAsync(tls, options, CancellationToken.None).ConfigureAwait(false);
+        await PeerSettings.SendAsync(tls, options, TcpRoute.Of(socket, tls.IsServer), CancellationToken.None).ConfigureAwait(false);
         var settings = await PeerSettings.ReceiveAsync(tls, CancellationToken.None).ConfigureAwait(false);
         var connection = new TcpConnection(socket, tls, options, settings, check, logger, time);
         connection.Start();

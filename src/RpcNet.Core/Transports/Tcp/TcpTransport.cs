@@ -155,9 +155,13 @@ public sealed class TcpTransport : ITransport
         }
     }
 
-    private TcpTransportListener Listen(TransportListenerOptions options)
+    internal TcpTransportListener Listen(TransportListenerOptions options, bool isOnlyForTethers = false)
     {
-        ThrowIfUnsupported();
+        if (!isOnlyForTethers)
+        {
+            ThrowIfUnsupported();
+        }
+
         var socket = new Socket(options.EndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -174,7 +178,7 @@ public sealed class TcpTransport : ITransport
 
             socket.Bind(options.EndPoint);
             socket.Listen(ListenBacklog);
-            return new TcpTransportListener(socket, options, _logger, _time);
+            return new TcpTransportListener(socket, options, isOnlyForTethers, _logger, _time);
         }
         catch (SocketException e)
         {

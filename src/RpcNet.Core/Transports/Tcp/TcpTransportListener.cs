@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -30,9 +31,10 @@ internal sealed class TcpTransportListener : ITransportListener
 
     /// <param name="socket">Listens already.</param>
     /// <param name="options">The listener's options.</param>
+    /// <param name="isOnlyForTethers">Whether it refuses all other connections.</param>
     /// <param name="logger">The logger.</param>
     /// <param name="time">The clock.</param>
-    public TcpTransportListener(Socket socket, TransportListenerOptions options, ILogger logger, TimeProvider time)
+    public TcpTransportListener(Socket socket, TransportListenerOptions options, bool isOnlyForTethers, ILogger logger, TimeProvider time)
     {
         _socket = socket;
         _options = options;
@@ -42,6 +44,7 @@ internal sealed class TcpTransportListener : ITransportListener
         _refusals = new LogLimiter(time, TimeSpan.FromSeconds(1));
         _ready = Channel.CreateBounded<TcpConnection>(options.Backlog);
         LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
+        Tethers = new TetherAcceptor(isOnlyForTethers ? LocalEndPoint.Port : 0);
         using (ExecutionContext.SuppressFlow())
         {
             _accepting = Task.Run(AcceptSocketsAsync);
@@ -49,6 +52,8 @@ internal sealed class TcpTransportListener : ITransportListener
     }
 
     public IPEndPoint LocalEndPoint { get; }
+
+    public TetherAcceptor Tethers { get; }
 
     public async ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken = default)
     {
@@ -148,6 +153,12 @@ internal sealed class TcpTransportListener : ITransportListener
         Sockets.Prepare(socket);
         using var timeout = new CancellationTokenSource(_options.HandshakeTimeout, _time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout.Token);
+        if (Tethers.LoopbackPort != 0 || await TetherAcceptor.IsTetherAsync(socket, limit.Token).ConfigureAwait(false))
+        {
+            await Tethers.AcceptAsync(socket, Track, limit.Token, _stop.Token).ConfigureAwait(false);
+            return;
+        }
+
         var connection = await _handshake.RunAsync(
             socket, client, () => _handshake.AcceptAsync(socket, _options), limit.Token).ConfigureAwait(false);
         if (!_ready.Writer.TryWrite(connection))

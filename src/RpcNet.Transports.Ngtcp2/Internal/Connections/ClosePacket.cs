@@ -30,7 +30,7 @@ internal sealed unsafe class ClosePacket
         NgPacketInfo info;
         var written = NgApi.WriteConnectionClose(
             connection.Native.Handle, &addresses, NgApi.PacketInfoVersion, &info, loop.SendBuffer, (nuint)connection.MaxPayload, error,
-            loop.Now);
+            connection.Native.Clock.Now);
         if (written <= 0)
         {
             return null;

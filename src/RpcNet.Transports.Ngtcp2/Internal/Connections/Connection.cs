@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 using RpcNet.Transports.Ngtcp2.Internal.Tls;
@@ -15,14 +16,13 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// The application calls the members of <see cref="ITransportConnection"/> on any thread. They record what is asked and request
 /// attention; everything else runs on the I/O thread, which alone calls libngtcp2. <see cref="ConnectionFactory"/> creates connections.
 /// </remarks>
-internal sealed class Connection : LoopMember, ITransportConnection
+internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection
 {
     private readonly ConnectionOwner _owner;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PeerCertificates? _peerCertificates;
     private int _requested;
     private bool _isHalfOpen;
-    private KeepAlive _keepAlive;
 
     public Connection(
         EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, TransportConnectionOptions options, in SockAddr local,
@@ -44,6 +44,7 @@ internal sealed class Connection : LoopMember, ITransportConnection
         Scheduler = new SendScheduler(loop, Native);
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);
+        KeepAlive = new KeepAlive(this);
     }
 
     public EndpointLoop Loop { get; }
@@ -76,6 +77,10 @@ internal sealed class Connection : LoopMember, ITransportConnection
 
     public PacketSender Sender { get; }
 
+    public KeepAlive KeepAlive { get; }
+
+    public PeerWatch? Watch => KeepAlive.Watch;
+
     public ConnectionStreams Streams { get; }
 
     /// <summary>The stage of its life. I/O thread.</summary>
@@ -102,8 +107,6 @@ internal sealed class Connection : LoopMember, ITransportConnection
     public IPEndPoint RemoteEndPoint => Path.RemoteEndPoint;
 
     public X509Certificate2? RemoteCertificate => _peerCertificates?.Certificate;
-
-    private ulong SilenceDeadline => IsEstablished ? _keepAlive.Deadline : ulong.MaxValue;
 
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() => _peerCertificates?.LoadIntermediates() ?? [];
 
@@ -203,7 +206,7 @@ internal sealed class Connection : LoopMember, ITransportConnection
         fixed (SockAddr* from = &local, to = &remote)
         {
             var path = ConnectionPath.Of(from, to);
-            result = NgApi.ReadPacket(Native.Handle, &path, NgApi.PacketInfoVersion, &info, data, (nuint)length, Loop.Now);
+            result = NgApi.ReadPacket(Native.Handle, &path, NgApi.PacketInfoVersion, &info, data, (nuint)length, Native.Clock.Now);
         }
 
         ConnectionCallbacks.SetReading(null);
@@ -213,7 +216,6 @@ internal sealed class Connection : LoopMember, ITransportConnection
             return;
         }
 
-        _keepAlive.OnPacket(Loop.Now);
         Handshake.FreeSessionIfDone();
         Streams.ReportStopped();
         if (State == ConnectionState.Handshaking && Handshake.IsCompleted)
@@ -245,7 +247,7 @@ internal sealed class Connection : LoopMember, ITransportConnection
             return;
         }
 
-        var result = Loop.Now >= SilenceDeadline ? NgError.IdleClose : NgApi.HandleExpiry(Native.Handle, Loop.Now);
+        var result = KeepAlive.IsPeerLost() ? NgError.IdleClose : NgApi.HandleExpiry(Native.Handle, Native.Clock.Now);
         if (result != 0)
         {
             // A connection that is idle, or was never answered, ends silently (RFC 9000 section 10.1).
@@ -280,8 +282,8 @@ internal sealed class Connection : LoopMember, ITransportConnection
             Sender.UpdateKeys();
         }
 
-        NgApi.UpdatePacketTxTime(Native.Handle, Loop.Now);
-        Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), SilenceDeadline));
+        NgApi.UpdatePacketTxTime(Native.Handle, Native.Clock.Now);
+        Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), KeepAlive.Deadline));
         if (more)
         {
             Loop.ScheduleWrite(this);
@@ -371,7 +373,7 @@ internal sealed class Connection : LoopMember, ITransportConnection
 
         State = ConnectionState.Established;
         IsEstablished = true;
-        _keepAlive.Start(Native, Options);
+        KeepAlive.Start();
         EndHalfOpen();
 
         // Before the application gets the connection, since it looks at the task.

@@ -113,6 +113,7 @@ internal static unsafe class ConnectionCallbacks
     {
         if (t_reading is { } connection)
         {
+            connection.KeepAlive.OnPacket();
             StopSendingScanner.Scan(frames, connection.Streams.Stopped);
         }
     }

@@ -105,7 +105,7 @@ internal static unsafe class ConnectionFactory
     {
         NgSettings settings;
         NgApi.SettingsDefault(NgApi.SettingsVersion, &settings);
-        settings.InitialTs = connection.Loop.Now;
+        settings.InitialTs = connection.Native.Clock.Now;
         settings.CcAlgo = connection.Loop.Options.NativeCongestionControl;
         settings.MaxTxUdpPayloadSize = (nuint)connection.MaxPayload;
         settings.PmtudProbes = PathMtu.Probes(connection.MaxPayload, out var probes);
@@ -133,7 +133,7 @@ internal static unsafe class ConnectionFactory
         parameters.InitialMaxStreamsBidi = (ulong)options.MaxInboundBidirectionalStreams;
         parameters.InitialMaxStreamsUni = (ulong)options.MaxInboundUnidirectionalStreams;
         parameters.ActiveConnectionIdLimit = ConnectionIdLimit;
-        parameters.MaxIdleTimeout = options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : options.IdleTimeout.ToNanoseconds();
+        parameters.MaxIdleTimeout = options.DefersIdleTimeout || options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : options.IdleTimeout.ToNanoseconds();
         return parameters;
     }
 }

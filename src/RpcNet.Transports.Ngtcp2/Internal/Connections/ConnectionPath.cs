@@ -109,7 +109,7 @@ internal sealed unsafe class ConnectionPath
 
         SockAddr local = next.Local, remote = _remote;
         var path = Of(&local, &remote);
-        if (NgApi.InitiateImmediateMigration(_connection.Native.Handle, &path, loop.Now) != 0)
+        if (NgApi.InitiateImmediateMigration(_connection.Native.Handle, &path, _connection.Native.Clock.Now) != 0)
         {
             next.Dispose();
             return false;

@@ -17,6 +17,9 @@ internal sealed unsafe class NativeConnection(EndpointLoop loop)
     /// <summary>Whether libngtcp2 may be called: not before <see cref="Create"/> and not after <see cref="Delete"/>.</summary>
     public bool Exists => _handle != 0;
 
+    /// <summary>The source of every timestamp that libngtcp2 gets for this connection.</summary>
+    public ConnectionClock Clock { get; } = new(loop);
+
     /// <summary>The pointer that libngtcp2 takes.</summary>
     public nint Handle
     {

@@ -116,7 +116,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     public void UpdateKeys()
     {
         var interval = (ulong)_loop.Options.KeyUpdateBytes;
-        if (interval != 0 && _sentUnderKeys >= interval && NgApi.InitiateKeyUpdate(_native.Handle, _loop.Now) == 0)
+        if (interval != 0 && _sentUnderKeys >= interval && NgApi.InitiateKeyUpdate(_native.Handle, _native.Clock.Now) == 0)
         {
             _sentUnderKeys = 0;
             KeyUpdates++;
@@ -128,7 +128,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     // acknowledgement could travel with. So timers have a coarser granularity while nothing waits for pacing.
     public ulong NextExpiry()
     {
-        var expiry = NgApi.GetExpiry(_native.Handle);
+        var expiry = _native.Clock.ToLoopTime(NgApi.GetExpiry(_native.Handle));
         return _scheduler.HasQueued || connection.State != ConnectionState.Established
             ? expiry
             : Math.Max(expiry, _loop.Now + TimerGranularity);

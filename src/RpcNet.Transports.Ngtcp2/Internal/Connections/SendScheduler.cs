@@ -123,7 +123,7 @@ internal sealed unsafe class SendScheduler(EndpointLoop loop, NativeConnection n
             if (!queue.TryPeek(out var stream))
             {
                 return NgApi.WriteStream(
-                    native.Handle, path, NgApi.PacketInfoVersion, info, dest, (nuint)capacity, null, 0, -1, null, 0, loop.Now);
+                    native.Handle, path, NgApi.PacketInfoVersion, info, dest, (nuint)capacity, null, 0, -1, null, 0, native.Clock.Now);
             }
 
             if (!stream.IsUrgent && _bulkInFlight >= _bulkCap)
@@ -144,7 +144,7 @@ internal sealed unsafe class SendScheduler(EndpointLoop loop, NativeConnection n
             nint accepted = -1;
             var written = NgApi.WriteStream(
                 native.Handle, path, NgApi.PacketInfoVersion, info, dest, (nuint)capacity, &accepted, flags, stream.Id, vectors,
-                (nuint)count, loop.Now);
+                (nuint)count, native.Clock.Now);
             if (accepted >= 0)
             {
                 OnAccepted(queue, stream, (int)accepted, fin && accepted == gathered);

@@ -6,6 +6,7 @@ using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Serialization;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Client.Internal;
 
@@ -44,10 +45,14 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _logger = logger;
         _deadlines = new DeadlineMonitor(time, Expire);
         _silence = new Silence(time, MoveCalls);
+        Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
+        Pauses.Report(OnSilent, OnHeard);
         Ended = _ended.Token;
     }
 
     public ITransportConnection Transport => _transport;
+
+    public PauseTolerance Pauses { get; }
 
     public RpcLimits Limits => _options.Limits;
 
@@ -140,6 +145,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         ConnectionMetrics.Client.Remove(this);
         Fail(Faults.Unavailable(message, mayHaveExecuted: true));
         await _transport.CloseAsync(RpcErrorCode.NoError).ConfigureAwait(false);
+        await Pauses.DisposeAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(false);
         await Task.WhenAll(_readers.Keys).ConfigureAwait(false);
         foreach (var lane in _lanes)
@@ -318,9 +324,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _accepting = AcceptStreamsAsync();
-        var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.Host?.Id ?? 0 };
+        var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.Host?.Id ?? 0, Pauses = Pauses.Settings };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));
         MaxInlineBytes = Math.Min(Limits.InlinePayloadBytes, _peer.MaxInlinePayloadBytes);
         MessageLimit = new MessageLimit(_peer.MaxMessageBytes, OfServer: true);

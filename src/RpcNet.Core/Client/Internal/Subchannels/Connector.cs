@@ -368,8 +368,14 @@ internal sealed partial class Connector(
         ITransportConnection? connection = null;
         try
         {
-            connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired), linked.Token).ConfigureAwait(false);
-            return await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
+            var started = await StartAsync(defersIdleTimeout: options.PauseTimeout != TimeSpan.Zero).ConfigureAwait(false);
+            if (!started.Pauses.IsIgnoredByPeer)
+            {
+                return started;
+            }
+
+            await started.CloseAsync("The server needs the idle timeout in the handshake.").ConfigureAwait(false);
+            return await StartAsync(defersIdleTimeout: false).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
         {
@@ -383,10 +389,17 @@ internal sealed partial class Connector(
             throw new TransportException(
                 TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s{hint}");
         }
+
+        async Task<ClientConnection> StartAsync(bool defersIdleTimeout)
+        {
+            connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired, defersIdleTimeout), linked.Token).ConfigureAwait(false);
+            return await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
+        }
     }
 
-    private TransportConnectOptions ConnectOptions(bool isQuicRequired) => new()
+    private TransportConnectOptions ConnectOptions(bool isQuicRequired, bool defersIdleTimeout) => new()
     {
+        DefersIdleTimeout = defersIdleTimeout,
         RequireQuic = isQuicRequired,
         EndPoint = options.EndPoint,
         Tls = options.Tls.For(options.HostName, options.ServerId),

@@ -1,0 +1,8 @@
+namespace RpcNet.Transports.Liveness;
+
+/// <summary>A connection whose engine lets a <see cref="PeerWatch"/> decide when silence ends it.</summary>
+internal interface IWatchedConnection
+{
+    /// <summary>Null if this connection has only the engine's own idle timeout.</summary>
+    PeerWatch? Watch { get; }
+}

@@ -1,0 +1,107 @@
+using System.Net;
+
+namespace RpcNet.Transports.Liveness;
+
+/// <summary>Makes one side of a connection for calls outlive pauses. It does nothing if the engine has no <see cref="PeerWatch"/>.</summary>
+internal sealed class PauseTolerance : IAsyncDisposable
+{
+    /// <summary>Well below the time after which a call gives up on a server that is still connecting.</summary>
+    private static readonly TimeSpan s_longestWaitForTether = TimeSpan.FromMilliseconds(100);
+
+    private readonly ITransportConnection _connection;
+    private readonly PeerWatch? _watch;
+    private readonly TimeProvider _time;
+    private readonly Lock _reporting = new();
+    private readonly CancellationTokenSource _ended = new();
+    private Task _dialing = Task.CompletedTask;
+    private bool _isDisposed;
+
+    public PauseTolerance(ITransportConnection connection, TimeSpan pauseTimeout, TimeProvider time)
+    {
+        (_connection, _watch, _time) = (connection, PeerWatch.Of(connection), time);
+        _watch?.PauseTimeout = pauseTimeout;
+        if (_watch?.Probe is Tether tether)
+        {
+            var acceptor = pauseTimeout == TimeSpan.Zero ? null : tether.GetAcceptor?.Invoke();
+            Settings = new((int)_watch.IdleTimeout.TotalMilliseconds, acceptor?.Expect(tether, _ended.Token) ?? 0, acceptor?.LoopbackPort ?? 0);
+        }
+    }
+
+    /// <summary>A pause of 30 s, the keep-alive interval before it, and time to wake up.</summary>
+    public static TimeSpan DefaultTimeout { get; } = TimeSpan.FromSeconds(40);
+
+    /// <summary>What the peer must be told.</summary>
+    public PauseSettings Settings { get; }
+
+    /// <summary>Whether the peer ignores <see cref="Settings"/>, so that it would notice late if this process were killed.</summary>
+    public bool IsIgnoredByPeer { get; private set; }
+
+    public static bool IsWithinMachine(ITransportConnection connection) =>
+        IPAddress.IsLoopback(connection.RemoteEndPoint.Address) || connection.RemoteEndPoint.Address.Equals(connection.LocalEndPoint.Address);
+
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative and not infinite.</exception>
+    public static void ThrowIfInvalid(TimeSpan pauseTimeout, string name)
+    {
+        if (pauseTimeout != Timeout.InfiniteTimeSpan)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(pauseTimeout, TimeSpan.Zero, name);
+        }
+    }
+
+    /// <summary>Reports on the thread pool when the peer falls silent and when it's heard again. The last report is the current state.</summary>
+    public void Report(Action onSilent, Action onHeard) =>
+        _watch?.SilenceChanged = () => ThreadPool.UnsafeQueueUserWorkItem(
+            _ =>
+            {
+                lock (_reporting)
+                {
+                    (_watch.IsSilent ? onSilent : onHeard)();
+                }
+            },
+            null);
+
+    public void Apply(PauseSettings ofPeer)
+    {
+        if (_watch?.Probe is Tether)
+        {
+            IsIgnoredByPeer = ofPeer.IdleMilliseconds == 0;
+            if (!IsIgnoredByPeer)
+            {
+                _watch.LimitIdleTimeout(TimeSpan.FromMilliseconds(ofPeer.IdleMilliseconds));
+            }
+        }
+    }
+
+    /// <summary>Applies a server's settings, and attaches the tether that it offers.</summary>
+    public async Task AttachAsync(PauseSettings ofServer, CancellationToken cancellationToken)
+    {
+        Apply(ofServer);
+
+        // A server on another machine can't direct the client to one of the client's own ports.
+        var isNear = IsWithinMachine(_connection);
+        if (_watch?.Probe is not Tether tether || ofServer.TetherToken == 0 || (ofServer.TetherPort != 0 && !isNear))
+        {
+            return;
+        }
+
+        var server = ofServer.TetherPort == 0 ? _connection.RemoteEndPoint : new IPEndPoint(IPAddress.Loopback, ofServer.TetherPort);
+        var dialer = new TetherDialer(tether, server, ofServer.TetherToken, _time);
+        _dialing = dialer.RunAsync(_ended.Token);
+
+        // The very first call may hit a breakpoint. Elsewhere it isn't worth two round trips.
+        if (isNear || _watch.PauseTimeout == Timeout.InfiniteTimeSpan)
+        {
+            await dialer.FirstAttempt.WaitAsync(s_longestWaitForTether, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!Interlocked.Exchange(ref _isDisposed, true))
+        {
+            await _ended.CancelAsync().ConfigureAwait(false);
+            await _dialing.ConfigureAwait(false);
+            _ended.Dispose();
+        }
+    }
+}

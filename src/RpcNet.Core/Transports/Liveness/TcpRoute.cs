@@ -1,0 +1,26 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+
+namespace RpcNet.Transports.Liveness;
+
+/// <summary>The ends of a TCP connection as one side sees them. The views of both sides reveal a proxy between them.</summary>
+/// <param name="Value">From the highest bits: 16 bits of the SHA-256 of the server's address as IPv6, the server's port, the client's port.</param>
+internal readonly record struct TcpRoute(long Value)
+{
+    public static TcpRoute Of(Socket socket, bool isServer)
+    {
+        var (local, remote) = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
+        return isServer ? Of(remote, local) : Of(local, remote);
+    }
+
+    public static TcpRoute Of(IPEndPoint client, IPEndPoint server)
+    {
+        long address = BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(server.Address.MapToIPv6().GetAddressBytes()));
+        return new((address << 32) + ((long)server.Port << 16) + client.Port);
+    }
+
+    /// <summary>A proxy changes both ends. Address translation, which passes acknowledgements on, mostly changes one.</summary>
+    public bool IsProxied(TcpRoute ofPeer) => (ushort)Value != (ushort)ofPeer.Value && Value >> 16 != ofPeer.Value >> 16;
+}

@@ -1,0 +1,122 @@
+using System.Net.Quic;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+
+namespace RpcNet.Transports.SystemNetQuic;
+
+/// <summary>
+/// Parameters of an msquic connection that System.Net.Quic doesn't expose. The numbers and offsets are those of msquic.h, version 2. The handle
+/// and the function table come from private members, so nothing may depend on them unless <see cref="IsAvailable"/>.
+/// </summary>
+[SupportedOSPlatform("linux")]
+[SupportedOSPlatform("macos")]
+[SupportedOSPlatform("windows")]
+internal sealed unsafe class MsQuicParameters(QuicConnection connection)
+{
+    private const BindingFlags AnyMember = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
+    private const int SetParam = 3;
+    private const int GetParam = 4;
+    private const uint SettingsParameter = 0x05000004;
+    private const uint StatisticsParameter = 0x05000016;
+    private const ulong HasIdleTimeout = 1 << 2;
+    private const ulong HasDisconnectTimeout = 1 << 15;
+    private const ulong HasKeepAliveInterval = 1 << 16;
+    private const uint LongestDisconnectTimeoutMs = 600_000;
+
+    private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", AnyMember);
+    private static readonly nint* s_functions = FindFunctions();
+
+    private readonly SafeHandle _handle = (SafeHandle)s_handle!.GetValue(connection)!;
+
+    public static bool IsAvailable => s_functions != null && typeof(SafeHandle).IsAssignableFrom(s_handle?.FieldType);
+
+    /// <summary>Sets this side's idle timeout from the next packet on. The peer isn't told.</summary>
+    public void SetIdleTimeout(TimeSpan timeout)
+    {
+        var settings = new Settings { IsSet = HasIdleTimeout, IdleTimeoutMs = (ulong)timeout.TotalMilliseconds };
+        TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
+    /// <summary>Removes the idle timeout, and waits for acknowledgements as long as msquic can: 10 minutes instead of 16 s.</summary>
+    public void RemoveTimeouts()
+    {
+        var settings = new Settings { IsSet = HasIdleTimeout | HasDisconnectTimeout, DisconnectTimeoutMs = LongestDisconnectTimeoutMs };
+        TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
+    /// <summary>Sets the interval of keep-alives, and sends one now.</summary>
+    public void SetKeepAliveInterval(TimeSpan interval)
+    {
+        var settings = new Settings { IsSet = HasKeepAliveInterval, KeepAliveIntervalMs = (uint)Math.Max(1, interval.TotalMilliseconds) };
+        TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
+    /// <summary>The number of valid packets received; null if the connection is disposed.</summary>
+    public long? CountReceivedPackets()
+    {
+        Statistics statistics = default;
+        var length = sizeof(Statistics);
+        return TryCall(GetParam, StatisticsParameter, (nint)(&length), &statistics) ? statistics.RecvTotalPackets - statistics.RecvDroppedPackets : null;
+    }
+
+    private static nint* FindFunctions()
+    {
+        var type = Type.GetType("System.Net.Quic.MsQuicApi, System.Net.Quic");
+        return QuicConnection.IsSupported
+            && type?.GetProperty("Api", AnyMember)?.GetValue(null) is { } api
+            && type.GetProperty("ApiTable", AnyMember)?.GetValue(api) is Pointer table
+            ? (nint*)Pointer.Unbox(table)
+            : null;
+    }
+
+    // SetParam takes the buffer's length, and GetParam a pointer to it.
+    private bool TryCall(int function, uint parameter, nint length, void* buffer)
+    {
+        var isHeld = false;
+        try
+        {
+            _handle.DangerousAddRef(ref isHeld);
+            return ((delegate* unmanaged[Cdecl]<nint, uint, nint, void*, int>)s_functions[function])(_handle.DangerousGetHandle(), parameter, length, buffer) == 0;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false;
+        }
+        finally
+        {
+            if (isHeld)
+            {
+                _handle.DangerousRelease();
+            }
+        }
+    }
+
+    /// <summary>QUIC_SETTINGS.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 144)]
+    private struct Settings
+    {
+        [FieldOffset(0)]
+        public ulong IsSet;
+
+        [FieldOffset(24)]
+        public ulong IdleTimeoutMs;
+
+        [FieldOffset(84)]
+        public uint DisconnectTimeoutMs;
+
+        [FieldOffset(88)]
+        public uint KeepAliveIntervalMs;
+    }
+
+    /// <summary>QUIC_STATISTICS_V2.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 208)]
+    private struct Statistics
+    {
+        [FieldOffset(120)]
+        public long RecvTotalPackets;
+
+        [FieldOffset(136)]
+        public long RecvDroppedPackets;
+    }
+}
