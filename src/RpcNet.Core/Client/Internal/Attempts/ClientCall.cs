@@ -232,20 +232,22 @@ internal class ClientCall : ICallOwner
     /// <summary>Waits for a task, but no longer than a limit and the deadline. Returns whether it has ended.</summary>
     public async ValueTask<bool> WaitAsync(Task task, TimeSpan limit)
     {
-        await task.WaitAsync(Shorten(limit), Router.Time, CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var rest = Remaining;
+        var lastsToDeadline = rest <= limit;
+        await task.WaitAsync(Deadlines.RoundUp(lastsToDeadline ? rest!.Value : limit), Router.Time, CancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         CancellationToken.ThrowIfCancellationRequested();
+        if (lastsToDeadline && !task.IsCompleted)
+        {
+            // Timers may fire a little early.
+            Timeout = TimeSpan.Zero;
+        }
+
         return task.IsCompleted;
     }
 
     /// <summary>Waits, but no longer than the deadline.</summary>
-    public async ValueTask PauseAsync(TimeSpan pause)
-    {
-        var lastsToDeadline = Remaining <= pause;
-        await Task.Delay(Shorten(pause), Router.Time, CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // Timers may fire a little early.
-        Timeout = lastsToDeadline ? TimeSpan.Zero : Timeout;
-    }
+    public async ValueTask PauseAsync(TimeSpan pause) => await WaitAsync(new TaskCompletionSource().Task, pause).ConfigureAwait(false);
 
     /// <summary>Drops what belongs to the caller, before the object is used for another call.</summary>
     protected void Reset()
@@ -253,6 +255,4 @@ internal class ClientCall : ICallOwner
         (Router, Options, OnlyServer, CancellationToken) = (null!, null, null, default);
         (_history, Received, MayHaveExecuted, _hasDeliveredMetadata) = (null, null, false, false);
     }
-
-    private TimeSpan Shorten(TimeSpan wait) => Deadlines.RoundUp(Remaining is { } rest && rest < wait ? rest : wait);
 }
