@@ -52,6 +52,19 @@ public sealed class RefusalTests : TargetTests
         Assert.Equal(JobKinds.Length, d.Runs.Count);
     }
 
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task Call_RefusedEverywhereWhileOthersSucceed_Fails(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1);
+        d.OnJob = static (_, job, _) => job.Id == 0 ? Task.CompletedTask : throw new RpcFaultException(RpcStatusCode.Unavailable, "no") { MayHaveExecuted = false };
+        var client = d.Client(kind);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+        var refused = d.Cluster.RunAsync(() => client.RunAsync(new Job(Id: 1)));
+        await d.RepeatAsync(30, _ => client.RunAsync(new Job(Milliseconds: 100)));
+        Assert.IsType<RpcFaultException>(refused.Exception?.InnerException);
+    }
+
     private static RpcBatcher<int, int> FullBatcher(Deployment d)
     {
         var batcher = new RpcBatcher<int, int>(static (all, _) => new(all), new RpcBatchOptions { MaxQueue = 1, MaxWait = TimeSpan.FromSeconds(10) }, d.Cluster.Time);

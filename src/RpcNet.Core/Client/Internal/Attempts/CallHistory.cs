@@ -24,6 +24,9 @@ internal sealed class CallHistory
     /// <summary>Whether the call has tried all servers, and now waits for one to come.</summary>
     public bool IsWaiting { get; set; }
 
+    /// <summary>The start of the <see cref="Outage"/> that the call waits out.</summary>
+    public long? AwaitedOutage { get; set; }
+
     /// <summary>The most telling fault so far.</summary>
     public RpcFaultException? Fault { get; private set; }
 

@@ -15,12 +15,12 @@ internal sealed class Outage(TimeProvider time)
 
     public bool IsRecent => Volatile.Read(ref _since) is not (NeverWorked or Works) and var since && time.GetElapsedTime(since) < Gap;
 
-    /// <summary>Notes that a call found no server, and returns <see cref="IsRecent"/>.</summary>
+    /// <summary>Notes that a call found no server. Returns the timestamp at which the outage began, or null unless it's recent.</summary>
     /// <param name="emptySince">The timestamp at which the resolver reported the last server gone; null if it still lists one.</param>
-    public bool Note(long? emptySince)
+    public long? Note(long? emptySince)
     {
         Interlocked.CompareExchange(ref _since, emptySince ?? time.GetTimestamp(), Works);
-        return IsRecent;
+        return IsRecent ? Volatile.Read(ref _since) : null;
     }
 
     /// <summary>Notes that a server has answered a call. One that began before the outage says nothing about it.</summary>

@@ -249,6 +249,15 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
     /// Whether a call that no server has taken should wait for the news of a replacement. It leaves the caller part of its time, so that
     /// the caller learns the cause instead of DeadlineExceeded.
     /// </summary>
-    private bool AwaitsReplacement(ClientCall call) =>
-        !_pool.IsFixed && recorder.Outage.Note(selector.Health.EmptySince) && call.History.Attempts == 0 && !(call.Remaining < call.Timeout / 2) && !(call.Remaining < 2 * Pause);
+    private bool AwaitsReplacement(ClientCall call)
+    {
+        if (_pool.IsFixed || recorder.Outage.Note(selector.Health.EmptySince) is not { } outage)
+        {
+            return false;
+        }
+
+        // If the target has answered other calls in between, the servers refuse this one, and a replacement won't help.
+        var isSameOutage = (call.History.AwaitedOutage ??= outage) == outage;
+        return isSameOutage && call.History.Attempts == 0 && !(call.Remaining < call.Timeout / 2) && !(call.Remaining < 2 * Pause);
+    }
 }
