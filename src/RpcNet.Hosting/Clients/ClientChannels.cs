@@ -24,6 +24,9 @@ internal sealed class ClientChannels(
     private readonly Dictionary<string, RpcChannel> _byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<ChannelKey, RpcChannel> _shared = [];
     private readonly List<RpcChannel> _channels = [];
+
+    // Channels to directors are created late, perhaps while the container is being disposed.
+    private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
     private bool _disposed;
 
     /// <summary>Creates the client of a contract.</summary>
@@ -153,7 +156,7 @@ internal sealed class ClientChannels(
         Connections = client.Connections,
         ConnectTimeout = client.ConnectTimeout,
         IdleTimeout = settings.Options.Transport.IdleTimeout,
-        PauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>()),
+        PauseTimeout = _pauseTimeout,
         KeepAliveInterval = settings.Options.Transport.KeepAliveInterval,
         StreamReceiveWindow = settings.Options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,

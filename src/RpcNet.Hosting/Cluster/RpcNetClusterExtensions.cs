@@ -71,18 +71,14 @@ public static class RpcNetClusterExtensions
     /// Lets processes outside the cluster follow this one: it reports the workers and their load, and they call the workers directly, with the
     /// target <c>director:host:port?role=worker</c>. Anyone who can call this process can ask.
     /// </summary>
-    /// <param name="builder">The builder that AddRpcNet returned; AddCluster has been called.</param>
+    /// <param name="builder">The builder that AddRpcNet returned. A director is a member, so this also calls AddCluster.</param>
     /// <param name="configure">Sets how many clients must report a worker before it's ejected.</param>
     /// <returns>The builder.</returns>
-    /// <exception cref="InvalidOperationException">AddCluster has not been called.</exception>
+    /// <exception cref="InvalidOperationException">The builder is that of a named server.</exception>
     public static IRpcNetBuilder AddDirector(this IRpcNetBuilder builder, Action<DirectorServerOptions>? configure = null)
     {
         var registration = RpcNetBuilder.ProcessOf(builder, nameof(AddDirector));
-        if (!registration.HasCluster)
-        {
-            throw new InvalidOperationException("Call AddCluster before AddDirector: a director is a member of the cluster.");
-        }
-
+        builder.AddCluster();
         var options = new DirectorServerOptions();
         configure?.Invoke(options);
         builder.Services.AddSingleton(p => new DirectorServer(p.GetRequiredService<WorkerRegistry>(), options));

@@ -15,23 +15,14 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 {
     private readonly Lock _gate = new();
     private TimeSpan _drainTimeout;
+    private bool _isPostponed;
     private Task _opening = Task.CompletedTask;
     private Task? _draining;
     private Task? _closing;
 
-    public Task StartingAsync(CancellationToken cancellationToken)
-    {
-        _opening = OpenAsync(cancellationToken);
-        if (options.ServicesStartConcurrently)
-        {
-            // The host would call the next service without awaiting this one.
-            _opening.GetAwaiter().GetResult();
-        }
+    public Task StartingAsync(CancellationToken cancellationToken) => Open(mayPostpone: parts.HasApplicationServices, cancellationToken);
 
-        return _opening;
-    }
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) => _isPostponed ? Open(mayPostpone: false, cancellationToken) : Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
@@ -53,12 +44,34 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     public ValueTask DisposeAsync() => new(RunOnce(ref _closing, () => CloseAsync(TimeSpan.Zero, CancellationToken.None)));
 
-    private async Task OpenAsync(CancellationToken cancellationToken)
+    private Task Open(bool mayPostpone, CancellationToken cancellationToken)
+    {
+        _opening = OpenAsync(mayPostpone, cancellationToken);
+        if (options.ServicesStartConcurrently)
+        {
+            // The host would call the next service without awaiting this one.
+            _opening.GetAwaiter().GetResult();
+        }
+
+        return _opening;
+    }
+
+    private async Task OpenAsync(bool mayPostpone, CancellationToken cancellationToken)
     {
         var settings = parts.Settings.Options.Server;
         var serves = parts.Servers.Any(static server => server.HasAddress);
+        try
+        {
+            await parts.Certificates.LoadAsync(serves, parts.Member is not null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (mayPostpone && e is not OperationCanceledException)
+        {
+            // A service may fetch the certificates in its StartingAsync. If none does, the next phase reports the problem.
+            _isPostponed = true;
+            return;
+        }
+
         _drainTimeout = serves ? parts.Budget.Fit(settings.DrainTimeout, options, logger) : TimeSpan.Zero;
-        await parts.Certificates.LoadAsync(serves, parts.Member is not null, cancellationToken).ConfigureAwait(false);
         HostingLog.EngineSelected(logger, parts.Transport.Name);
         foreach (var server in parts.Servers)
         {

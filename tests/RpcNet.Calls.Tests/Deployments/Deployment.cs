@@ -78,9 +78,9 @@ internal sealed class Deployment : IAsyncDisposable
 
             replica.Before?.Invoke(builder);
             var isWorker = role is not ("front" or "director");
-            var rpc = builder.Services.AddSingleton(this).AddSingleton(replica).AddRpcServiceDiscovery().AddRpcNet().AddCluster(cluster =>
+            var rpc = builder.Services.AddSingleton(this).AddSingleton(replica).AddRpcServiceDiscovery().AddRpcNet();
+            (isWorker ? rpc.AddService<IJobs, Jobs>() : rpc.AddDirector()).AddCluster(cluster =>
                 (cluster.NodeId, cluster.Tags["role"], cluster.Tags["tier"]) = (replica.Name, isWorker ? "worker" : role, role));
-            _ = isWorker ? rpc.AddService<IJobs, Jobs>() : rpc.AddDirector();
             if (replica.IsUpgraded)
             {
                 rpc.AddService<INewer, Jobs>();
