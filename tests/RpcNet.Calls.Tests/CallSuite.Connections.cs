@@ -153,7 +153,7 @@ public abstract partial class CallSuite
         await ServeAsync();
         var channel = Connect(idleTimeout: TimeSpan.FromSeconds(1));
         var lost = 0;
-        channel.StateChanged += (_, change) => lost += change.State == RpcChannelState.Ready ? 0 : 1;
+        channel.StateChanged += (_, change) => lost += change.State == RpcChannelState.Idle ? 1 : 0;
         await channel.ConnectAsync();
         lost = 0;
         await channel.CreateClient<IExchange>().AskAsync(new Message([]));
