@@ -11,10 +11,10 @@ internal static class Deadlines
         new(Bound(timeout), time);
 
     /// <summary>Returns the timestamp after <paramref name="timeout"/>, or <see cref="long.MaxValue"/> if it's too far away.</summary>
-    public static long After(TimeSpan timeout, TimeProvider time)
+    public static long After(TimeSpan timeout, TimeProvider time, long? start = null)
     {
         var ticks = timeout.TotalSeconds * time.TimestampFrequency;
-        return ticks >= long.MaxValue / 2 ? long.MaxValue : time.GetTimestamp() + (long)ticks;
+        return ticks >= long.MaxValue / 2 ? long.MaxValue : (start ?? time.GetTimestamp()) + (long)ticks;
     }
 
     /// <summary>Rounds a pause up to whole milliseconds. Timers round down, so a loop that waits for the rest would spin.</summary>

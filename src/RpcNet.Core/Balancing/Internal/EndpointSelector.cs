@@ -57,7 +57,7 @@ internal sealed class EndpointSelector
             return false;
         }
 
-        endpoint = candidates[_balancer.Select(candidates, request)];
+        endpoint = candidates[_pool.IsFixed ? 0 : _balancer.Select(candidates, request)];
         if (snapshot.Established is { } established && exclude.IsEmpty && !Admits(endpoint, snapshot, request))
         {
             endpoint = established[_balancer.Select(established, request)];

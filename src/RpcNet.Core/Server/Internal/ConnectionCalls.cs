@@ -35,7 +35,7 @@ internal sealed class ConnectionCalls
     /// <summary>Counts a call, or returns why the server doesn't take it.</summary>
     public RpcFaultException? TryStart(ServerMethod method, bool isInLane)
     {
-        if (!method.IsBuiltIn)
+        if (!HasCalledApplication && !method.IsBuiltIn)
         {
             HasCalledApplication = true;
         }

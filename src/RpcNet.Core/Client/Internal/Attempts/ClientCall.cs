@@ -40,6 +40,9 @@ internal class ClientCall : ICallOwner
 
     public TimeSpan? Remaining => Timeout is { } limit ? limit - Router.Time.GetElapsedTime(_started) : null;
 
+    /// <remarks>A cluster's registry may have another clock than the channel.</remarks>
+    public long? Deadline => Timeout is { } limit && Router.Selector.Pool.IsFixed ? Deadlines.After(limit, Router.Time, _started) : null;
+
     public bool WaitsForReady => Options is { WaitForReady: true };
 
     /// <summary>Whether a handler may have run for any attempt so far.</summary>

@@ -8,7 +8,6 @@ internal static class Hedging
     /// <summary>The first answer counts, also an error. If a server is unavailable or refuses the call, the call waits for the other.</summary>
     public static async ValueTask<(T Result, ReceivedMetadata? Received)> RunAsync<T>(ClientCall call, Func<Attempt, ValueTask<T>> send, TimeSpan delay)
     {
-        call.ThrowIfEnded();
         var (callerToken, router, history) = (call.CancellationToken, call.Router, call.History);
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(callerToken);
         call.CancellationToken = decided.Token;

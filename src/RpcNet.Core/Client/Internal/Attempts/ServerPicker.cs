@@ -20,23 +20,30 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
 
     private readonly EndpointPool _pool = selector.Pool;
 
-    /// <summary>Starts an attempt. Doesn't allocate if a connected server takes it.</summary>
+    /// <summary>The subchannel of a fixed address, which the picker never releases.</summary>
+    private readonly SubchannelLease? _fixed = selector.Pool.IsFixed ? new(subchannels.Use(selector.Endpoints[0]).Subchannel, isCounted: false) : null;
+
+    /// <summary>Starts an attempt.</summary>
     /// <exception cref="RpcFaultException">No server is left, or the deadline has passed.</exception>
-    public ValueTask<Attempt> PickAsync(ClientCall call)
+    public ValueTask<Attempt> PickAsync(ClientCall call) =>
+        TryPick(call, out var endpoint) is { } lease ? new(Begin(call, endpoint!, lease)) : SearchAsync(call, endpoint);
+
+    /// <summary>The first step of <see cref="PickAsync"/>: selects a server, and returns its subchannel unless the call has to wait.</summary>
+    public SubchannelLease? TryPick(ClientCall call, out RpcEndpoint? endpoint)
     {
-        var endpoint = Select(call);
-        if (endpoint is not null && subchannels.TryUse(endpoint) is { } lease)
+        endpoint = Select(call);
+        if (endpoint is not null && (_fixed is not null && call.OnlyServer is null ? _fixed : subchannels.TryUse(endpoint)) is { } lease)
         {
             // With nowhere else to go, the wait for the connection is part of the attempt, so filters and spans include it.
             if ((call.HasOneServer && !call.HasHistory) || lease.Subchannel.IsConnected)
             {
-                return new(Begin(call, endpoint, lease));
+                return lease;
             }
 
             lease.Dispose();
         }
 
-        return SearchAsync(call, endpoint);
+        return null;
     }
 
     /// <summary>Whether there's a server that the call hasn't tried.</summary>
@@ -74,13 +81,14 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         }
 
         var request = new SelectionRequest(call.Options?.AffinityKey);
-        var tried = call.HasHistory ? call.History.Servers.Excluded : [];
-        var lastChoice = recorder.Unimplemented.Of(call.Method);
+        ReadOnlySpan<RpcEndpoint> tried = call.HasHistory ? call.History.Servers.Excluded : null;
+        ReadOnlySpan<RpcEndpoint> lastChoice = call.HasOneServer ? null : recorder.Unimplemented.Of(call.Method);
         return (lastChoice.Length > 0 && selector.TrySelect(request, [.. tried, .. lastChoice], out var endpoint))
             || selector.TrySelect(request, tried, out endpoint) ? endpoint : null;
     }
 
-    private Attempt Begin(ClientCall call, RpcEndpoint endpoint, SubchannelLease lease)
+    /// <summary>Starts the attempt after <see cref="TryPick"/> has succeeded.</summary>
+    public Attempt Begin(ClientCall call, RpcEndpoint endpoint, SubchannelLease lease)
     {
         if (call.HasHistory)
         {
@@ -97,7 +105,8 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         return new Attempt(endpoint, lease, received, _pool.Time.GetTimestamp());
     }
 
-    private async ValueTask<Attempt> SearchAsync(ClientCall call, RpcEndpoint? endpoint)
+    /// <summary>Starts the attempt after <see cref="TryPick"/> has failed.</summary>
+    public async ValueTask<Attempt> SearchAsync(ClientCall call, RpcEndpoint? endpoint)
     {
         for (; ; endpoint = Select(call))
         {

@@ -17,11 +17,13 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
     private TRequest _request = default!;
     private ExecutionContext? _context;
-    private Attempt? _first;
+    private Attempt _first;
     private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
 
     public UnaryClientCall() => _onCompleted = OnCompleted;
+
+    private bool IsAtFirstAttempt => _first.Lease is not null;
 
     public static ValueTask<TResponse> InvokeAsync(
         CallRouter router,
@@ -71,19 +73,19 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     {
         try
         {
-            if (Method.Idempotent && !HasOneServer && Router.Recorder.HedgingDelay(Method) is { } delay)
+            Router.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
+            if (!HasOneServer && Method.Idempotent && Router.Recorder.HedgingDelay(Method) is { } delay)
             {
-                return FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
+                return HedgeAsync(delay);
             }
 
-            var picking = PickAsync();
-            if (!picking.IsCompletedSuccessfully)
+            if (Router.Picker.TryPick(this, out var endpoint) is not { } lease)
             {
-                return FinishAsync(RunAsync(picking, SendAsync));
+                return SearchAsync(endpoint);
             }
 
-            var attempt = picking.Result;
-            (_first, _context) = (attempt, ExecutionContext.Capture());
+            var attempt = _first = Router.Picker.Begin(this, endpoint!, lease);
+            _context = ExecutionContext.Capture();
             return SendAsync(attempt);
         }
         catch (Exception e)
@@ -92,8 +94,21 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
         }
     }
 
-    private ValueTask<TResponse> SendAsync(Attempt attempt) =>
-        attempt.Subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), HasHistory ? Remaining : Timeout, CancellationToken);
+    // Inlined, the state machines of these two would be cleared on the stack of every call.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ValueTask<TResponse> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ValueTask<TResponse> SearchAsync(RpcEndpoint? selected) => FinishAsync(RunAsync(Router.Picker.SearchAsync(this, selected), SendAsync));
+
+    private ValueTask<TResponse> SendAsync(Attempt attempt)
+    {
+        // The runtime can't devirtualize a generic interface method, and looks it up for each call.
+        var timeout = HasHistory ? Remaining : Timeout;
+        return attempt.Subchannel is Subchannel subchannel
+            ? subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), timeout, CancellationToken)
+            : attempt.Subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), timeout, CancellationToken);
+    }
 
     private void Await(ValueTask<TResponse> task)
     {
@@ -111,19 +126,17 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     /// <summary>Runs where the task completed, which is on the thread pool, so the awaiting code may continue inline.</summary>
     private void OnCompleted()
     {
-        var (awaiter, first) = (_awaiter, _first);
-        (_awaiter, _first) = (default, null);
         TResponse response = default!;
         Exception? error = null;
         try
         {
-            response = awaiter.GetResult();
-            if (first is { } attempt)
+            response = _awaiter.GetResult();
+            if (IsAtFirstAttempt)
             {
-                first = null;
-                attempt.Dispose();
-                Router.Recorder.OnAnswer(this, attempt);
-                Received = attempt.Received;
+                Router.Recorder.OnAnswer(this, _first);
+                Received = _first.Received;
+                _first.Dispose();
+                _first = default;
                 Finish();
             }
         }
@@ -132,13 +145,14 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
             error = e;
         }
 
+        _awaiter = default;
         if (error is null)
         {
             _completion.SetResult(response);
         }
-        else if (first is { } failed)
+        else if (IsAtFirstAttempt)
         {
-            Continue(failed, error);
+            Continue(_first, error);
         }
         else
         {
@@ -149,6 +163,7 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     /// <summary>Goes on after the first attempt has failed, with the caller's ambient data, which filters and spans need.</summary>
     private void Continue(Attempt first, Exception error)
     {
+        _first = default;
         if (_context is null)
         {
             Run(null);

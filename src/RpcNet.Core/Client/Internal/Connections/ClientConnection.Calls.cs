@@ -56,7 +56,9 @@ internal sealed partial class ClientConnection
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
             call = UnaryCall<TRequest, TResponse>.Rent(method);
-            var deadline = timeout is { } t ? _deadlines.DeadlineAfter(t) : long.MaxValue;
+
+            // A filter may go on after its call has ended, and then the owner belongs to another call.
+            var deadline = timeout is { } t ? (setup.Context is null ? setup.Owner.Deadline : null) ?? _deadlines.DeadlineAfter(t) : long.MaxValue;
             call.Attach(this, lane, setup, deadline, cancellationToken);
             _calls.Activate(slot, call, deadline);
             var header = FrameHeader.Create(

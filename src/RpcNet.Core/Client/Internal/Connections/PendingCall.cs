@@ -48,7 +48,7 @@ internal abstract class PendingCall : IThreadPoolWorkItem
     private long Generation { get; set; }
 
     public void Attach(
-        ClientConnection connection, ClientLane lane, CallSetup setup, long deadline, CancellationToken cancellationToken)
+        ClientConnection connection, ClientLane lane, in CallSetup setup, long deadline, CancellationToken cancellationToken)
     {
         Deadline = deadline;
         Connection = connection;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RpcNet.Framing;
 using RpcNet.Transports;
 
@@ -86,6 +87,7 @@ internal sealed class StreamCall : IAsyncDisposable
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static async ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
         ClientConnection connection,
         RpcUnaryMethod<TRequest, TResponse> method,

@@ -22,13 +22,14 @@ internal sealed partial class Subchannel
     private ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        CallSetup setup,
+        in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) => _pipelines.IsEmpty
         ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
         : FilterUnaryAsync(method, request, setup, timeout, cancellationToken);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private async ValueTask<TResponse> MeasureUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
@@ -153,7 +154,7 @@ internal sealed partial class Subchannel
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
-        CallSetup setup,
+        in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
@@ -186,6 +187,7 @@ internal sealed partial class Subchannel
     }
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private async ValueTask<TResponse> SendUnaryWhenReadyAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
@@ -268,6 +270,7 @@ internal sealed partial class Subchannel
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private async ValueTask<TResponse> FilterUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,

@@ -1,7 +1,9 @@
 namespace RpcNet.Client.Internal;
 
 /// <summary>Keeps a subchannel open while calls use it. All of them share this object; each disposes it once.</summary>
-internal sealed class SubchannelLease(ISubchannel subchannel) : IDisposable
+/// <param name="subchannel">The subchannel.</param>
+/// <param name="isCounted">False if it stays open as long as its channel, so that calls needn't be counted.</param>
+internal sealed class SubchannelLease(ISubchannel subchannel, bool isCounted = true) : IDisposable
 {
     private const int Closed = 1 << 30;
 
@@ -31,6 +33,11 @@ internal sealed class SubchannelLease(ISubchannel subchannel) : IDisposable
 
     public void Dispose()
     {
+        if (!isCounted)
+        {
+            return;
+        }
+
         _idlePeriods = 0;
         if (Interlocked.Decrement(ref _state) == Closed)
         {
