@@ -30,6 +30,8 @@ done
 
 configuration=Release
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# The compiler and the fast tier's processes end before profile-guided compilation pays off.
+[[ ${RPCNET_TESTS-} == all ]] || export DOTNET_TieredPGO=0
 logs=artifacts/test-logs
 mkdir -p "$logs"
 
