@@ -10,7 +10,7 @@ namespace RpcNet.Client.Internal;
 /// all callers.
 /// </summary>
 internal sealed partial class Connector(
-    ITransport transport, RpcChannelOptions options, TimeProvider time, RandomSource random, ILogger logger)
+    ITransport transport, RpcChannelOptions options, TimeProvider time, RandomSource random, StateChanges changes, ILogger logger)
 {
     /// <summary>If a server sends GOAWAY sooner than this after connecting, the channel backs off before it reconnects.</summary>
     private static readonly TimeSpan MinLifetime = TimeSpan.FromSeconds(1);
@@ -32,11 +32,6 @@ internal sealed partial class Connector(
     private bool _disposed;
     private Task? _disposal;
     private string? _closeReason;
-    private readonly Queue<(RpcChannelState State, string? Reason)> _changes = [];
-    private bool _notifying;
-
-    /// <summary>Called for each change, in order. Must not block.</summary>
-    public Action<RpcChannelState, string?>? StateChanged { get; set; }
 
     /// <summary>The connection, if it's ready for new calls; otherwise null.</summary>
     public ClientConnection? Ready => _ready is { IsReady: true } ready ? ready : null;
@@ -226,10 +221,10 @@ internal sealed partial class Connector(
     {
         lock (_gate)
         {
-            _changes.Enqueue((RpcChannelState.Connecting, null));
+            changes.Add(RpcChannelState.Connecting, null);
         }
 
-        RaiseStateChanges();
+        changes.Raise();
         try
         {
             var connection = await EstablishAsync().ConfigureAwait(false);
@@ -240,10 +235,10 @@ internal sealed partial class Connector(
                 _readySince = time.GetTimestamp();
                 _connecting = null;
                 _lastFailure = null;
-                _changes.Enqueue((RpcChannelState.Ready, null));
+                changes.Add(RpcChannelState.Ready, null);
             }
 
-            RaiseStateChanges();
+            changes.Raise();
             if (!connection.IsUsable)
             {
                 OnRetired(connection);
@@ -264,45 +259,11 @@ internal sealed partial class Connector(
             {
                 _connecting = null;
                 Postpone(failure);
-                _changes.Enqueue((RpcChannelState.TransientFailure, failure.Message));
+                changes.Add(RpcChannelState.TransientFailure, failure.Message);
             }
 
-            RaiseStateChanges();
+            changes.Raise();
             throw failure;
-        }
-    }
-
-    /// <summary>Reports state changes one at a time, whichever threads they come from.</summary>
-    private void RaiseStateChanges()
-    {
-        while (true)
-        {
-            (RpcChannelState State, string? Reason) change;
-            lock (_gate)
-            {
-                if (_notifying || !_changes.TryDequeue(out change))
-                {
-                    return;
-                }
-
-                _notifying = true;
-            }
-
-            try
-            {
-                StateChanged?.Invoke(change.State, change.Reason);
-            }
-            catch (Exception e)
-            {
-                LogStateHandlerFailed(logger, options.EndPoint.ToString()!, e);
-            }
-            finally
-            {
-                lock (_gate)
-                {
-                    _notifying = false;
-                }
-            }
         }
     }
 
@@ -440,7 +401,7 @@ internal sealed partial class Connector(
             }
         }
 
-        RaiseStateChanges();
+        changes.Raise();
     }
 
     /// <summary>
@@ -452,16 +413,16 @@ internal sealed partial class Connector(
         if (time.GetElapsedTime(_readySince) >= MinLifetime)
         {
             _failures = 0;
-            _changes.Enqueue((RpcChannelState.Idle, connection.GoAwayReason));
+            changes.Add(RpcChannelState.Idle, connection.GoAwayReason);
         }
         else if (connection.GoAwayReason is { } reason)
         {
             Postpone(Faults.Unavailable($"The server at {options.EndPoint} isn't accepting calls: {reason}", mayHaveExecuted: false));
-            _changes.Enqueue((RpcChannelState.TransientFailure, reason));
+            changes.Add(RpcChannelState.TransientFailure, reason);
         }
         else
         {
-            _changes.Enqueue((RpcChannelState.Idle, null));
+            changes.Add(RpcChannelState.Idle, null);
         }
 
         _draining.Add(connection);
@@ -495,9 +456,6 @@ internal sealed partial class Connector(
             LogDisposalFailed(logger, options.EndPoint.ToString()!, e);
         }
     }
-
-    [LoggerMessage(1005, LogLevel.Error, "A handler of StateChanged failed for the channel to {EndPoint}")]
-    private static partial void LogStateHandlerFailed(ILogger logger, string endPoint, Exception exception);
 
     [LoggerMessage(1006, LogLevel.Debug, "The connection to {EndPoint} stays with TCP: {Reason}")]
     private static partial void LogStaysWithTcp(ILogger logger, string endPoint, string reason);

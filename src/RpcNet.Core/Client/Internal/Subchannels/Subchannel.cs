@@ -36,10 +36,8 @@ internal sealed partial class Subchannel : ISubchannel
         _connectors = new Connector[options.Connections];
         for (var i = 0; i < _connectors.Length; i++)
         {
-            _connectors[i] = new Connector(transport, options, _time, new RandomSource((ulong)random.NextInt64()), _logger)
-            {
-                StateChanged = (state, reason) => stateChanged(new RpcChannelStateChange(state, reason)),
-            };
+            var changes = new StateChanges(stateChanged, options.EndPoint, _logger);
+            _connectors[i] = new Connector(transport, options, _time, new RandomSource((ulong)random.NextInt64()), changes, _logger);
         }
 
         _pipelines = new FilterPipelines(options.Filters);
