@@ -36,13 +36,13 @@ public sealed class ClientOptionTests : TargetTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task Connections_Three_AllCarryCalls(TargetKind kind)
+    public async Task Connections_Three_ShareTheFirstBurst(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
         var ports = new ConcurrentDictionary<int, bool>();
         d.OnJob = async (_, _, _) => ports[Context.RemoteEndPoint!.Port] = true;
         var client = d.Client(kind, static o => o.Connections = 3);
-        await d.RepeatAsync(30, _ => client.RunAsync(new Job()));
+        await d.FinishAsync(await d.BeginAsync(client, new Job(), 30));
         Assert.Equal(3, ports.Count);
     }
 

@@ -20,6 +20,7 @@ internal sealed partial class Subchannel : ISubchannel
     private readonly RpcPeer _peer;
     private readonly ILogger _logger;
     private uint _next;
+    private uint _nextAwaited;
 
     /// <param name="transport">The QUIC engine.</param>
     /// <param name="options">Options for one server (<see cref="RpcChannelOptions.For"/>).</param>
@@ -47,7 +48,17 @@ internal sealed partial class Subchannel : ISubchannel
 
     public IEnumerable<ClientConnection> Connections => _connectors.Select(static c => c.Usable).OfType<ClientConnection>();
 
-    public PendingConnection? StartConnecting(bool isUrgent) => IsConnected ? null : _connectors[0].StartConnecting(isUrgent);
+    public PendingConnection? StartConnecting(bool isUrgent)
+    {
+        // Calls wait for all connections. Otherwise a burst would queue on the first one that is ready.
+        List<PendingConnection> pending = IsConnected ? [] : [.. _connectors.Select(c => c.StartConnecting(isUrgent)).OfType<PendingConnection>()];
+        return pending switch
+        {
+            [] => null,
+            [var only] => only,
+            _ => pending[0] with { Ended = Task.WhenAll(pending.Select(static p => Task.WhenAny(p.Ended))) },
+        };
+    }
 
     public async ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken)
     {
@@ -90,5 +101,5 @@ internal sealed partial class Subchannel : ISubchannel
     private ValueTask<ClientConnection> GetConnectionAsync(ICallOwner call, CancellationToken cancellationToken) =>
         call.IsOrphaned ? throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false)
         : TryGetReady() is { } ready ? new(ready)
-        : _connectors[0].GetAsync(call.ConnectionWait, cancellationToken);
+        : _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length].GetAsync(call.ConnectionWait, cancellationToken);
 }
