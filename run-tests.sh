@@ -72,7 +72,7 @@ if ((build)); then
 fi
 
 run() {
-  timeout --foreground --kill-after=20 $limit dotnet "tests/$1/bin/$configuration/net10.0/$1.dll" -noColor >"$logs/$1.log" 2>&1
+  timeout --foreground --kill-after=20 $limit nice -n "${2:-0}" dotnet "tests/$1/bin/$configuration/net10.0/$1.dll" -noColor >"$logs/$1.log" 2>&1
   echo $? >"$logs/$1.code"
 }
 
@@ -125,14 +125,16 @@ report() {
        END { for (line in count) printf "  skipped %4d  %s\n", count[line], line }' "$log" | sort | cut -c1-170 | head -n 12
 }
 
-# Some projects mostly wait, for other programs and for timeouts: they run beside the others. Those that start a cluster of processes run alone, last.
-waiting=() others=() alone=()
+# Some projects mostly wait, for other programs and for timeouts: they run beside the others. Those that start a cluster of processes run last, one at a
+# time. Projects that only compute use the time that those leave, at the lowest priority.
+waiting=() others=() alone=() computing=()
 for folder in tests/*.Tests; do
   name=$(basename "$folder")
   wanted "$name" || continue
   case $name in
     *.Aspire.* | *.Transports.*) waiting+=("$name") ;;
     *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) alone+=("$name") ;;
+    *.Architecture.* | *.Generators.* | *.Serialization.*) computing+=("$name") ;;
     *) others+=("$name") ;;
   esac
 done
@@ -148,7 +150,11 @@ lane=$!
 for name in ${others[*]-}; do finish "$name"; done
 wait $lane
 for name in ${waiting[*]-}; do report "$name"; done
+for name in ${computing[*]-}; do run "$name" 19; done &
+lane=$!
 for name in ${alone[*]-}; do finish "$name"; done
+wait $lane
+for name in ${computing[*]-}; do report "$name"; done
 
 if ((passed + failed == 0)); then
   echo "run-tests: no test project matches ${projects[*]:-}"
