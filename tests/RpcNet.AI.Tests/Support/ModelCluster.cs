@@ -56,7 +56,8 @@ internal sealed class ModelCluster : IAsyncDisposable
 
         await cluster.Cluster.StartAsync();
         await cluster.Cluster.AdvanceUntilAsync(
-            () => cluster.Cluster["caller"].Services.GetRequiredService<IClusterMembership>().Members.Length == workers + 1, TimeSpan.FromSeconds(30));
+            () => cluster.Cluster["caller"].Services.GetRequiredService<IClusterMembership>().Members.Count(static m => m.GetTag("starting") != "host") == workers + 1,
+            TimeSpan.FromSeconds(30));
         return cluster;
     }
 
