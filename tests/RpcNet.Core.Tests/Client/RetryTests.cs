@@ -26,7 +26,7 @@ public sealed class RetryTests
         await using var fixture = await RpcFixture.StartAsync();
         var channel = await ConnectAsync(fixture, new RpcRetryOptions { MaxAttempts = 3 }, _ =>
         {
-            attempts++;
+            Interlocked.Increment(ref attempts);
             throw new RpcFaultException(status, "no") { MayHaveExecuted = mayHaveExecuted };
         });
 
@@ -41,7 +41,7 @@ public sealed class RetryTests
         await using var fixture = await RpcFixture.StartAsync();
         var channel = await ConnectAsync(fixture, new RpcRetryOptions { MaxAttempts = 2, Budget = 0 }, _ =>
         {
-            attempts++;
+            Interlocked.Increment(ref attempts);
             throw new RpcFaultException(RpcStatusCode.Unavailable, "no");
         });
 
@@ -56,11 +56,12 @@ public sealed class RetryTests
     {
         var (attempts, time) = (0, new FakeTimeProvider());
         await using var fixture = await RpcFixture.StartAsync(time: time);
-        var channel = await ConnectAsync(fixture, 
+        var channel = await ConnectAsync(
+            fixture,
             new RpcRetryOptions(),
             _ =>
             {
-                attempts++;
+                Interlocked.Increment(ref attempts);
                 throw new RpcFaultException(RpcStatusCode.Unavailable, "gone");
             });
 
@@ -76,7 +77,8 @@ public sealed class RetryTests
     {
         using var source = new CancellationTokenSource();
         await using var fixture = await RpcFixture.StartAsync(time: new FakeTimeProvider());
-        var channel = await ConnectAsync(fixture, 
+        var channel = await ConnectAsync(
+            fixture,
             new RpcRetryOptions(), static _ => throw new RpcFaultException(RpcStatusCode.Unavailable, "gone"));
         var call = channel.InvokeUnaryAsync(Idempotent, default, null, source.Token).AsTask();
         Assert.False(call.IsCompleted);
