@@ -73,7 +73,7 @@ internal sealed class HostNetwork : IAsyncDisposable
         return network;
     }
 
-    /// <summary>Connects a new host.</summary>
+    /// <summary>Connects a new host. The next one may be added before this one is ready.</summary>
     /// <param name="name">Its host name.</param>
     /// <param name="number">The end of its addresses, 1 … 250.</param>
     public async Task<NetworkHost> AddAsync(string name, int number)
@@ -81,7 +81,11 @@ internal sealed class HostNetwork : IAsyncDisposable
         var cable = $"p{++_cables}";
         var mac = $"02:42:00:00:{_cables >> 8:x2}:{_cables & 0xff:x2}";
         var host = new NetworkHost(name, await NetworkNamespace.CreateAsync($"{_prefix}{name}"), cable, AddressesOf(number, _versions));
-        _hosts.Add(name, host);
+        lock (_hosts)
+        {
+            _hosts.Add(name, host);
+        }
+
         await Router.ConfigureAsync($"""
             link add {cable} address {RouterMac} type veth peer name eth0 address {mac} netns {host.Namespace.Name}
             link set {cable} addrgenmode none

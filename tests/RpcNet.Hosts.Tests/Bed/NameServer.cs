@@ -47,23 +47,17 @@ internal sealed class NameServer : IAsyncDisposable
     }
 
     /// <summary>Adds a pod's addresses to its service's, and gives it a name of its own.</summary>
-    public Task AddAsync(string service, NetworkHost pod)
+    public Task AddAsync(string service, NetworkHost pod) => PublishAsync(() =>
     {
         foreach (var address in pod.Addresses)
         {
             _records.Add((address, $"{service}.{Domain}"));
             _records.Add((address, $"{pod.Name}.{service}.{Domain}"));
         }
-
-        return PublishAsync();
-    }
+    });
 
     /// <summary>Removes a pod's records.</summary>
-    public Task RemoveAsync(NetworkHost pod)
-    {
-        _records.RemoveWhere(r => pod.Addresses.Contains(r.Address));
-        return PublishAsync();
-    }
+    public Task RemoveAsync(NetworkHost pod) => PublishAsync(() => _records.RemoveWhere(r => pod.Addresses.Contains(r.Address)));
 
     public async ValueTask DisposeAsync()
     {
@@ -72,9 +66,15 @@ internal sealed class NameServer : IAsyncDisposable
         _process.Dispose();
     }
 
-    private async Task PublishAsync()
+    private async Task PublishAsync(Action change)
     {
-        await File.WriteAllLinesAsync(_file, _records.Select(static r => $"{r.Address} {r.Name}"));
+        // Pods start at the same time, and dnsmasq may still be reading the file after an earlier change.
+        lock (_records)
+        {
+            change();
+            File.WriteAllLines($"{_file}.new", _records.Select(static r => $"{r.Address} {r.Name}"));
+            File.Move($"{_file}.new", _file, overwrite: true);
+        }
 
         // It reads the file again.
         await Shell.RunAsync("kill", ["-HUP", $"{_process.Id}"]);

@@ -107,7 +107,11 @@ internal sealed class TestBed : IAsyncDisposable
         }
 
         var pod = Pod.Start(host, program ?? Repository.Node, folder, environment);
-        _pods.Add(pod);
+        lock (_pods)
+        {
+            _pods.Add(pod);
+        }
+
         await _names!.AddAsync(service, host);
         return pod;
     }
