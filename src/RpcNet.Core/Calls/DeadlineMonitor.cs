@@ -23,6 +23,9 @@ internal sealed class DeadlineMonitor : IDisposable
         _timer = time.CreateTimer(static state => ((DeadlineMonitor)state!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>The current timestamp, to compare with deadlines.</summary>
+    public long Now => _time.GetTimestamp();
+
     /// <summary>Returns the deadline for a timeout that starts now.</summary>
     public long DeadlineAfter(TimeSpan timeout) => Deadlines.After(timeout, _time);
 

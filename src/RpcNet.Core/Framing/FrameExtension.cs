@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using Nerdbank.MessagePack;
 
 namespace RpcNet.Framing;
@@ -19,6 +20,11 @@ internal struct FrameExtension
     /// <summary>100 years. Prevents overflows when the deadline is calculated.</summary>
     private const long MaxTimeoutMicroseconds = 100L * 365 * 24 * 3600 * 1_000_000;
 
+    /// <summary>Most requests have only a timeout of 32 bits, which follows these bytes. They need no MessagePack reader or writer.</summary>
+    private static ReadOnlySpan<byte> TimeoutPrefix => [MessagePackCode.MinFixMap | 1, ExtensionKey.TimeoutMicroseconds, MessagePackCode.UInt32];
+
+    private static int TimeoutOnlyBytes => TimeoutPrefix.Length + sizeof(uint);
+
     public readonly bool IsEmpty => Count == 0;
 
     private readonly int Count =>
@@ -33,6 +39,33 @@ internal struct FrameExtension
         + (Method is null ? 0 : 1);
 
     public readonly void Write(IBufferWriter<byte> output)
+    {
+        if (TimeoutMicroseconds is > ushort.MaxValue and <= uint.MaxValue and var timeout && Count == 1)
+        {
+            var span = output.GetSpan(TimeoutOnlyBytes);
+            TimeoutPrefix.CopyTo(span);
+            BinaryPrimitives.WriteUInt32BigEndian(span[TimeoutPrefix.Length..], (uint)timeout);
+            output.Advance(TimeoutOnlyBytes);
+        }
+        else
+        {
+            WriteMap(output);
+        }
+    }
+
+    /// <exception cref="RpcProtocolException">The extension is malformed.</exception>
+    public static FrameExtension Read(ReadOnlyMemory<byte> bytes)
+    {
+        var span = bytes.Span;
+        if (span.Length == TimeoutOnlyBytes && span.StartsWith(TimeoutPrefix))
+        {
+            return new FrameExtension { TimeoutMicroseconds = BinaryPrimitives.ReadUInt32BigEndian(span[TimeoutPrefix.Length..]) };
+        }
+
+        return span.IsEmpty ? default : ReadMap(bytes);
+    }
+
+    private readonly void WriteMap(IBufferWriter<byte> output)
     {
         var writer = new MessagePackWriter(output);
         writer.WriteMapHeader(Count);
@@ -63,15 +96,9 @@ internal struct FrameExtension
         writer.Flush();
     }
 
-    /// <exception cref="RpcProtocolException">The extension is malformed.</exception>
-    public static FrameExtension Read(ReadOnlyMemory<byte> bytes)
+    private static FrameExtension ReadMap(ReadOnlyMemory<byte> bytes)
     {
         var result = default(FrameExtension);
-        if (bytes.IsEmpty)
-        {
-            return result;
-        }
-
         try
         {
             var reader = new MessagePackReader(bytes);

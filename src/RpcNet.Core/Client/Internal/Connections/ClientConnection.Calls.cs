@@ -269,7 +269,7 @@ internal sealed partial class ClientConnection
         }
     }
 
-    private void OnLaneFrame(in Frame frame)
+    private void OnLaneFrame(in Frame frame, long receivedAt)
     {
         var callId = frame.Header.CallId;
         switch (frame.Header.Type)
@@ -284,7 +284,7 @@ internal sealed partial class ClientConnection
                 }
                 else
                 {
-                    call.CompleteWith(frame);
+                    call.CompleteWith(frame, receivedAt);
                 }
 
                 break;
@@ -317,7 +317,7 @@ internal sealed partial class ClientConnection
                     ?? throw new RpcProtocolException("A response stream ended before its frame.");
                 if (TakeLarge(callId) is { } call)
                 {
-                    call.CompleteWith(frame);
+                    call.CompleteWith(frame, _deadlines.Now);
                     OnCallEnded();
                     return;
                 }

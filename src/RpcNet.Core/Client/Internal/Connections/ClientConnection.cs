@@ -469,9 +469,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         {
             do
             {
+                var receivedAt = _deadlines.Now;
                 while (reader.TryRead(out var frame))
                 {
-                    OnLaneFrame(frame);
+                    OnLaneFrame(frame, receivedAt);
                 }
             }
             while (await reader.FillAsync(CancellationToken.None).ConfigureAwait(false));

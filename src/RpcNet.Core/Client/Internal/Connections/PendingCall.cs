@@ -74,10 +74,12 @@ internal abstract class PendingCall : IThreadPoolWorkItem
     }
 
     /// <summary>Completes the call with a frame from the server. Copies the frame, since user code runs later on the thread pool.</summary>
-    public void CompleteWith(in Frame frame)
+    /// <param name="frame">The response or the fault.</param>
+    /// <param name="receivedAt">The timestamp at which the frame was read from the transport.</param>
+    public void CompleteWith(in Frame frame, long receivedAt)
     {
         // The deadline's timer may fire late. That must not change the outcome that the caller sees.
-        if (Connection.Deadlines.HasPassed(Deadline))
+        if (receivedAt >= Deadline)
         {
             CompleteWith(Faults.DeadlineExceeded(Method, mayHaveExecuted: (frame.Header.Flags & FrameFlags.NotExecuted) == 0));
             return;

@@ -64,11 +64,23 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
             throw Error;
         }
 
+        if (Header.Type != FrameType.Response || !Extension.IsEmpty)
+        {
+            ReadExtension();
+        }
+
+        return ResponseReader.ReadMessage(_method.Response, Connection, Header.Flags, Payload, _method);
+    }
+
+    /// <summary>Delivers the server's metadata, and throws if the frame is a fault.</summary>
+    private void ReadExtension()
+    {
         var extension = ResponseReader.ReadExtension(Extension);
         Setup.Deliver(extension);
-        return Header.Type == FrameType.Response
-            ? ResponseReader.ReadMessage(_method.Response, Connection, Header.Flags, Payload, _method)
-            : throw Faults.ToException(Header, extension);
+        if (Header.Type != FrameType.Response)
+        {
+            throw Faults.ToException(Header, extension);
+        }
     }
 
     private void Return()
