@@ -56,6 +56,11 @@ if ((build)); then
   # One compiler process for all projects halves the build; it is ended below.
   dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true >"$logs/build.log" 2>&1
   built=$?
+  if ((built == 0)) && [[ ${RPCNET_TESTS-} == all ]]; then
+    # The benchmarks use internal types, so a change can break them without breaking a test.
+    dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true >>"$logs/build.log" 2>&1
+    built=$?
+  fi
   # The release that the compatibility tests compare with, while the compiler is warm. If it fails, they say why.
   ((built)) || ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh 0.2 RpcNet.Compatibility.App $configuration >/dev/null 2>&1
   dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1

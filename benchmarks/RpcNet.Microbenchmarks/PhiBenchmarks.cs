@@ -7,7 +7,7 @@ namespace RpcNet.Microbenchmarks;
 /// <summary>The accrual failure detector of one peer.</summary>
 public class PhiBenchmarks
 {
-    private readonly AccrualEstimator _estimator = new(new PhiSettings(), TimeSpan.Zero);
+    private readonly AccrualEstimator _estimator = new(new PhiSettings(), interval: TimeSpan.FromSeconds(1), now: TimeSpan.Zero);
     private readonly Random _random = new(1);
     private TimeSpan _now;
 
