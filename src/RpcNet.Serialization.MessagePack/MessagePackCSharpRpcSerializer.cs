@@ -17,9 +17,6 @@ namespace RpcNet.Serialization;
 /// </remarks>
 public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
 {
-    /// <summary>The same limit as in the default serializer.</summary>
-    private const int MaxDepth = 64;
-
     private readonly MessagePackSerializerOptions _options;
 
     /// <summary>Creates a serializer with additional resolvers, which take precedence.</summary>
@@ -33,17 +30,16 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
 
     private MessagePackCSharpRpcSerializer(IReadOnlyList<IFormatterResolver> first, IReadOnlyList<IFormatterResolver> last) =>
         _options = MessagePackSerializerOptions.Standard
-            .WithSecurity(MessagePackSecurity.UntrustedData.WithMaximumObjectGraphDepth(MaxDepth))
+            .WithSecurity(MessagePackSecurity.UntrustedData.WithMaximumObjectGraphDepth(Nesting.MaxDepth))
             .WithCompression(MessagePackCompression.None)
-            .WithResolver(CompositeResolver.Create(
+            .WithResolver(new NestingResolver(CompositeResolver.Create(
             [
                 .. first,
                 WireResolver.Instance,
                 BuiltinResolver.Instance,
                 AttributeFormatterResolver.Instance,
-                SourceGeneratedFormatterResolver.Instance,
-                .. last,
-            ]));
+                new UnionCaseResolver(CompositeResolver.Create([SourceGeneratedFormatterResolver.Instance, .. last])),
+            ])));
 
     /// <summary>
     /// The serializer with built-in and generated formatters. It works with trimming and native AOT. MessagePack's source generator generates
@@ -83,7 +79,7 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
         }
         catch (MessagePackSerializationException e)
         {
-            throw new RpcSerializationException($"A value of {typeof(T)} can't be serialized: {Reason(e)}", e);
+            throw new RpcSerializationException(ErrorText.Of(e, $"writing {ErrorText.NameOf(typeof(T))}"), e);
         }
     }
 
@@ -100,7 +96,7 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // A formatter can throw any exception for invalid input.
-            throw new RpcSerializationException($"The payload isn't a valid {typeof(T)}: {Reason(e)}", e);
+            throw new RpcSerializationException(ErrorText.Of(e, $"reading {ErrorText.NameOf(typeof(T))}"), e);
         }
     }
 
@@ -124,17 +120,7 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
         {
-            throw new RpcSerializationException($"The payload isn't a valid list of arguments: {e.Message}", e);
+            throw new RpcSerializationException(ErrorText.Of(e, "reading the list of arguments"), e);
         }
-    }
-
-    /// <summary>MessagePack-CSharp gives the cause in the innermost exception.</summary>
-    private static string Reason(Exception e)
-    {
-        var cause = e.GetBaseException();
-        return cause is FormatterNotRegisteredException
-            ? $"{cause.Message} Add [MessagePackObject] to the type and build its assembly with MessagePack's source generator, "
-                + "or use MessagePackCSharpRpcSerializer.WithRuntimeFormatters."
-            : cause.Message;
     }
 }
