@@ -82,7 +82,8 @@ public static class RpcContracts
             {
                 throw new InvalidOperationException(
                     $"{typeof(TService).FullName} isn't an RPC contract. Add [RpcService(\"name\")] to the interface, and build its "
-                    + "assembly with a reference to the package RpcNet.Abstractions, which contains the source generator.");
+                    + "assembly with a reference to the package RpcNet.Abstractions, which contains the source generator. The generator needs C#: "
+                    + "an F# or Visual Basic project can call and implement a contract that a C# project declares.");
             }
         }
 

@@ -37,6 +37,11 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             ["README.md", "icon.png", $"lib/net10.0/{name}.dll", $"lib/net10.0/{name}.xml"],
             path => Assert.True(package.GetEntry(path) is { Length: > 0 }, $"{name} has no {path}"));
         Assert.DoesNotContain(package.Entries, static e => e.FullName.EndsWith(".pdb", StringComparison.Ordinal));
+
+        // One asset without a framework would let an older project restore the package.
+        Assert.All(
+            package.Entries.Where(static e => e.FullName.StartsWith("build", StringComparison.Ordinal) || e.FullName.StartsWith("contentFiles", StringComparison.Ordinal)),
+            static e => Assert.Contains("/net10.0/", e.FullName));
     }
 
     [Theory]
@@ -71,8 +76,8 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         using var package = packages.Open("RpcNet.Hosting", "nupkg");
         Assert.NotNull(package.GetEntry("appsettings.schema.json"));
         Assert.Contains(
-            "<JsonSchemaSegment Include=\"$(MSBuildThisFileDirectory)../appsettings.schema.json\"",
-            Encoding.UTF8.GetString(Bytes(package, "buildTransitive/RpcNet.Hosting.targets")));
+            "<JsonSchemaSegment Include=\"$(MSBuildThisFileDirectory)../../appsettings.schema.json\"",
+            Encoding.UTF8.GetString(Bytes(package, "buildTransitive/net10.0/RpcNet.Hosting.targets")));
     }
 
     [Fact]
@@ -94,15 +99,21 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     /// <summary>The folder of the packages.</summary>
     public sealed class PackagesFixture
     {
-        private readonly Lazy<string> _folder = new(Pack);
+        private static readonly Lazy<string> Packed = new(Pack);
 
-        public ZipArchive Open(string name, string extension)
+        public string Folder
         {
-            Assert.SkipUnless(
-                Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
-                "Packing takes minutes: RPCNET_TESTS=all, or RPCNET_PACKAGES=folder after eng/pack.sh.");
-            return ZipFile.OpenRead(Assert.Single(Directory.GetFiles(_folder.Value, $"{name}.?.*.{extension}"), f => char.IsAsciiDigit(Path.GetFileName(f)[name.Length + 1])));
+            get
+            {
+                Assert.SkipUnless(
+                    Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
+                    "Packing takes minutes: RPCNET_TESTS=all, or RPCNET_PACKAGES=folder after eng/pack.sh.");
+                return Packed.Value;
+            }
         }
+
+        public ZipArchive Open(string name, string extension) =>
+            ZipFile.OpenRead(Assert.Single(Directory.GetFiles(Folder, $"{name}.?.*.{extension}"), f => char.IsAsciiDigit(Path.GetFileName(f)[name.Length + 1])));
 
         private static string Pack()
         {
