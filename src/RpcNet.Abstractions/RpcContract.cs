@@ -5,7 +5,7 @@ namespace RpcNet;
 
 /// <summary>The generated description of a contract. It creates clients and binds implementations.</summary>
 /// <typeparam name="TService">The contract interface.</typeparam>
-public abstract class RpcContract<TService> : IRpcContract
+public abstract class RpcContract<TService> : IRpcContract, IValidatedContract
     where TService : class
 {
     /// <inheritdoc/>
@@ -22,6 +22,11 @@ public abstract class RpcContract<TService> : IRpcContract
 
     /// <summary>Passes every method to the binder, with the delegate that calls it on an implementation.</summary>
     public abstract void Bind(IRpcMethodBinder<TService> binder);
+
+    IReadOnlyList<Type> IValidatedContract.KeepArgumentTypes() => KeepArgumentTypes();
+
+    /// <summary>Makes the trimmer keep what validation reads of the contract and its arguments, and returns those types.</summary>
+    protected virtual Type[] KeepArgumentTypes() => [];
 }
 
 /// <summary>The description of a contract, without its type.</summary>

@@ -57,6 +57,9 @@ public abstract class RpcMethod
     /// <summary>The names of the arguments, for tools. Without the stream. Empty if the contract doesn't say them.</summary>
     public IReadOnlyList<string> ParameterNames { get; init; } = [];
 
+    /// <summary>The errors that the contract declares for the method.</summary>
+    public IReadOnlyList<RpcDeclaredError> Errors { get; init; } = [];
+
     /// <inheritdoc/>
     public override string ToString() => FullName;
 }

@@ -214,9 +214,7 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
         catch (Exception e)
         {
             // Whatever it is, it belongs to the callers. Each gets an exception of its own, because they throw it at the same time.
-            Fail(calls, () => e is RpcFaultException fault
-                ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault) { MayHaveExecuted = fault.MayHaveExecuted, Trailers = fault.Trailers }
-                : new InvalidOperationException($"The batch failed: {e.Message}", e));
+            Fail(calls, () => SharedFailures.Wrap(e, $"The batch failed: {e.Message}"));
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet;
@@ -53,7 +52,7 @@ public static class RpcNetBuilderExtensions
         this IRpcNetBuilder builder, string name, Func<TRequest, RpcCallContext, CancellationToken, ValueTask<TResponse>> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Map(builder, name, handler.Method, map => map.MapUnary(name, handler));
+        return Map(builder, name, handler, map => map.MapUnary(name, handler));
     }
 
     /// <summary>Serves one unary method without an interface.</summary>
@@ -68,7 +67,7 @@ public static class RpcNetBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(handler);
         return Map(
-            builder, name, handler.Method, map => map.MapUnary<TRequest, TResponse>(name, (request, _, cancellationToken) => handler(request, cancellationToken)));
+            builder, name, handler, map => map.MapUnary<TRequest, TResponse>(name, (request, _, cancellationToken) => handler(request, cancellationToken)));
     }
 
     /// <summary>Serves one unary method that takes and gives raw bytes.</summary>
@@ -82,7 +81,7 @@ public static class RpcNetBuilderExtensions
         Func<ReadOnlyMemory<byte>, RpcCallContext, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Map(builder, name, handler.Method, map => map.Map(name, handler));
+        return Map(builder, name, handler, map => map.Map(name, handler));
     }
 
     /// <summary>Serves one unary method that takes and gives raw bytes.</summary>
@@ -94,7 +93,7 @@ public static class RpcNetBuilderExtensions
         this IRpcNetBuilder builder, string name, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Map(builder, name, handler.Method, map => map.Map(name, (request, _, cancellationToken) => handler(request, cancellationToken)));
+        return Map(builder, name, handler, map => map.Map(name, (request, _, cancellationToken) => handler(request, cancellationToken)));
     }
 
     /// <summary>
@@ -149,6 +148,17 @@ public static class RpcNetBuilderExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Validates the arguments and stream items of this server's methods with their DataAnnotations attributes and IValidatableObject. An
+    /// invalid call fails with InvalidArgument and <see cref="RpcFaultException.ValidationErrors"/>, after the filters and before the handler.
+    /// </summary>
+    /// <returns>The builder.</returns>
+    public static IRpcNetBuilder AddValidation(this IRpcNetBuilder builder)
+    {
+        RpcNetBuilder.ServerOf(builder).Services.Add(static (map, _) => map.AddValidation());
+        return builder;
+    }
+
     /// <summary>Serves calls of a further codec, beside MessagePack.</summary>
     /// <returns>The builder.</returns>
     public static IRpcNetBuilder AddSerializer(this IRpcNetBuilder builder, IRpcSerializer serializer)
@@ -158,9 +168,9 @@ public static class RpcNetBuilderExtensions
         return builder;
     }
 
-    private static IRpcNetBuilder Map(IRpcNetBuilder builder, string name, MethodInfo handler, Action<RpcServiceMap> add)
+    private static IRpcNetBuilder Map(IRpcNetBuilder builder, string name, Delegate handler, Action<RpcServiceMap> add)
     {
-        RpcNetBuilder.ServerOf(builder).AddService(add, [new(name, [handler])]);
+        RpcNetBuilder.ServerOf(builder).AddService(add + (map => map.SetHandler(name, handler)), [new(name, [handler.Method])]);
         return builder;
     }
 }

@@ -46,7 +46,13 @@ internal sealed record FuzzTarget(Action<byte[]> Run, Func<IEnumerable<byte[]>> 
             Write(new FrameExtension
             {
                 TimeoutMicroseconds = 5, TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", TraceState = "a=1", Metadata = new() { { "a", "b" } },
-                Trailers = new() { { "c-bin", new byte[] { 1 } } }, Message = "m", Details = new byte[] { 1 }, Codec = 2, Method = "a/b",
+                Trailers = new() { { "c-bin", new byte[] { 1 } } }, Message = "m", Codec = 2, Method = "a/b",
+                Fault = new()
+                {
+                    Details = new byte[] { 1 },
+                    Error = new("E", new Dictionary<string, byte[]> { ["A"] = [1] }, "b"),
+                    Invalid = new Dictionary<string, string[]> { ["a.B"] = ["c"] },
+                },
             }.Write),
         ]),
         ["settings"] = new(

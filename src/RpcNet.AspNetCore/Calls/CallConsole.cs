@@ -65,7 +65,7 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         }
         catch (RpcFaultException e)
         {
-            end = new CallEnd(e.Status.ToString(), e.Message, Measure());
+            end = new CallEnd(e.Status.ToString(), FaultText.Of(e), Measure());
         }
         catch (JsonException e)
         {

@@ -82,9 +82,9 @@ public sealed partial class RpcChannel
                 var result = await call(contract.CreateClient(ForEndpoint(endpoints[i]), options), token).ConfigureAwait(false);
                 outcomes[i] = new(endpoints[i], result, fault: null, time.GetElapsedTime(started));
             }
-            catch (RpcFaultException e)
+            catch (Exception e) when (RpcFaultException.Of(e) is { } fault)
             {
-                outcomes[i] = new(endpoints[i], default, e, time.GetElapsedTime(started));
+                outcomes[i] = new(endpoints[i], default, fault, time.GetElapsedTime(started));
             }
         }).ConfigureAwait(false);
         return ImmutableArray.Create(outcomes);

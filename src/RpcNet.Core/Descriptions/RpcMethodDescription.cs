@@ -11,6 +11,7 @@ public sealed class RpcMethodDescription
 {
     private readonly RpcUnaryMethod<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> _unary;
     private readonly RpcStreamingMethod<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> _streaming;
+    private readonly ErrorSchemas? _errors;
 
     internal RpcMethodDescription(JsonElement json, Schema.Definitions definitions)
     {
@@ -22,6 +23,7 @@ public sealed class RpcMethodDescription
         Request = Read("request");
         Input = Read("input");
         Output = Read("output");
+        _errors = json.TryGetProperty("errors", out var errors) ? new(errors, definitions) : null;
         var slash = FullName.LastIndexOf('/');
         (ServiceName, Name) = slash > 0 ? (FullName[..slash], FullName[(slash + 1)..]) : throw new FormatException($"'{FullName}' isn't a method name");
         _unary = new(ServiceName, Name, RpcMarshaller.Raw, RpcMarshaller.Raw, Idempotent, Timeout);
@@ -70,12 +72,19 @@ public sealed class RpcMethodDescription
     /// <returns>The messages of the server's stream; the single result; or nothing from a method without a result.</returns>
     /// <exception cref="JsonException">The JSON doesn't match the method. The message names the place. Nothing was sent, unless it's in the stream.</exception>
     /// <exception cref="RpcFaultException">The call failed.</exception>
-    public async IAsyncEnumerable<JsonElement> InvokeAsync(
+    public IAsyncEnumerable<JsonElement> InvokeAsync(
         RpcInvoker invoker,
         JsonElement arguments,
         IAsyncEnumerable<JsonElement>? input = null,
         RpcCallOptions? options = null,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default)
+    {
+        var call = CallAsync(invoker, arguments, input, options, cancellationToken);
+        return _errors?.WithErrorData(call, CancellationToken.None) ?? call;
+    }
+
+    private async IAsyncEnumerable<JsonElement> CallAsync(
+        RpcInvoker invoker, JsonElement arguments, IAsyncEnumerable<JsonElement>? input, RpcCallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(invoker);
         var request = WriteRequest(arguments);

@@ -4,7 +4,7 @@ using RpcNet.Diagnostics;
 
 namespace RpcNet.Filters;
 
-/// <summary>Logs every call with its duration and outcome, on either side: failures as warnings, the others at Debug.</summary>
+/// <summary>Logs every call with its duration and outcome, on either side: failures as warnings, results and declared errors at Debug.</summary>
 /// <remarks>
 /// A server logs a streaming call when its stream has ended. A client logs a call with a response stream when the stream is ready to be
 /// read. Arguments and results aren't logged.
@@ -26,6 +26,11 @@ public sealed partial class RpcLoggingFilter(ILogger<RpcLoggingFilter> logger, T
         {
             await next(context).ConfigureAwait(false);
         }
+        catch (Exception e) when ((DeclaredErrors.Find(context.Method, e)?.Name ?? RpcFaultException.Of(e)?.ErrorName) is { } error)
+        {
+            LogDeclaredError(_logger, side, method, context.RemoteEndPoint, error, _time.GetElapsedTime(started));
+            throw;
+        }
         catch (Exception e)
         {
             LogFailed(_logger, side, method, context.RemoteEndPoint, _time.GetElapsedTime(started), StatusOf(e), e.Message);
@@ -44,6 +49,9 @@ public sealed partial class RpcLoggingFilter(ILogger<RpcLoggingFilter> logger, T
 
     [LoggerMessage(1050, LogLevel.Debug, "{Side} {Method}, peer {Peer}: done in {Elapsed}")]
     private static partial void LogDone(ILogger logger, RpcCallSide side, string method, IPEndPoint? peer, TimeSpan elapsed);
+
+    [LoggerMessage(1055, LogLevel.Debug, "{Side} {Method}, peer {Peer}: the error {Error} after {Elapsed}")]
+    private static partial void LogDeclaredError(ILogger logger, RpcCallSide side, string method, IPEndPoint? peer, string error, TimeSpan elapsed);
 
     [LoggerMessage(1051, LogLevel.Warning, "{Side} {Method}, peer {Peer}: {Status} after {Elapsed}: {Reason}")]
     private static partial void LogFailed(

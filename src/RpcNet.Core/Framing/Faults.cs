@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -15,47 +16,55 @@ internal static class Faults
             MayHaveExecuted = (header.Flags & FrameFlags.NotExecuted) == 0,
             Origin = header.Flags.HasFlag(FrameFlags.NotExecuted | FrameFlags.SendLater) ? FaultOrigin.Backpressure : FaultOrigin.Server,
             Trailers = extension.Trailers ?? new RpcMetadata(),
+            SerializedError = extension.Fault?.Error,
+            ValidationErrors = extension.Fault?.Invalid ?? ReadOnlyDictionary<string, string[]>.Empty,
         };
     }
 
     /// <summary>
-    /// Writes the extension of a FAULT frame. If it exceeds the peer's limit, the response metadata is omitted first, then the details and
-    /// trailers.
+    /// Writes the extension of a FAULT frame. If it exceeds the peer's limit, the response metadata is omitted first, then the details, the
+    /// trailers and the error's data. Of the invalid members, the first ones stay.
     /// </summary>
     /// <param name="fault">The fault.</param>
     /// <param name="answer">The metadata and trailers of the call's context. The fault's own trailers are added to them.</param>
     /// <param name="maxBytes">The peer's limit.</param>
     /// <param name="output">The buffer to write to.</param>
-    public static void WriteExtension(RpcFaultException fault, in FrameExtension answer, int maxBytes, PooledBufferWriter output)
+    /// <returns>Whether all of the fault was written.</returns>
+    public static bool WriteExtension(RpcFaultException fault, in FrameExtension answer, int maxBytes, PooledBufferWriter output)
     {
-        var start = output.Count;
         var extension = new FrameExtension
         {
             Message = fault.Message,
-            Details = fault.Details,
+            Fault = fault is { Details.IsEmpty: true, SerializedError: null, ValidationErrors.Count: 0 }
+                ? null
+                : new() { Details = fault.Details, Error = fault.SerializedError, Invalid = fault.ValidationErrors },
             Metadata = answer.Metadata,
             Trailers = Join(answer.Trailers, fault.Trailers),
         };
-        extension.Write(output);
-        if (output.Count - start > maxBytes && extension.Metadata is not null)
+        if (TryWrite(extension) || (extension.Metadata is not null && TryWrite(extension with { Metadata = null })))
         {
-            output.Truncate(start);
-            (extension with { Metadata = null }).Write(output);
+            return true;
         }
 
-        if (output.Count - start <= maxBytes)
-        {
-            return;
-        }
-
-        output.Truncate(start);
         const string Note = " (details and trailers omitted, since they exceed the caller's limit)";
-        var room = Math.Max(0, (maxBytes - Note.Length - 16) / 3);
-        var message = fault.Message.Length > room ? fault.Message[..room] : fault.Message;
-        new FrameExtension { Message = message + Note }.Write(output);
-        if (output.Count - start > maxBytes)
+        var error = fault.ErrorName is { } name ? new SerializedError(name) : null;
+        var room = Math.Max(0, (maxBytes - Note.Length - 16 - (error?.Name.Length + 8 ?? 0)) / 3);
+        var message = (fault.Message.Length > room ? fault.Message[..room] : fault.Message) + Note;
+        var count = fault.ValidationErrors.Count;
+        while (!TryWrite(new() { Message = message, Fault = new() { Error = error, Invalid = fault.ValidationErrors.Take(count).ToDictionary() } }) && count > 0)
         {
-            output.Truncate(start);
+            count = count * 3 / 4;
+        }
+
+        return false;
+
+        bool TryWrite(in FrameExtension candidate)
+        {
+            var start = output.Count;
+            candidate.Write(output);
+            var fits = output.Count - start <= maxBytes;
+            output.Truncate(fits ? output.Count : start);
+            return fits;
         }
     }
 

@@ -13,7 +13,7 @@ internal struct FrameExtension
     public RpcMetadata? Metadata;
     public RpcMetadata? Trailers;
     public string? Message;
-    public ReadOnlyMemory<byte> Details;
+    public FaultData? Fault;
     public byte? Codec;
     public string? Method;
 
@@ -25,6 +25,8 @@ internal struct FrameExtension
 
     private static int TimeoutOnlyBytes => TimeoutPrefix.Length + sizeof(uint);
 
+    public readonly ReadOnlyMemory<byte> Details => Fault?.Details ?? default;
+
     public readonly bool IsEmpty => Count == 0;
 
     private readonly int Count =>
@@ -34,7 +36,7 @@ internal struct FrameExtension
         + (Metadata is { Count: > 0 } ? 1 : 0)
         + (Trailers is { Count: > 0 } ? 1 : 0)
         + (Message is null ? 0 : 1)
-        + (Details.IsEmpty ? 0 : 1)
+        + (Fault?.Count ?? 0)
         + (Codec is null ? 0 : 1)
         + (Method is null ? 0 : 1);
 
@@ -80,12 +82,7 @@ internal struct FrameExtension
         WriteMetadata(ref writer, ExtensionKey.Metadata, Metadata);
         WriteMetadata(ref writer, ExtensionKey.Trailers, Trailers);
         WriteText(ref writer, ExtensionKey.Message, Message);
-        if (!Details.IsEmpty)
-        {
-            writer.Write(ExtensionKey.Details);
-            writer.Write(Details.Span);
-        }
-
+        Fault?.Write(ref writer);
         if (Codec is { } codec)
         {
             writer.Write(ExtensionKey.Codec);
@@ -138,8 +135,8 @@ internal struct FrameExtension
             case ExtensionKey.Message:
                 result.Message = reader.ReadString();
                 break;
-            case ExtensionKey.Details:
-                result.Details = reader.ReadBytes()?.ToArray();
+            case (ExtensionKey.Details or ExtensionKey.Error or ExtensionKey.Invalid) and var key:
+                result.Fault = (result.Fault ?? FaultData.None).Read(key, ref reader);
                 break;
             case ExtensionKey.Codec:
                 result.Codec = reader.ReadByte();

@@ -35,6 +35,8 @@ internal static class ExtensionKey
     public const int Details = 7;
     public const int Codec = 8;
     public const int Method = 9;
+    public const int Error = 10;
+    public const int Invalid = 11;
 }
 
 /// <summary>Keys in SETTINGS.</summary>

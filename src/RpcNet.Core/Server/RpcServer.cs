@@ -62,6 +62,7 @@ public sealed partial class RpcServer : IConnectionHandler
             _serializers[serializer.CodecId] = serializer;
         }
 
+        services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
         var unfiltered = new FilterPipelines([]);
         foreach (var method in services.Methods)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RpcNet.ArgumentValidation;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Server;
@@ -45,7 +46,7 @@ public sealed class RpcServiceMap
         var (service, method) = SplitName(name);
         Add(new UnaryServerMethod<TRequest, TResponse>(
             new RpcUnaryMethod<TRequest, TResponse>(service, method, RpcMarshaller.Value<TRequest>(), RpcMarshaller.Value<TResponse>()),
-            handler));
+            handler), handler);
         return this;
     }
 
@@ -58,7 +59,7 @@ public sealed class RpcServiceMap
     {
         ArgumentNullException.ThrowIfNull(method);
         ArgumentNullException.ThrowIfNull(handler);
-        Add(new UnaryServerMethod<TRequest, TResponse>(method, handler));
+        Add(new UnaryServerMethod<TRequest, TResponse>(method, handler), handler);
         return this;
     }
 
@@ -74,9 +75,33 @@ public sealed class RpcServiceMap
         var (service, method) = SplitName(name);
         Add(new UnaryServerMethod<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(
             new RpcUnaryMethod<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(service, method, RpcMarshaller.Raw, RpcMarshaller.Raw),
-            handler));
+            handler), handler);
         return this;
     }
+
+    /// <summary>
+    /// Validates the arguments and stream items of all methods, also of those added later, with their DataAnnotations attributes and
+    /// IValidatableObject. An invalid call fails with InvalidArgument and <see cref="RpcFaultException.ValidationErrors"/>.
+    /// </summary>
+    /// <remarks>In a trimmed application, creating the server fails if a method takes a type that none of the contracts uses.</remarks>
+    public RpcServiceMap AddValidation()
+    {
+        CreateValidators = () =>
+        {
+            var catalog = new RuleCatalog(_contracts, RuleCatalog.IsApplicationTrimmed);
+            foreach (var method in Methods.Where(static m => !m.IsBuiltIn))
+            {
+                method.Validator = catalog.CreateValidator(method.Descriptor, method.Handler);
+            }
+        };
+        return this;
+    }
+
+    /// <summary>Null without validation, so that the trimmer can remove what it needs.</summary>
+    internal Action? CreateValidators { get; private set; }
+
+    /// <summary>Names the application's own delegate of a method that was added with an adapter.</summary>
+    internal void SetHandler(string name, Delegate handler) => _methods[name].Handler = handler;
 
     internal bool TryGet(string name, [MaybeNullWhen(false)] out ServerMethod method) => _methods.TryGetValue(name, out method);
 
@@ -103,8 +128,9 @@ public sealed class RpcServiceMap
             : throw new ArgumentException($"'{name}' isn't a valid method name. Use the form \"service/method\".", nameof(name));
     }
 
-    private void Add(ServerMethod method)
+    private void Add(ServerMethod method, Delegate? handler = null)
     {
+        method.Handler = handler;
         if (!_methods.TryAdd(method.Descriptor.FullName, method))
         {
             throw new InvalidOperationException($"The method '{method.Descriptor.FullName}' was already added.");

@@ -4,6 +4,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Diagnostics;
+using RpcNet.Generators.Errors;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -35,6 +36,10 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.UnserializableType,
         Rules.InvalidTimeout,
         Rules.DuplicateService,
+        Rules.InvalidError,
+        Rules.LostErrorData,
+        Rules.UndeclaredErrorSubclass,
+        Rules.MisplacedAttribute,
         Rules.BaselineMethodRemoved,
         Rules.BaselineChanged,
         Rules.BaselineOutdated,
@@ -71,6 +76,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         {
             var type = (INamedTypeSymbol)context.Symbol;
             var service = type.TypeKind == TypeKind.Interface ? Symbols.Attribute(type, Symbols.RpcService) : null;
+            MisplacedAttributes.Check(type, context.ReportDiagnostic);
             CheckRpcMethods(context, type, isContract: service is not null);
             CheckForeignBase(context, type);
             if (service is null)

@@ -1,3 +1,4 @@
+using RpcNet.Generators.Errors;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Contracts;
@@ -18,6 +19,9 @@ internal sealed record ContractModel(
     EquatableArray<MethodModel> Methods,
     EquatableArray<string> ForeignShapes)
 {
+    /// <summary>What a trimmed application must keep to validate the arguments.</summary>
+    public EquatableArray<KeptType> ArgumentTypes { get; init; }
+
     public string HintName => Namespace.Length == 0 ? BaseName : $"{Namespace.Replace("@", "")}.{BaseName}";
 
     public string Qualify(string suffix) =>
@@ -67,6 +71,9 @@ internal sealed record MethodModel(
     bool Idempotent,
     int TimeoutMilliseconds)
 {
+    /// <summary>The errors that the method and its interfaces declare.</summary>
+    public EquatableArray<ErrorModel> Errors { get; init; }
+
     public CallKind Kind => (Stream is not null, Returns == ReturnKind.AsyncEnumerable) switch
     {
         (false, false) => CallKind.Unary,

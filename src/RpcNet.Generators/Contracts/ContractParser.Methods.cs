@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
+using RpcNet.Generators.Errors;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -14,6 +15,7 @@ internal sealed partial class ContractParser
         var byWireName = new Dictionary<string, IMethodSymbol>(StringComparer.Ordinal);
         var memberNames = new HashSet<string>(StringComparer.Ordinal);
         var signatures = new HashSet<string>(StringComparer.Ordinal);
+        var errors = new ErrorParser(_contract, _compilation, _report is null ? null : Report, ParsePayload, IsWireName);
         foreach (var member in Members())
         {
             _cancellationToken.ThrowIfCancellationRequested();
@@ -32,7 +34,7 @@ internal sealed partial class ContractParser
             {
                 CheckWireName(method, model.WireName, byWireName);
                 CheckSignature(method, model.WireName, signatures);
-                models.Add(model);
+                models.Add(model with { Errors = errors.Parse(method) });
             }
         }
 

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
+using RpcNet.Generators.Errors;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -91,7 +92,10 @@ internal sealed partial class ContractParser
             Symbols.IsPublic(_contract) ? "public" : "internal",
             serviceName,
             new EquatableArray<MethodModel>(methods),
-            new EquatableArray<string>(_foreignShapes));
+            new EquatableArray<string>(_foreignShapes))
+        {
+            ArgumentTypes = _report is null ? ArgumentTypes.Of(_contract, _compilation) : default,
+        };
     }
 
     /// <summary>"Compute" for <c>ICompute</c>, "OuterCompute" for <c>Outer.ICompute</c>.</summary>

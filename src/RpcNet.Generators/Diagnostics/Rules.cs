@@ -183,6 +183,30 @@ internal static class Rules
         "WorkerLease isn't disposed",
         "The lease is never disposed, so its worker keeps looking busy. Declare it with 'using', or call HandOver() if someone else makes the call.");
 
+    public static readonly DiagnosticDescriptor InvalidError = Create(
+        "RPCNET041",
+        DiagnosticSeverity.Error,
+        "Exception can't be a declared error",
+        "'{0}' can't be a declared error: {1}");
+
+    public static readonly DiagnosticDescriptor LostErrorData = Create(
+        "RPCNET042",
+        DiagnosticSeverity.Warning,
+        "Data of a declared error isn't sent",
+        "'{0}.{1}' isn't sent to the caller: {2}. Keep the value in a public auto-property. If it's computed or should stay on the server, add Ignore = [\"{1}\"] to [RpcError].");
+
+    public static readonly DiagnosticDescriptor UndeclaredErrorSubclass = Create(
+        "RPCNET043",
+        DiagnosticSeverity.Warning,
+        "Subclass of a declared error loses its data",
+        "'{1}' reaches the caller as '{0}', without '{2}'. To keep its type and data, add [RpcError<{1}>].");
+
+    public static readonly DiagnosticDescriptor MisplacedAttribute = Create(
+        "RPCNET044",
+        DiagnosticSeverity.Warning,
+        "Attribute belongs on the contract",
+        "RpcNet doesn't read '{0}' on a service's class. Move it to '{1}'.");
+
     private static DiagnosticDescriptor Create(
         string id, DiagnosticSeverity severity, string title, string message, params string[] tags) =>
         new(

@@ -70,7 +70,7 @@ internal sealed partial class ContractWriter
             _ => "InvokeStreaming",
         };
         var token = method.CancellationToken?.Identifier ?? $"default({Names.Cancellation})";
-        var call = $"this._invoker.{invoke}({Descriptor(method)}, {request}, {input}this._options, {token})";
+        var call = ErrorWriter.Unwrap(method, $"this._invoker.{invoke}({Descriptor(method)}, {request}, {input}this._options, {token})");
         return method.Returns switch
         {
             ReturnKind.Task or ReturnKind.TaskOfT => call + ".AsTask()",

@@ -13,6 +13,7 @@ internal sealed partial class ContractWriter
         _code.Line($"/// <summary>Describes <see cref=\"{service}\"/> with its methods and its client.</summary>");
         _code.Line(Names.GeneratedCode);
         _code.Open($"{_contract.Accessibility} sealed class {name} : {Names.Rpc}RpcContract<{service}>");
+        ErrorWriter.WriteErrors(_code, _contract);
         foreach (var method in _contract.Methods)
         {
             WriteDescriptor(method);
@@ -38,6 +39,7 @@ internal sealed partial class ContractWriter
             $"public override {service} CreateClient({Names.Rpc}RpcInvoker invoker, {Names.Rpc}RpcCallOptions? options = null) =>");
         _code.Continue(() => _code.Line($"new {_contract.Qualify("Client")}(invoker, options);"));
         _code.Line();
+        ErrorWriter.WriteArgumentTypes(_code, _contract);
         _code.Line("/// <inheritdoc/>");
         _code.Open($"public override void Bind({Names.Rpc}IRpcMethodBinder<{service}> binder)");
         _code.Line("global::System.ArgumentNullException.ThrowIfNull(binder);");
@@ -70,6 +72,11 @@ internal sealed partial class ContractWriter
         if (method.Arguments.Any(a => a.Resume != ResumeKind.None))
         {
             properties.Add($"Resume = static (request, item) => {ResumeRequest(method.Arguments)}");
+        }
+
+        if (method.Errors.Count > 0)
+        {
+            properties.Add($"Errors = {ErrorWriter.ListOf(_contract, method)}");
         }
 
         var initializer = properties.Count == 0 ? "" : $" {{ {string.Join(", ", properties)} }}";

@@ -5,8 +5,6 @@ namespace RpcNet.Hosting.Authorization;
 /// <summary>Finds the code behind a contract's methods, whose attributes say who may call them.</summary>
 internal static class MethodMembers
 {
-    private const string Suffix = "Async";
-
     /// <summary>Returns the interface, the class and their methods, by the full name of each method on the wire.</summary>
     /// <exception cref="InvalidOperationException">A method isn't found, so its attributes are unknown.</exception>
     public static IReadOnlyDictionary<string, IReadOnlyList<MemberInfo>> Find(IRpcContract contract, Type implementation)
@@ -19,7 +17,7 @@ internal static class MethodMembers
             foreach (var declared in type.GetMethods().Where(static m => m is { IsAbstract: true, IsStatic: false }))
             {
                 var index = Array.IndexOf(map.InterfaceMethods ?? [], declared);
-                found[$"{contract.ServiceName}/{WireName(declared)}"] =
+                found[$"{contract.ServiceName}/{ContractMethods.WireName(declared)}"] =
                 [
                     .. new[] { contract.ServiceType, type, implementation }.Distinct(),
                     declared,
@@ -32,8 +30,4 @@ internal static class MethodMembers
             ? throw new InvalidOperationException($"{contract.ServiceType} has no method for {missing}, so its [Authorize] attributes can't be read.")
             : found;
     }
-
-    /// <summary>The name that the source generator gives the method.</summary>
-    private static string WireName(MethodInfo method) => method.GetCustomAttribute<RpcMethodAttribute>()?.Name
-        ?? (method.Name.Length > Suffix.Length && method.Name.EndsWith(Suffix, StringComparison.Ordinal) ? method.Name[..^Suffix.Length] : method.Name);
 }

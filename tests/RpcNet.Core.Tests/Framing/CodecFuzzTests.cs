@@ -204,7 +204,7 @@ public sealed class CodecFuzzTests(ITestOutputHelper output)
         Metadata = random.Next(2) == 0 ? null : RandomMetadata(random),
         Trailers = random.Next(3) != 0 ? null : RandomMetadata(random),
         Message = random.Next(3) != 0 ? null : "résumé " + random.Next(),
-        Details = random.Next(3) != 0 ? default : RandomBytes(random, 1 + random.Next(300)),
+        Fault = new() { Details = random.Next(3) != 0 ? default : RandomBytes(random, 1 + random.Next(300)) },
         Codec = random.Next(3) != 0 ? null : (byte)random.Next(256),
         Method = random.Next(2) == 0 ? null : "tests.v1.Probe/Add",
     };

@@ -63,7 +63,7 @@ public sealed class VectorTests
                 Metadata = Metadata("metadata"),
                 Trailers = Metadata("trailers"),
                 Message = Text("message"),
-                Details = Convert.FromHexString(Text("details") ?? ""),
+                Fault = new() { Details = Convert.FromHexString(Text("details") ?? "") },
                 Codec = fields.TryGetProperty("codec", out var codec) ? codec.GetByte() : null,
                 Method = Text("method"),
             };

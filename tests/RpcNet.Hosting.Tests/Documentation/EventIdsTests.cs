@@ -26,6 +26,7 @@ public sealed class EventIdsTests
         | 3200 – 3299 | the engine ngtcp2 |
         | 4000 – 4999 | routing: balancing, retries, the registry of workers, directors |
         | 5000 – 5099 | models |
+        | 6000 – 6099 | ASP.NET Core |
         | 9000 – 9999 | testing |
 
         | Id | Level | Event | Message |
@@ -37,6 +38,7 @@ public sealed class EventIdsTests
     [
         typeof(RpcNet.Server.RpcServer).Assembly, typeof(RpcNet.Cluster.ClusterNode).Assembly, typeof(RpcNet.Transports.Ngtcp2.Ngtcp2Transport).Assembly,
         typeof(RpcNetOptions).Assembly, typeof(RpcNet.AI.ChatModelOptions).Assembly, typeof(RpcNet.Testing.RpcTestHost).Assembly,
+        typeof(Microsoft.AspNetCore.Builder.RpcProblemDetailsExtensions).Assembly,
     ];
 
     [Fact]
@@ -56,6 +58,7 @@ public sealed class EventIdsTests
             "RpcNet.Cluster" => e.Id is (>= 3000 and < 3200) or (>= 4000 and < 5000),
             "RpcNet.Transports.Ngtcp2" => e.Id is >= 3200 and < 3300,
             "RpcNet.AI" => e.Id is >= 5000 and < 5100,
+            "RpcNet.AspNetCore" => e.Id is >= 6000 and < 6100,
             _ => e.Id is >= 9000 and < 10_000,
         },
         $"{e.Id} {e.Name} of {e.Library} is outside of its block"));

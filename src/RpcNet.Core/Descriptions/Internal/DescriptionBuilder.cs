@@ -20,6 +20,11 @@ internal sealed class DescriptionBuilder
         AddTo(description, "request", DescribeArguments(request, method.ParameterNames));
         AddTo(description, "input", DescribeValue(input));
         AddTo(description, "output", DescribeValue(output));
+        if (method.Errors.Count > 0)
+        {
+            description["errors"] = new JsonArray([.. method.Errors.Select(DescribeError)]);
+        }
+
         _methods.Add((JsonNode)description);
     }
 
@@ -55,6 +60,18 @@ internal sealed class DescriptionBuilder
 
         var required = properties.Select(static p => (JsonNode)p.Key).ToArray();
         return new JsonObject { ["type"] = "object", ["properties"] = properties, ["required"] = new JsonArray(required), [Keywords.Type] = Keywords.Arguments };
+    }
+
+    private JsonObject DescribeError(RpcDeclaredError error)
+    {
+        var (payload, members) = (new Payload(_schemas), new JsonObject());
+        foreach (var member in error.Members.Where(static m => m.IsPublic))
+        {
+            member.Describe(payload);
+            members[member.Name] = payload.Values[^1];
+        }
+
+        return new JsonObject { ["name"] = error.Name, ["status"] = error.Status.ToString(), ["members"] = members };
     }
 
     private JsonObject? DescribeValue<T>(RpcMarshaller<T> marshaller)

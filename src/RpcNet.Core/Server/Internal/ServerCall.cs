@@ -244,7 +244,12 @@ internal abstract partial class ServerCall(bool isInLane)
         var details = Connection.Server.Options.EnableDetailedErrors;
         switch (e)
         {
-            case RpcFaultException fault:
+            case var _ when DeclaredErrors.ToFault(Method.Descriptor, e, Serializer) is { } fault:
+                if (fault.SerializedError is { Members: null, Name: var error })
+                {
+                    LogErrorNotSerialized(Connection.Logger, error, method, fault.InnerException);
+                }
+
                 return fault;
             case OperationCanceledException when CancellationToken.IsCancellationRequested:
                 return DeadlineFault() ?? new RpcFaultException(RpcStatusCode.Cancelled, $"{method} was cancelled.");
@@ -291,7 +296,11 @@ internal abstract partial class ServerCall(bool isInLane)
         var buffer = Scratch.Rent();
         try
         {
-            Faults.WriteExtension(fault, Context?.ResponseExtension ?? default, Connection.MaxMetadataBytes, buffer);
+            if (!Faults.WriteExtension(fault, Context?.ResponseExtension ?? default, Connection.MaxMetadataBytes, buffer) && fault.ErrorName is { } error)
+            {
+                LogErrorTooLarge(Connection.Logger, error, Method.Descriptor.FullName, Connection.MaxMetadataBytes);
+            }
+
             WriteFrame(FrameType.Fault, flags, (uint)fault.Status, buffer.WrittenSpan, []);
         }
         finally
@@ -361,6 +370,12 @@ internal abstract partial class ServerCall(bool isInLane)
 
     [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed")]
     private static partial void LogHandlerFailed(ILogger logger, string method, Exception exception);
+
+    [LoggerMessage(1120, LogLevel.Error, "The error {Error} of {Method} can't be serialized, so the caller gets an ordinary fault")]
+    private static partial void LogErrorNotSerialized(ILogger logger, string error, string method, Exception? exception);
+
+    [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
+    private static partial void LogErrorTooLarge(ILogger logger, string error, string method, int limit);
 
     [LoggerMessage(1109, LogLevel.Warning, "Refused a call from {RemoteEndPoint}: {Reason} ({Suppressed} similar messages suppressed)")]
     private static partial void LogUnimplemented(ILogger logger, IPEndPoint remoteEndPoint, string reason, long suppressed);

@@ -1,3 +1,4 @@
+using RpcNet.ArgumentValidation;
 using RpcNet.Descriptions.Internal;
 using RpcNet.Framing;
 
@@ -17,7 +18,14 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Refuses callers that may not call the method; null without such a rule.</summary>
     public Func<RpcCallContext, ValueTask>? Authorize { get; set; }
 
-    public void Compose(FilterPipelines pipelines) => Pipeline = Compose(pipelines.Compose(EnterHandlerAsync));
+    /// <summary>The application's delegate, whose parameter may have validation attributes; null for a method of a contract.</summary>
+    public Delegate? Handler { get; set; }
+
+    /// <summary>Null if nothing is validated.</summary>
+    public MethodValidator? Validator { get; set; }
+
+    /// <remarks>Validation comes after the filters, which may refuse the caller or replace the request.</remarks>
+    public void Compose(FilterPipelines pipelines) => Pipeline = Compose(pipelines.Compose(Validator?.Guard(EnterHandlerAsync) ?? EnterHandlerAsync));
 
     /// <summary>Describes the method with its messages.</summary>
     public abstract void Describe(DescriptionBuilder builder);
@@ -33,6 +41,13 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     /// <summary>Adds what a method does after its filters.</summary>
     protected virtual RpcFilterDelegate Compose(RpcFilterDelegate filters) => filters;
+
+    /// <summary>The messages that the client streams.</summary>
+    protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller)
+    {
+        var items = context.Call.ReadItems(marshaller);
+        return Validator?.Guard(items, context.Services) ?? items;
+    }
 
     private ValueTask EnterHandlerAsync(RpcCallContext context)
     {
@@ -94,7 +109,7 @@ internal sealed class ClientStreamingServerMethod<TRequest, TInput, TOutput>(
     protected override async ValueTask RunHandlerAsync(RpcCallContext context)
     {
         var call = (ServerCallContext<TRequest, TOutput>)context;
-        call.TypedResponse = await handler(call.TypedRequest, call.Call.ReadItems(method.Input), call, call.CancellationToken)
+        call.TypedResponse = await handler(call.TypedRequest, ReadItems(call, method.Input), call, call.CancellationToken)
             .ConfigureAwait(false);
     }
 }
@@ -115,7 +130,7 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
     protected override async ValueTask RunHandlerAsync(RpcCallContext context)
     {
         var call = (ServerCallContext<TRequest, IAsyncEnumerable<TOutput>>)context;
-        var items = handler(call.TypedRequest, call.Call.ReadItems(method.Input), call, call.CancellationToken)
+        var items = handler(call.TypedRequest, ReadItems(call, method.Input), call, call.CancellationToken)
             ?? throw new InvalidOperationException($"{Descriptor} returned null instead of a stream. Return an empty stream when there are no messages.");
         call.TypedResponse = items;
         call.ResponseState = ServerResponseState.StreamSent;

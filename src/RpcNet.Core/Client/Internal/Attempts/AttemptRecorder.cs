@@ -17,6 +17,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     /// <summary>What a fault says about the server's health.</summary>
     public static CallOutcome OutcomeOf(RpcFaultException fault) => fault switch
     {
+        { ErrorName: not null } => CallOutcome.Answered,
         { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => CallOutcome.Failed,
         { Status: RpcStatusCode.Unavailable or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss } => CallOutcome.Error,
         { Status: RpcStatusCode.DeadlineExceeded } => CallOutcome.Error,

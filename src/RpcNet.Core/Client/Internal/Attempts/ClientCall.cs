@@ -190,8 +190,7 @@ internal class ClientCall : ICallOwner
         return message == fault.Message && (fault.MayHaveExecuted || !MayHaveExecuted) ? fault : Restate(fault, message);
     }
 
-    public RpcFaultException Restate(RpcFaultException fault, string message) =>
-        new(fault.Status, message, fault.Details, fault.InnerException ?? fault) { MayHaveExecuted = MayHaveExecuted, Trailers = fault.Trailers, Origin = fault.Origin };
+    public RpcFaultException Restate(RpcFaultException fault, string message) => fault.Restate(message, MayHaveExecuted);
 
     /// <summary>Passes the server's metadata to the caller, once.</summary>
     public void DeliverMetadata()

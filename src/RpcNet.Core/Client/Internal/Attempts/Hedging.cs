@@ -84,5 +84,6 @@ internal static class Hedging
     }
 
     private static bool IsAnswer(Task outcome) => outcome.Exception?.InnerException is not RpcFaultException fault
+        || fault is { ErrorName: not null } or { ValidationErrors.Count: > 0 }
         || (fault.MayHaveExecuted && fault.Status != RpcStatusCode.Unavailable);
 }

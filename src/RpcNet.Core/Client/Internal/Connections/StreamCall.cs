@@ -370,7 +370,7 @@ internal sealed class StreamCall : IAsyncDisposable
         _completed = true;
         var extension = ResponseReader.ReadExtension(frame.Extension);
         _setup.Deliver(extension);
-        var fault = Faults.ToException(frame.Header, extension);
+        var fault = DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
         return IsPastDeadline ? Faults.DeadlineExceeded(_method, fault.MayHaveExecuted) : fault;
     }
 

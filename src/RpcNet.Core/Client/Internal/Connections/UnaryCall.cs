@@ -79,7 +79,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
         Setup.Deliver(extension);
         if (Header.Type != FrameType.Response)
         {
-            throw Faults.ToException(Header, extension);
+            throw DeclaredErrors.Restore(_method, Faults.ToException(Header, extension), Connection.SerializerOf(_method));
         }
     }
 

@@ -1,0 +1,55 @@
+using System.Buffers;
+using System.Reflection;
+
+namespace RpcNet;
+
+/// <summary>A field or property of a declared error.</summary>
+internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPublic)
+{
+    public string Name => name;
+
+    /// <summary>False for private state that a public property is computed from.</summary>
+    public bool IsPublic => isPublic;
+
+    /// <summary>False if only a constructor can set it.</summary>
+    public bool CanSet => storage is FieldInfo or PropertyInfo { CanWrite: true };
+
+    public object? GetValue(Exception error) => storage switch
+    {
+        FieldInfo field => field.GetValue(error),
+        PropertyInfo property => property.GetValue(error),
+        _ => throw new RpcSerializationException($"{error.GetType()} doesn't store {name} as it did when the contract was built. Build the contract again."),
+    };
+
+    public void SetValue(Exception error, object? value)
+    {
+        (storage as FieldInfo)?.SetValue(error, value);
+        (storage as PropertyInfo)?.SetValue(error, value);
+    }
+
+    public abstract byte[] Write(IRpcSerializer serializer, object? value);
+
+    public abstract object? Read(IRpcSerializer serializer, byte[] payload);
+
+    public abstract void Describe(IRpcPayloadVisitor visitor);
+}
+
+internal sealed class ErrorMember<T>(string name, MemberInfo? storage, bool isPublic) : ErrorMember(name, storage, isPublic)
+{
+    public override byte[] Write(IRpcSerializer serializer, object? value)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        serializer.Serialize(buffer, (T)value!);
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    public override object? Read(IRpcSerializer serializer, byte[] payload)
+    {
+        ReadOnlyMemory<byte> rest = payload;
+        var value = serializer.Deserialize<T>(ref rest);
+        RpcMarshaller.EnsureConsumed(rest);
+        return value;
+    }
+
+    public override void Describe(IRpcPayloadVisitor visitor) => visitor.Value<T>(isNotNull: false);
+}

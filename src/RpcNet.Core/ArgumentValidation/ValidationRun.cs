@@ -1,0 +1,202 @@
+using System.Collections;
+using System.ComponentModel.DataAnnotations;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+
+namespace RpcNet.ArgumentValidation;
+
+/// <summary>Walks the arguments of one call, lets <see cref="Validator"/> check each value, and collects the errors by path.</summary>
+internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? services)
+{
+    private const int MaxErrors = 200;
+    private const int MaxErrorsInMessage = 10;
+    private const int MaxTextLength = 500;
+    private const int MaxKeyLength = 64;
+
+    private readonly List<Step> _path = [];
+    private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
+    private readonly List<ValidationResult> _results = [];
+    private readonly List<(string Path, string Message)> _errors = [];
+
+    private bool IsFull => _errors.Count >= MaxErrors;
+
+    /// <summary>Validates an argument, or the item of a stream with this index.</summary>
+    public void Validate(ValueRules parameter, object? value, long? index)
+    {
+        _visited.Clear();
+        _path.Clear();
+        _path.Add(new(parameter.Name));
+        if (index is { } position)
+        {
+            _path.Add(new(Index: position));
+        }
+
+        CheckValue(parameter, value, owner: value ?? new object());
+        Visit(value);
+    }
+
+    /// <summary>Returns null if everything was valid.</summary>
+    public RpcFaultException? CreateFault(bool mayHaveExecuted)
+    {
+        if (_errors.Count == 0)
+        {
+            return null;
+        }
+
+        var errors = _errors.Distinct().ToList();
+        var first = string.Join(" ", errors.Take(MaxErrorsInMessage).Select(static e => $"{e.Path}: {e.Message}")).ReplaceLineEndings(" ");
+        var total = errors.Count > MaxErrorsInMessage ? $" ({(IsFull ? "at least " : "")}{errors.Count} errors in all)" : "";
+        return new RpcFaultException(RpcStatusCode.InvalidArgument, first + total)
+        {
+            MayHaveExecuted = mayHaveExecuted,
+            ValidationErrors = errors.GroupBy(static e => e.Path, static e => e.Message).ToDictionary(static g => g.Key, static g => g.ToArray()),
+        };
+    }
+
+    private void Visit(object? value, Step step)
+    {
+        _path.Add(step);
+        Visit(value);
+        _path.RemoveAt(_path.Count - 1);
+    }
+
+    private void Visit(object? value)
+    {
+        if (value is null or string || IsFull || catalog.RulesOf(value.GetType()) is not { Own.IsSkipped: false } rules || (value is not ValueType && !_visited.Add(value)))
+        {
+            return;
+        }
+
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        var before = _errors.Count;
+        VisitMembers(value, rules);
+        if (rules.GetItems?.Invoke(value) is { } items)
+        {
+            VisitItems(items);
+        }
+        else if (rules.GetPair?.Invoke(value) is var (key, entry))
+        {
+            Visit(key, new("Key"));
+            Visit(entry, new("Value"));
+        }
+
+        for (var i = 0; value is ITuple tuple && i < tuple.Length; i++)
+        {
+            Visit(tuple[i], new($"Item{i + 1}"));
+        }
+
+        // As in Validator, the rules of a whole object can rely on valid members.
+        if (_errors.Count == before && rules.Own.Attributes.Length > 0)
+        {
+            AddForObject(Check(rules.Own, value, CreateContext(rules.Own, value)));
+        }
+
+        if (_errors.Count == before && value is IValidatableObject validatable)
+        {
+            AddForObject(validatable.Validate(CreateContext(rules.Own, value)) ?? []);
+        }
+    }
+
+    private void VisitMembers(object owner, TypeRules rules)
+    {
+        foreach (var member in rules.Members)
+        {
+            object? value;
+            try
+            {
+                value = member.GetValue(owner);
+            }
+            catch (TargetInvocationException) when (_errors.Count > 0)
+            {
+                // The getter may depend on an invalid member. The call fails anyway.
+                continue;
+            }
+
+            _path.Add(new(member.Rules.Name));
+            CheckValue(member.Rules, value, owner);
+            Visit(member.HasNestedRules ? value : null);
+            _path.RemoveAt(_path.Count - 1);
+        }
+    }
+
+    private void VisitItems(IEnumerable items)
+    {
+        var index = 0;
+        foreach (var item in items)
+        {
+            if (IsFull)
+            {
+                return;
+            }
+
+            var pair = item is DictionaryEntry entry ? (entry.Key, entry.Value) : item is ValueType ? catalog.RulesOf(item.GetType()).GetPair?.Invoke(item) : null;
+            var step = new Step(Key: pair?.Key, Index: index++);
+            Visit(pair?.Key, step);
+            Visit(pair is null ? item : pair.Value.Value, step);
+        }
+    }
+
+    private void CheckValue(ValueRules rules, object? value, object owner)
+    {
+        if (rules.Attributes.Length > 0)
+        {
+            var context = CreateContext(rules, owner);
+            context.MemberName = rules.Name;
+            foreach (var result in Check(rules, value, context))
+            {
+                Add(member: null, result);
+            }
+        }
+    }
+
+    private List<ValidationResult> Check(ValueRules rules, object? value, ValidationContext context)
+    {
+        _results.Clear();
+        try
+        {
+            Validator.TryValidateValue(value, context, _results, rules.Attributes);
+        }
+        catch (Exception e) when (e is OverflowException or RegexMatchTimeoutException)
+        {
+            // [Range(1, 100)] converts a long or double to int. Bad input must not look like a failure of the server.
+            var rule = rules.Attributes.FirstOrDefault(a => e is OverflowException ? a is RangeAttribute : a is RegularExpressionAttribute);
+            _results.Add(new(rule?.FormatErrorMessage(context.DisplayName)));
+        }
+
+        return _results;
+    }
+
+    private ValidationContext CreateContext(ValueRules rules, object instance) => new(instance, rules.DisplayName, services, items: null);
+
+    private void AddForObject(IEnumerable<ValidationResult?> results)
+    {
+        foreach (var result in results.OfType<ValidationResult>().Take(MaxErrors))
+        {
+            foreach (var member in result.MemberNames.DefaultIfEmpty())
+            {
+                Add(member, result);
+            }
+        }
+    }
+
+    private void Add(string? member, ValidationResult result)
+    {
+        if (!IsFull)
+        {
+            var path = string.Concat(_path)[1..] + (string.IsNullOrEmpty(member) ? "" : "." + Shorten(member, MaxTextLength));
+            _errors.Add((path, Shorten(result.ErrorMessage ?? "The value is invalid.", MaxTextLength)));
+        }
+    }
+
+    /// <summary>Keys and messages can hold the caller's input.</summary>
+    private static string Shorten(string text, int length) => text.Length <= length ? text : text[..length] + "…";
+
+    /// <summary>A part of a path: a member, a dictionary's key, or an index.</summary>
+    private readonly record struct Step(string? Member = null, object? Key = null, long Index = 0)
+    {
+        public override string ToString() =>
+            Member is null ? $"[{Shorten(Convert.ToString(Key ?? Index, CultureInfo.InvariantCulture) ?? "", MaxKeyLength)}]" : "." + Member;
+    }
+}
