@@ -6,8 +6,7 @@ namespace RpcNet;
 
 /// <summary>Finds the generated shapes of message types. A shape describes a type to the serializer, without reflection.</summary>
 /// <remarks>
-/// A type with [GenerateShape] has its own shape. Closed generic types, arrays and enums can't have this attribute. Their shapes come from
-/// an assembly that has [GenerateShapeFor&lt;T&gt;] on a partial class, or that uses them in a type with a shape. A generated module
+/// Every type that a contract can reach has a shape, and so does a type with [GenerateShape] or [GenerateShapeFor&lt;T&gt;]. A generated module
 /// initializer registers the shapes of an assembly. All members can be called concurrently.
 /// </remarks>
 public static class RpcShapes
@@ -29,30 +28,36 @@ public static class RpcShapes
     }
 
     /// <summary>Returns the shape of <typeparamref name="T"/>, or null if no assembly has one.</summary>
-    public static ITypeShape<T>? Find<T>()
+    public static ITypeShape<T>? Find<T>() => Cache<T>.Shape ?? (Cache<T>.Any ??= FindDeclared<T>() ?? OfCodecs?.Invoke(typeof(T)) as ITypeShape<T>);
+
+    /// <summary>Finds the shapes of the types that have a generated codec.</summary>
+    internal static Func<Type, ITypeShape?>? OfCodecs { get; set; }
+
+    /// <summary>Returns the shape that PolyType has generated, or null.</summary>
+    internal static ITypeShape<T>? FindDeclared<T>()
     {
         if (Cache<T>.Shape is { } cached)
         {
             return cached;
         }
 
-        var shape = TypeShapeResolver.ResolveDynamic<T>() ?? FindRegistered<T>();
+        var shape = TypeShapeResolver.ResolveDynamic<T>() ?? FindRegistered(typeof(T)) as ITypeShape<T>;
         if (shape is null)
         {
             // The runtime can delay an assembly's module initializer until its code is first used.
             InitializeModules(typeof(T));
-            shape = FindRegistered<T>();
+            shape = FindRegistered(typeof(T)) as ITypeShape<T>;
         }
 
         Cache<T>.Shape = shape;
         return shape;
     }
 
-    private static ITypeShape<T>? FindRegistered<T>()
+    internal static ITypeShape? FindRegistered(Type type)
     {
         foreach (var provider in Volatile.Read(ref _providers))
         {
-            if (provider.GetTypeShape(typeof(T)) is ITypeShape<T> shape)
+            if (provider.GetTypeShape(type) is { } shape)
             {
                 return shape;
             }
@@ -61,7 +66,7 @@ public static class RpcShapes
         return null;
     }
 
-    private static void InitializeModules(Type type)
+    internal static void InitializeModules(Type type)
     {
         RuntimeHelpers.RunModuleConstructor(type.Module.ModuleHandle);
         if (type.GetElementType() is { } element)
@@ -78,5 +83,6 @@ public static class RpcShapes
     private static class Cache<T>
     {
         public static ITypeShape<T>? Shape;
+        public static ITypeShape<T>? Any;
     }
 }

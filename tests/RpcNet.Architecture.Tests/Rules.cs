@@ -28,7 +28,7 @@ internal static class Rules
     /// <summary>The packages that each assembly can reference.</summary>
     private static readonly Dictionary<string, string[]> Outside = new()
     {
-        ["RpcNet.Abstractions"] = ["PolyType"],
+        ["RpcNet.Abstractions"] = ["PolyType", "Nerdbank.MessagePack"],
         ["RpcNet.Core"] = ["PolyType", "Nerdbank.MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
         ["RpcNet.Transports.Ngtcp2"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["RpcNet.Cluster"] = ["PolyType", "Nerdbank.MessagePack", "Microsoft.Extensions.Logging.Abstractions"],

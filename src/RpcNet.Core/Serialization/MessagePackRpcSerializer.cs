@@ -1,27 +1,34 @@
 using System.Buffers;
 using Nerdbank.MessagePack;
 using PolyType;
-using PolyType.Abstractions;
+using RpcNet.Messages;
 
 namespace RpcNet.Serialization;
 
-/// <summary>
-/// Serializes with MessagePack, through Nerdbank.MessagePack. It works with trimming and native AOT, limits the depth, and resists hash
-/// flooding.
-/// </summary>
+/// <summary>Serializes with MessagePack. It works with trimming and native AOT, limits the depth, and resists hash flooding.</summary>
 public sealed class MessagePackRpcSerializer : IRpcSerializer
 {
     private readonly MessagePackSerializer _serializer;
 
-    /// <summary>Creates a serializer with other options, such as custom converters.</summary>
+    /// <summary>Null with other options, which generated code doesn't know.</summary>
+    private readonly MessageLibrary? _library;
+
+    /// <summary>Creates a serializer with other options, such as custom converters. Nerdbank.MessagePack then writes all messages, which is slower.</summary>
     public MessagePackRpcSerializer(MessagePackSerializer serializer)
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        _serializer = serializer with { ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance] };
+        _serializer = serializer with
+        {
+            ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
+            ComparerProvider = serializer.ComparerProvider is SecureComparerProvider ? CodecComparers.Instance : serializer.ComparerProvider,
+        };
     }
 
-    /// <summary>The serializer with default options. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
-    public static MessagePackRpcSerializer Default { get; } = new(new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc));
+    private MessagePackRpcSerializer()
+        : this(new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc)) => _library = new MessageLibrary(_serializer);
+
+    /// <summary>The serializer that uses the generated code of contracts. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
+    public static MessagePackRpcSerializer Default { get; } = new();
 
     /// <inheritdoc/>
     public byte CodecId => 1;
@@ -32,41 +39,52 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {
-        if (RpcAttributedTypes.Find<T>() is { } other)
+        var codec = _library is null ? null : MessageRegistry.Find<T>();
+        if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             other.Serialize(writer, value);
             return;
         }
 
+        var message = new MessageWriter(writer, _library);
         try
         {
-            _serializer.Serialize(writer, value, Shape<T>());
+            if (codec is null)
+            {
+                _serializer.Serialize(writer, value, Shape<T>());
+            }
+            else
+            {
+                codec.Write(ref message, value);
+                message.Flush();
+            }
         }
-        catch (MessagePackSerializationException e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new RpcSerializationException($"A value of {typeof(T)} can't be serialized: {Reason(e)}", e);
+            throw message.Path.Explain(e, typeof(T), "writing");
         }
     }
 
     /// <inheritdoc/>
     public T Deserialize<T>(ref ReadOnlyMemory<byte> payload)
     {
-        if (RpcAttributedTypes.Find<T>() is { } other)
+        var codec = _library is null ? null : MessageRegistry.Find<T>();
+        if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             return other.Deserialize<T>(ref payload);
         }
 
+        var message = new MessageReader(payload, _library);
         try
         {
-            var reader = new MessagePackReader(payload);
-            var value = _serializer.Deserialize(ref reader, Shape<T>());
-            payload = payload[(int)reader.Consumed..];
-            return value!;
+            var value = codec is null ? ReadByShape<T>(ref message) : codec.Read(ref message);
+            payload = message.Rest;
+            return value;
         }
-        catch (Exception e) when (e is not (RpcSerializationException or OutOfMemoryException))
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // A converter can throw any exception for invalid input.
-            throw new RpcSerializationException($"The payload isn't a valid {typeof(T)}: {Reason(e)}", e);
+            // A converter or constructor can throw any exception for invalid input.
+            throw message.Path.Explain(e, typeof(T), "reading");
         }
     }
 
@@ -94,25 +112,15 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
         }
     }
 
-    /// <summary>The outermost exception has no details. The inner ones name the member and the cause.</summary>
-    private static string Reason(Exception e)
+    private T ReadByShape<T>(ref MessageReader message)
     {
-        var reasons = new List<string>();
-        for (var inner = e.InnerException ?? e; inner is not null; inner = inner.InnerException)
-        {
-            reasons.Add(inner.Message.TrimEnd('.'));
-        }
-
-        return string.Join(": ", reasons) + ".";
+        var reader = new MessagePackReader(message.Rest);
+        var value = _serializer.Deserialize(ref reader, Shape<T>());
+        message.Advance((int)reader.Consumed);
+        return value!;
     }
 
-    private static ITypeShape<T> Shape<T>() => RpcShapes.Find<T>() ?? throw new RpcSerializationException(IsOfMessagePackCSharp(typeof(T))
-        ? $"{typeof(T)} has attributes of MessagePack-CSharp. Add the package RpcNet.Serialization.MessagePack, which supports them, to the "
-        + "project that calls or hosts the service."
-        : $"{typeof(T)} has no shape. Make it partial and add [GenerateShape]. If the type can't have this attribute, add "
-        + $"[GenerateShapeFor<{typeof(T).Name}>] to a partial class of the contract's assembly.");
-
-    // A shape would include members with [IgnoreMember], so the error must not recommend one.
-    private static bool IsOfMessagePackCSharp(Type type) =>
-        type.CustomAttributes.Any(static a => a.AttributeType.FullName is "MessagePack.MessagePackObjectAttribute" or "MessagePack.UnionAttribute");
+    /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, so deployed peers need that one.</summary>
+    private ITypeShape<T> Shape<T>() =>
+        (_serializer.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
 }

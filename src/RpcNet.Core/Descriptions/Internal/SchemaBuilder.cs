@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
+using RpcNet.Messages;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -58,7 +59,7 @@ internal sealed class SchemaBuilder
     /// <summary>Describes a type.</summary>
     /// <param name="isNotNull">Whether a reference type is declared without "?".</param>
     public JsonObject Describe<T>(bool isNotNull) =>
-        RpcAttributedTypes.Find<T>() is null && RpcShapes.Find<T>() is { } shape ? Describe(shape, isNotNull) : Unknown(typeof(T));
+        RpcAttributedTypes.Find<T>() is null && MessageShapes.Find<T>() is { } shape ? Describe(shape, isNotNull) : Unknown(typeof(T));
 
     private static JsonObject Integer<T>(T least, T most)
         where T : struct, IFormattable => new() { ["type"] = "integer", ["minimum"] = JsonValue.Create(Number(least)), ["maximum"] = JsonValue.Create(Number(most)) };
@@ -102,6 +103,7 @@ internal sealed class SchemaBuilder
 
     private JsonObject Describe(ITypeShape shape)
     {
+        shape = MessageShapes.Resolve(shape);
         if (Simple.TryGetValue(shape.Type, out var simple))
         {
             return simple();

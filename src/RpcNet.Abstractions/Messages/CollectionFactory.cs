@@ -1,0 +1,54 @@
+using PolyType.Abstractions;
+
+namespace RpcNet.Messages;
+
+/// <summary>Creates a collection with the right comparer: the one that the member names, else that of its initial value, else a keyed one.</summary>
+/// <typeparam name="T">The collection.</typeparam>
+/// <typeparam name="TItem">Its item.</typeparam>
+/// <typeparam name="TKey">The part of an item that's compared.</typeparam>
+/// <typeparam name="TComparer">IEqualityComparer or IComparer of the key; object if the collection takes neither.</typeparam>
+internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
+    Func<MessageCodec<TKey>> key, Func<TItem, TKey> keyOf, Func<MessageItems<TItem>, TComparer?, T> create, TComparer? named)
+    where TComparer : class
+{
+    /// <summary>These collections defend themselves against colliding strings, and are faster without a comparer.</summary>
+    private readonly bool _needsComparer = typeof(TComparer) == typeof(IEqualityComparer<TKey>)
+        && (typeof(TKey) != typeof(string) || typeof(T).Namespace == "System.Collections.Frozen");
+
+    private TComparer? _keyed;
+
+    public CollectionComparerOptions Comparison { get; } =
+        typeof(TComparer) == typeof(IEqualityComparer<TKey>) ? CollectionComparerOptions.EqualityComparer
+        : typeof(TComparer) == typeof(IComparer<TKey>) ? CollectionComparerOptions.Comparer
+        : CollectionComparerOptions.None;
+
+    public T Create(MessageItems<TItem> items, object? initialComparer)
+    {
+        if (items.IsNull)
+        {
+            return default!;
+        }
+
+        var comparer = named ?? (ReferenceEquals(initialComparer, EqualityComparer<TKey>.Default) ? null : initialComparer as TComparer);
+        if (comparer is null && _needsComparer)
+        {
+            comparer = _keyed ??= new KeyComparer<TKey>(key()) as TComparer;
+        }
+
+        CheckCollisions(items, comparer);
+        var value = create(items, comparer);
+        items.Release();
+        return value;
+    }
+
+    public T Create(ReadOnlySpan<TItem> items, in CollectionConstructionOptions<TKey> options) =>
+        Create(new MessageItems<TItem>(items), options.EqualityComparer ?? (object?)options.Comparer);
+
+    public void CheckCollisions(MessageItems<TItem> items, object? comparer)
+    {
+        if (comparer is IEqualityComparer<TKey> hashed)
+        {
+            KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, hashed);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Nerdbank.MessagePack;
+using PolyType;
+
+namespace RpcNet.Messages;
+
+/// <summary>JsonElement, JsonDocument, JsonNode and its derived types.</summary>
+internal sealed class JsonCodec<T> : MessageCodec<T>
+{
+    public static JsonCodec<T> Instance { get; } = new();
+
+    private static ReadOnlySpan<byte> Undefined => [MessagePackCode.Ext8, 0, (byte)JsonFormat.TextType];
+
+    public override void Write(ref MessageWriter writer, T value)
+    {
+        switch (value)
+        {
+            case JsonElement element:
+                WriteRoot(ref writer, element);
+                break;
+            case JsonDocument document:
+                WriteRoot(ref writer, document.RootElement);
+                break;
+            case JsonNode node:
+                using (var document = JsonDocument.Parse(node.ToJsonString()))
+                {
+                    WriteRoot(ref writer, document.RootElement);
+                }
+
+                break;
+            default:
+                writer.WriteNil();
+                break;
+        }
+    }
+
+    public override T Read(ref MessageReader reader)
+    {
+        if (reader.Ahead.StartsWith(Undefined) || (reader.NextCode == MessagePackCode.Nil && typeof(T) != typeof(JsonElement)))
+        {
+            reader.Skip();
+            return default!;
+        }
+
+        // The text is only parsed again, so it needs no escapes for HTML.
+        var text = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(text, new() { Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            JsonFormat.Read(ref reader, json);
+        }
+
+        object? value = typeof(T) == typeof(JsonElement) ? JsonElement.Parse(text.WrittenSpan)
+            : typeof(T) == typeof(JsonDocument) ? JsonDocument.Parse(text.WrittenMemory)
+            : JsonNode.Parse(text.WrittenSpan, documentOptions: new() { AllowDuplicateProperties = false });
+        return value is null or T ? (T)value! : throw new InvalidDataException($"The JSON isn't a {typeof(T).Name}");
+    }
+
+    private protected override ITypeShape<T> CreateShape() => MessageShapes.WithConverter<T>(typeof(Converter));
+
+    /// <summary>Nil is taken: it means that a nullable member has no JSON at all.</summary>
+    private static void WriteRoot(ref MessageWriter writer, JsonElement json)
+    {
+        if (json.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null)
+        {
+            writer.WriteExtension(JsonFormat.TextType, json.ValueKind == JsonValueKind.Null ? "null"u8 : []);
+        }
+        else
+        {
+            JsonFormat.Write(ref writer, json);
+        }
+    }
+
+    private sealed class Converter : MessagePackConverter<T>
+    {
+        public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
+        {
+            var buffer = new ArrayBufferWriter<byte>();
+            var inner = new MessageWriter(buffer, library: null);
+            Instance.Write(ref inner, value!);
+            inner.Flush();
+            writer.WriteRaw(buffer.WrittenSpan);
+        }
+
+        public override T? Read(ref MessagePackReader reader, SerializationContext context)
+        {
+            var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray(), library: null);
+            return Instance.Read(ref inner);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using System.ComponentModel;
+
+namespace RpcNet.Messages;
+
+/// <summary>How a member of a message is treated. For generated code only.</summary>
+[Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum MemberTraits
+{
+    /// <summary>It's written, and may be missing or null.</summary>
+    None = 0,
+
+    /// <summary>A message without it is refused.</summary>
+    Required = 1,
+
+    /// <summary>A message with null in it is refused.</summary>
+    RefusesNull = 2,
+
+    /// <summary>It's declared without "?", which schemas show.</summary>
+    NotNullable = 4,
+
+    /// <summary>The constructor takes it.</summary>
+    Parameter = 8,
+
+    /// <summary>It's only read. Such members come last, unless they have keys.</summary>
+    NotWritten = 16,
+
+    /// <summary>Its setter may change other members, so it runs before they are set.</summary>
+    SetFirst = 32,
+
+    /// <summary>Nil means that it's missing, because a peer that doesn't send it leaves a gap in the array.</summary>
+    NilIsMissing = 64,
+}

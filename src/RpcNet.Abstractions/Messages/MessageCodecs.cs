@@ -1,0 +1,80 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using Nerdbank.MessagePack;
+using PolyType;
+using PolyType.Abstractions;
+using PolyType.SourceGenModel;
+
+namespace RpcNet.Messages;
+
+/// <summary>Creates and registers codecs. For generated code only. Parts are passed as functions, because a type can contain itself.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class MessageCodecs
+{
+    /// <summary>Adds the codecs of an assembly. The function returns null for other types.</summary>
+    public static void Register(Func<Type, MessageCodec?> find) => MessageRegistry.Add(find);
+
+    /// <summary>Notes that PolyType's shape of the type would lose something that the codec keeps.</summary>
+    public static MessageCodec ExceedingShape(MessageCodec codec)
+    {
+        codec.ExceedsShape = true;
+        return codec;
+    }
+
+    /// <summary>For a number, string, date or other type that Nerdbank.MessagePack knows.</summary>
+    public static MessageCodec<T> Scalar<T>() => new ScalarCodec<T>();
+
+    /// <summary>For the elements, documents and nodes of System.Text.Json.</summary>
+    public static MessageCodec<T> Json<T>() => JsonCodec<T>.Instance;
+
+    /// <summary>For a type that travels as its string.</summary>
+    public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Scalar<string>);
+
+    /// <summary>For an enum. The names are for serializers that write them.</summary>
+    public static MessageCodec<T> Enum<T, TNumber>(Func<Dictionary<string, TNumber>> names)
+        where T : struct, Enum
+        where TNumber : unmanaged => new EnumCodec<T, TNumber>(names);
+
+    /// <summary>For a nullable value type.</summary>
+    public static MessageCodec<T?> Nullable<T>(MessageCodec<T> element)
+        where T : struct => new NullableCodec<T>(element);
+
+    /// <summary>For an array, list or set, with the comparer that a member names, if any.</summary>
+    public static CollectionCodec<T, TItem> List<T, TItem, TComparer>(
+        Func<MessageCodec<TItem>> item, Func<MessageItems<TItem>, TComparer?, T> create, TComparer? comparer)
+        where TComparer : class => new ListCodec<T, TItem, TComparer>(item, create, comparer);
+
+    /// <summary>For a dictionary, with the comparer that a member names, if any.</summary>
+    public static CollectionCodec<T, KeyValuePair<TKey, TValue>> Dictionary<T, TKey, TValue, TComparer>(
+        Func<MessageCodec<TKey>> key, Func<MessageCodec<TValue>> value, Func<MessageItems<KeyValuePair<TKey, TValue>>, TComparer?, T> create, TComparer? comparer)
+        where TKey : notnull
+        where TComparer : class => new DictionaryCodec<T, TKey, TValue, TComparer>(key, value, create, comparer);
+
+    /// <summary>For an array of several dimensions.</summary>
+    public static MessageCodec<T> Grid<T, TItem>(Func<MessageCodec<TItem>> item) => new LibraryCodec<T>(() => new SourceGenEnumerableTypeShape<T, TItem>
+    {
+        Provider = MessageShapes.Provider,
+        ElementTypeFactory = () => item().Shape,
+        Rank = typeof(T).GetArrayRank(),
+        GetEnumerable = static value => ((Array)(object)value!).Cast<TItem>(),
+        SupportedComparer = CollectionComparerOptions.None,
+        ConstructionStrategy = CollectionConstructionStrategy.None,
+    });
+
+    /// <summary>For a type with a marshaler.</summary>
+    public static MessageCodec<T> Surrogate<T, TSurrogate>(IMarshaler<T, TSurrogate> marshaler, Func<MessageCodec<TSurrogate>> surrogate) =>
+        new SurrogateCodec<T, TSurrogate>(marshaler, surrogate);
+
+    /// <summary>For a type or member with a converter.</summary>
+    public static MessageCodec<T> Converted<T>([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] Type converter) =>
+        new LibraryCodec<T>(() => MessageShapes.WithConverter<T>(converter), () => (MessagePackConverter<T>)Activator.CreateInstance(converter)!);
+
+    /// <summary>For a type with the attributes of MessagePack-CSharp.</summary>
+    public static MessageCodec<T> Attributed<T>() => new AttributedCodec<T>();
+
+    /// <summary>For a type that travels only if PolyType has a shape for it.</summary>
+    public static MessageCodec<T> Opaque<T>() => new LibraryCodec<T>(MessageShapes.Declared<T>);
+
+    /// <summary>Lets Nerdbank.MessagePack do the work, for its callbacks, its unused data and its vector code for arrays of numbers.</summary>
+    public static MessageCodec<T> ByLibrary<T>(MessageCodec<T> codec) => new LibraryCodec<T>(() => codec.Shape);
+}

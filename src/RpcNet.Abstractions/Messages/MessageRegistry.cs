@@ -1,0 +1,45 @@
+namespace RpcNet.Messages;
+
+/// <summary>Finds the generated codec of a type among those of all loaded assemblies.</summary>
+internal static class MessageRegistry
+{
+    private static readonly Lock Gate = new();
+    private static Func<Type, MessageCodec?>[] _assemblies = [];
+
+    public static void Add(Func<Type, MessageCodec?> assembly)
+    {
+        lock (Gate)
+        {
+            Volatile.Write(ref _assemblies, [.. _assemblies, assembly]);
+            RpcShapes.OfCodecs = static type => Find(type)?.UntypedShape;
+        }
+    }
+
+    public static MessageCodec<T>? Find<T>() => Cache<T>.Codec ?? Search<T>();
+
+    public static MessageCodec? Find(Type type) => Volatile.Read(ref _assemblies).Select(find => find(type)).FirstOrDefault(static c => c is not null);
+
+    private static MessageCodec<T>? Search<T>()
+    {
+        var assemblies = Volatile.Read(ref _assemblies);
+        if (ReferenceEquals(Cache<T>.MissingIn, assemblies))
+        {
+            return null;
+        }
+
+        RpcShapes.InitializeModules(typeof(T));
+        if (Find(typeof(T)) is MessageCodec<T> codec)
+        {
+            return Cache<T>.Codec = codec;
+        }
+
+        Cache<T>.MissingIn = assemblies;
+        return null;
+    }
+
+    private static class Cache<T>
+    {
+        public static MessageCodec<T>? Codec;
+        public static object? MissingIn;
+    }
+}

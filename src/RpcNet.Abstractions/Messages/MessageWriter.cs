@@ -1,0 +1,212 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+using System.Text;
+using Nerdbank.MessagePack;
+
+namespace RpcNet.Messages;
+
+/// <summary>Writes MessagePack. For generated code only.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public ref struct MessageWriter
+{
+    internal MessagePath Path;
+
+    private const int MaxHeader = 5;
+
+    private readonly IBufferWriter<byte> _output;
+    private Span<byte> _buffer;
+    private int _position;
+
+    internal MessageWriter(IBufferWriter<byte> output, MessageLibrary? library)
+    {
+        _output = output;
+        Library = library!;
+    }
+
+    internal MessageLibrary Library { get; }
+
+    internal int Depth { get; private set; }
+
+    /// <summary>Begins the next member of an object.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Next(ref MemberCursor members)
+    {
+        ref readonly var prefix = ref members.Layout.Prefixes[++members.Position];
+        if (prefix.Length <= Vector128<byte>.Count)
+        {
+            prefix.Head.CopyTo(Reserve(Vector128<byte>.Count));
+            _position += prefix.Length;
+        }
+        else
+        {
+            WriteRaw(prefix.Bytes);
+        }
+    }
+
+    /// <summary>Writes a value.</summary>
+    public void Write(bool value) => WriteCode(value ? MessagePackCode.True : MessagePackCode.False);
+
+    /// <summary>Writes a value.</summary>
+    public void Write(long value)
+    {
+        if ((ulong)value <= MessagePackCode.MaxFixInt)
+        {
+            WriteCode((byte)value);
+            return;
+        }
+
+        MessagePackPrimitives.TryWrite(Reserve(9), value, out var length);
+        _position += length;
+    }
+
+    /// <summary>Writes a value.</summary>
+    public void Write(double value)
+    {
+        var span = Reserve(9);
+        span[0] = MessagePackCode.Float64;
+        BinaryPrimitives.WriteDoubleBigEndian(span[1..], value);
+        _position += 9;
+    }
+
+    /// <summary>Writes a value.</summary>
+    public void Write(string? value)
+    {
+        if (value is null)
+        {
+            WriteNil();
+            return;
+        }
+
+        // The length of ASCII is known in advance, which saves a pass.
+        var span = Reserve(MaxHeader + value.Length);
+        var header = 1;
+        if (value.Length <= MessagePackCode.MaxFixStr - MessagePackCode.MinFixStr)
+        {
+            span[0] = (byte)(MessagePackCode.MinFixStr | value.Length);
+        }
+        else
+        {
+            MessagePackPrimitives.TryWriteStringHeader(span, (uint)value.Length, out header);
+        }
+
+        if (Ascii.FromUtf16(value, span[header..], out var length) != OperationStatus.Done)
+        {
+            length = Encoding.UTF8.GetByteCount(value);
+            span = Reserve(MaxHeader + length);
+            MessagePackPrimitives.TryWriteStringHeader(span, (uint)length, out header);
+            Encoding.UTF8.GetBytes(value, span[header..]);
+        }
+
+        _position += header + length;
+    }
+
+    internal void WriteUInt64(ulong value)
+    {
+        MessagePackPrimitives.TryWrite(Reserve(9), value, out var length);
+        _position += length;
+    }
+
+    internal void WriteSingle(float value)
+    {
+        MessagePackPrimitives.TryWrite(Reserve(5), value, out var length);
+        _position += length;
+    }
+
+    /// <summary>A time of unspecified kind counts as UTC.</summary>
+    internal void WriteTimestamp(DateTime value)
+    {
+        var utc = value.Kind == DateTimeKind.Local ? value.ToUniversalTime() : DateTime.SpecifyKind(value, DateTimeKind.Utc);
+        MessagePackPrimitives.TryWrite(Reserve(15), utc, out var length);
+        _position += length;
+    }
+
+    internal void WriteBinary(scoped ReadOnlySpan<byte> bytes)
+    {
+        MessagePackPrimitives.TryWriteBinHeader(Reserve(MaxHeader + bytes.Length), (uint)bytes.Length, out var length);
+        _position += length;
+        WriteRaw(bytes);
+    }
+
+    internal void WriteExtension(sbyte type, scoped ReadOnlySpan<byte> bytes)
+    {
+        MessagePackPrimitives.TryWriteExtensionHeader(Reserve(MaxHeader + 1), new ExtensionHeader(type, (uint)bytes.Length), out var length);
+        _position += length;
+        WriteRaw(bytes);
+    }
+
+    internal void WriteNil() => WriteCode(MessagePackCode.Nil);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void WriteHeader(bool isMap, int count)
+    {
+        if (count < 16)
+        {
+            WriteCode((byte)((isMap ? MessagePackCode.MinFixMap : MessagePackCode.MinFixArray) | count));
+        }
+        else
+        {
+            WriteLongHeader(isMap, (uint)count);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void Enter()
+    {
+        if (++Depth > MessagePath.MaxDepth)
+        {
+            throw MessagePath.TooDeep();
+        }
+    }
+
+    internal void Leave() => Depth--;
+
+    /// <summary>Passes on what has been written, and returns the output, to which others can then write.</summary>
+    internal IBufferWriter<byte> Flush()
+    {
+        if (_position > 0)
+        {
+            _output.Advance(_position);
+        }
+
+        _buffer = default;
+        _position = 0;
+        return _output;
+    }
+
+    private void WriteLongHeader(bool isMap, uint count)
+    {
+        var span = Reserve(MaxHeader);
+        _ = isMap ? MessagePackPrimitives.TryWriteMapHeader(span, count, out var length) : MessagePackPrimitives.TryWriteArrayHeader(span, count, out length);
+        _position += length;
+    }
+
+    private void WriteRaw(scoped ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(Reserve(bytes.Length));
+        _position += bytes.Length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void WriteCode(byte code)
+    {
+        Reserve(1)[0] = code;
+        _position++;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Span<byte> Reserve(int length)
+    {
+        if (_buffer.Length - _position < length)
+        {
+            Grow(length);
+        }
+
+        return _buffer[_position..];
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Grow(int length) => _buffer = Flush().GetSpan(length);
+}

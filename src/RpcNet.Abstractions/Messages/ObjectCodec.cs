@@ -1,0 +1,86 @@
+using System.ComponentModel;
+using Nerdbank.MessagePack;
+using PolyType;
+
+namespace RpcNet.Messages;
+
+/// <summary>The base of the codecs for classes, structs and tuples. For generated code only.</summary>
+/// <typeparam name="T">The type.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public abstract class ObjectCodec<T> : MessageCodec<T>
+{
+    private readonly MemberLayout _layout;
+
+    /// <summary>Creates the codec.</summary>
+    /// <param name="members">The members in their order on the wire. The key is -1 if they travel by name.</param>
+    protected ObjectCodec(params (string Name, int Key, MemberTraits Traits)[] members) => _layout = new(members);
+
+    /// <inheritdoc/>
+    public sealed override void Write(ref MessageWriter writer, T value)
+    {
+        if (value is null)
+        {
+            writer.WriteNil();
+            return;
+        }
+
+        var members = new MemberCursor(_layout);
+        try
+        {
+            writer.Enter();
+            writer.WriteHeader(!_layout.HasKeys, _layout.Count);
+            WriteMembers(ref writer, ref members, value);
+            writer.Leave();
+        }
+        catch (Exception) when (writer.Path.AddMember(members.Name, value))
+        {
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public sealed override T Read(ref MessageReader reader)
+    {
+        if (reader.TryReadNil())
+        {
+            return default!;
+        }
+
+        reader.Enter();
+        var isArray = (_layout.HasKeys || _layout.Count == 0) && reader.NextType != MessagePackType.Map;
+        var members = new MemberCursor(_layout, reader.ReadHeader(!isArray), isArray);
+        try
+        {
+            var value = ReadMembers(ref reader, ref members);
+            reader.Leave();
+            return value;
+        }
+        catch (Exception) when (reader.Path.AddMember(members.Name))
+        {
+            throw;
+        }
+    }
+
+    /// <summary>Gets a member for the shape.</summary>
+    protected internal abstract object? GetMember(T value, int index);
+
+    /// <summary>Sets a member for the shape, unless only the constructor can.</summary>
+    protected internal abstract void SetMember(ref T value, int index, object? member);
+
+    /// <summary>Calls the constructor for the shape. The arguments are at the indexes of their members.</summary>
+    protected internal abstract T Create(object?[] members);
+
+    /// <summary>Adds each member to the shape.</summary>
+    protected internal abstract void Describe(ObjectShape<T> shape);
+
+    /// <summary>Combines the results of <see cref="MessageCodec{T}.Hash"/>.</summary>
+    protected static int Combine(int first, int second) => KeyedHash.Of(((long)first << 32) | (uint)second);
+
+    /// <summary>Writes all members.</summary>
+    protected abstract void WriteMembers(ref MessageWriter writer, ref MemberCursor members, T value);
+
+    /// <summary>Reads all members and creates the object.</summary>
+    protected abstract T ReadMembers(ref MessageReader reader, ref MemberCursor members);
+
+    private protected override ITypeShape<T> CreateShape() => new ObjectShape<T>(this, _layout).Shape;
+}

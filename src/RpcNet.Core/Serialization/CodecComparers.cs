@@ -1,0 +1,16 @@
+using Nerdbank.MessagePack;
+using PolyType;
+using RpcNet.Messages;
+
+namespace RpcNet.Serialization;
+
+/// <summary>Lets the shapes of generated codecs choose their own keyed comparers, which respect the key's Equals.</summary>
+internal sealed class CodecComparers : IComparerProvider
+{
+    public static CodecComparers Instance { get; } = new();
+
+    public IComparer<T>? GetComparer<T>(ITypeShape<T> shape) => SecureComparerProvider.Default.GetComparer(shape);
+
+    public IEqualityComparer<T>? GetEqualityComparer<T>(ITypeShape<T> shape) =>
+        shape.Provider is MessageShapes ? null : SecureComparerProvider.Default.GetEqualityComparer(shape);
+}
