@@ -12,8 +12,8 @@ using RpcNet.Generators.Roslyn;
 namespace RpcNet.Generators;
 
 /// <summary>
-/// Generates a client, a base class and a contract class for every interface with [RpcService], and registers the shapes of the assembly's
-/// message types. Skips contracts with errors, which the analyzer reports.
+/// Generates a client, a base class and a contract class for every interface with [RpcService], and a codec for every
+/// message type. Skips contracts with errors, which the analyzer reports.
 /// </summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class ContractGenerator : IIncrementalGenerator
@@ -40,6 +40,17 @@ public sealed class ContractGenerator : IIncrementalGenerator
             .WithTrackingName(ContractsStep);
         context.RegisterSourceOutput(contracts, static (output, contract) =>
             output.AddSource($"{contract.HintName}.g.cs", SourceText.From(ContractWriter.Write(contract), Encoding.UTF8)));
+
+        // Any file can change a message, so the text is made for each compilation, and replaces the file only if it differs.
+        var codecs = contracts.Collect().Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
+            source.Left.IsEmpty ? null : CodecWriter.Write(ContractMessages.Of(source.Right, cancellationToken)));
+        context.RegisterSourceOutput(codecs, static (output, text) =>
+        {
+            if (text is not null)
+            {
+                output.AddSource(GeneratedTypes.FileName, SourceText.From(text, Encoding.UTF8));
+            }
+        });
 
         var writing = context.AnalyzerConfigOptionsProvider.Select(
             static (options, _) => BaselineCheck.IsWriting(options.GlobalOptions));

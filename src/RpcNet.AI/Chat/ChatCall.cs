@@ -36,6 +36,7 @@ internal sealed partial record ChatCall
     }
 
     /// <summary>What the caller has received. Grows during the call.</summary>
+    [System.Runtime.Serialization.IgnoreDataMember]
     internal ReceivedAnswer? Received { get; init; }
 
     /// <exception cref="ArgumentException">A message or an option has no JSON form.</exception>

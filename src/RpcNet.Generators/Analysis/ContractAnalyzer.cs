@@ -45,6 +45,9 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.BaselineOutdated,
         Rules.BaselineUnreadable,
         Rules.BaselineServiceRemoved,
+        Rules.LostMember,
+        Rules.HiddenMember,
+        Rules.NeedsConverter,
         Rules.UnknownDerivedType,
         Rules.MissingMessagePack,
         Rules.IgnoreMemberWithoutEffect,
@@ -68,7 +71,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
 
     private sealed class Analysis(CompilationStartAnalysisContext start)
     {
-        private readonly PayloadCheck _payloads = new(start.Compilation);
+        private readonly Lazy<MessageCheck> _messages = new(() => new(start.Compilation, ContractMessages.Of(start.Compilation, CancellationToken.None)));
+        private readonly ForeignBaseCheck _foreignBases = new(start.Compilation);
         private readonly BaselineCheck? _baseline = BaselineCheck.Of(start.Options, start.CancellationToken);
         private readonly ConcurrentBag<(string Service, INamedTypeSymbol Contract)> _services = [];
 
@@ -85,7 +89,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             }
 
             var model = ContractParser.Parse(
-                type, service, context.Compilation, context.ReportDiagnostic, _payloads, context.CancellationToken);
+                type, service, context.Compilation, context.ReportDiagnostic, p => _messages.Value.Check(p, context.ReportDiagnostic), context.CancellationToken);
             if (service.ConstructorArguments.FirstOrDefault().Value is string name)
             {
                 _services.Add((name, type));
@@ -116,10 +120,9 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
 
         private void CheckForeignBase(SymbolAnalysisContext context, INamedTypeSymbol type)
         {
-            if (type is { TypeKind: TypeKind.Class, IsAbstract: false } && _payloads.Messages.FindForeignBase(type) is var (name, method, attribute))
+            if (type is { TypeKind: TypeKind.Class, IsAbstract: false })
             {
-                context.ReportDiagnostic(Diagnostic.Create(
-                    Rules.UnknownDerivedType, Symbols.LocationOf(type), type.ToDisplayString(Symbols.Readable), name, method, attribute));
+                _foreignBases.Check(type, context.ReportDiagnostic);
             }
         }
 

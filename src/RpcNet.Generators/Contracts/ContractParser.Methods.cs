@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Errors;
@@ -217,29 +216,7 @@ internal sealed partial class ContractParser
             _foreignShapes.Add(provider);
         }
 
-        if (_payloads is null || _report is null)
-        {
-            return;
-        }
-
-        var name = type.ToDisplayString(Symbols.Readable);
-        switch (_payloads.Check(type, out var reason))
-        {
-            case PayloadSupport.Supported:
-                _payloads.Messages.Check(type, method.Name, (rule, arguments) => Report(rule, place, arguments));
-                break;
-            case PayloadSupport.Unsupported:
-                Report(Rules.UnserializableType, place, name, method.Name, reason!);
-                break;
-            case PayloadSupport.NeedsShape:
-                _report(Diagnostic.Create(
-                    Rules.MissingShape, Place(place), [Symbols.LocationOf(type)], name, method.Name));
-                break;
-            case PayloadSupport.NeedsWitness:
-                var properties = ImmutableDictionary<string, string?>.Empty.Add(Rules.TypeProperty, name);
-                _report(Diagnostic.Create(Rules.MissingWitness, Place(place), properties, name, method.Name));
-                break;
-        }
+        _payloads?.Invoke(new Payload(type, method.Name, Place(place)));
     }
 
     private void CheckWireName(IMethodSymbol method, string wireName, Dictionary<string, IMethodSymbol> seen)

@@ -15,7 +15,7 @@ internal sealed partial class ContractParser
     private readonly INamedTypeSymbol _contract;
     private readonly Compilation _compilation;
     private readonly Action<Diagnostic>? _report;
-    private readonly PayloadCheck? _payloads;
+    private readonly Action<Payload>? _payloads;
     private readonly CancellationToken _cancellationToken;
     private readonly SortedSet<string> _foreignShapes = new(StringComparer.Ordinal);
     private bool _failed;
@@ -24,7 +24,7 @@ internal sealed partial class ContractParser
         INamedTypeSymbol contract,
         Compilation compilation,
         Action<Diagnostic>? report,
-        PayloadCheck? payloads,
+        Action<Payload>? payloads,
         CancellationToken cancellationToken)
     {
         _contract = contract;
@@ -35,7 +35,7 @@ internal sealed partial class ContractParser
     }
 
     /// <summary>
-    /// Returns the model, or null after errors, which go to <paramref name="report"/>. Payload types are checked only with
+    /// Returns the model, or null after errors, which go to <paramref name="report"/>. The types that it sends go to
     /// <paramref name="payloads"/>, because their errors don't prevent the code from being generated.
     /// </summary>
     public static ContractModel? Parse(
@@ -43,7 +43,7 @@ internal sealed partial class ContractParser
         AttributeData service,
         Compilation compilation,
         Action<Diagnostic>? report,
-        PayloadCheck? payloads,
+        Action<Payload>? payloads,
         CancellationToken cancellationToken) =>
         new ContractParser(contract, compilation, report, payloads, cancellationToken).Parse(service);
 

@@ -30,7 +30,7 @@ internal static class DefaultValue
         return type.TypeKind == TypeKind.Enum ? $"({type.ToDisplayString(Symbols.Full)})({literal})" : literal;
     }
 
-    private static string Literal(object value) => value switch
+    public static string Literal(object value) => value switch
     {
         double d when double.IsNaN(d) => "double.NaN",
         double d when double.IsPositiveInfinity(d) => "double.PositiveInfinity",

@@ -8,9 +8,6 @@ internal static class Rules
     private const string Category = "RpcNet";
     private const string HelpFolder = "docs/reference/diagnostics/";
 
-    /// <summary>The property of a diagnostic that tells the code fix which type to add.</summary>
-    public const string TypeProperty = "Type";
-
     public static readonly DiagnosticDescriptor MissingCancellationToken = Create(
         "RPCNET001",
         DiagnosticSeverity.Info,
@@ -176,6 +173,25 @@ internal static class Rules
         "[IgnoreMember] has no effect here",
         "'{0}' is sent with '{1}' although it has [IgnoreMember], which only works on types with [MessagePackObject] and without [GenerateShape]. "
         + "Change the attributes of '{2}', or add [PropertyShape(Ignore = true)] to the member.");
+
+    public static readonly DiagnosticDescriptor LostMember = Create(
+        "RPCNET033",
+        DiagnosticSeverity.Warning,
+        "Member doesn't arrive as it was sent",
+        "'{0}' doesn't arrive as it was sent: {1}");
+
+    public static readonly DiagnosticDescriptor HiddenMember = Create(
+        "RPCNET034",
+        DiagnosticSeverity.Warning,
+        "Member is hidden from another serializer",
+        "'{0}' has {1}. Add [IgnoreDataMember] to leave it out of calls, or [PropertyShape] to send it.");
+
+    public static readonly DiagnosticDescriptor NeedsConverter = Create(
+        "RPCNET035",
+        DiagnosticSeverity.Warning,
+        "Type needs a converter",
+        "'{0}' doesn't arrive as it was sent: {1}. Add a converter: write a class M that implements PolyType's IMarshaler<{0}, string> (or another "
+        + "type that travels), and add [assembly: TypeShapeExtension(typeof({0}), Marshaler = typeof(M))].");
 
     public static readonly DiagnosticDescriptor LeaseNotDisposed = Create(
         "RPCNET040",

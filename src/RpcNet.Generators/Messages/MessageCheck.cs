@@ -5,136 +5,156 @@ using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Messages;
 
-/// <summary>Finds members of messages that would be lost without an error at run time.</summary>
-internal sealed class MessageCheck(Compilation compilation)
+/// <summary>Reports what the model says can't travel, or doesn't arrive as it was sent. Safe for concurrent use.</summary>
+internal sealed class MessageCheck(Compilation compilation, MessageModel model)
 {
-    private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derived = new(() => Derived(compilation));
-    private readonly ConcurrentDictionary<IAssemblySymbol, Dictionary<ISymbol, string>> _messageTypes = new(SymbolEqualityComparer.Default);
+    private readonly Lazy<GeneratedShapes> _shapes = new(() => GeneratedShapes.Of(compilation.Assembly));
+    private readonly DerivedTypeCheck _derived = new(model.Types.Compilation);
+    private readonly GeneratedTypes _generated = new(compilation);
+    private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
     private readonly bool _hasMessagePack = Symbols.HasMessagePackCSharp(compilation);
 
-    /// <summary>Checks a payload that has a shape or attributes of MessagePack-CSharp.</summary>
-    /// <param name="payload">The payload's type.</param>
-    /// <param name="method">The contract's method that uses it.</param>
-    /// <param name="report">Called for each violation, with the arguments of the diagnostic's message.</param>
-    public void Check(ITypeSymbol payload, string method, Action<DiagnosticDescriptor, object[]> report)
+    public MessageModel Model => model;
+
+    public void Check(Payload payload, Action<Diagnostic> report)
     {
-        var unsupported = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var part in MessageGraph.Parts(payload))
-        {
-            var name = part.Type.ToDisplayString(Symbols.Readable);
-            var place = part.Member is null ? name : $"{part.Member.ContainingType.Name}.{part.Member.Name}";
-            if (PayloadCheck.UnsupportedReason(part.Type) is { } reason)
-            {
-                if (unsupported.Add(place))
-                {
-                    report(Rules.UnserializableType, [place, method, reason]);
-                }
-            }
-            else if (part.Type is INamedTypeSymbol type && !MessageGraph.IsOfTheFramework(type))
-            {
-                CheckType(type, part, name, place, method, report);
-            }
-        }
-    }
-
-    /// <summary>Finds a contract in another assembly that sends a base class of <paramref name="type"/>, so that the members of this class would be lost.</summary>
-    public (string Base, string Method, string Attribute)? FindForeignBase(INamedTypeSymbol type)
-    {
-        for (var b = type.BaseType; b is not null && !MessageGraph.IsOfTheFramework(b); b = b.BaseType)
-        {
-            if (!SymbolEqualityComparer.Default.Equals(b.ContainingAssembly, compilation.Assembly)
-                && _messageTypes.GetOrAdd(b.ContainingAssembly, MessageTypesOf).TryGetValue(b.OriginalDefinition, out var method)
-                && !IsKnown(type, b))
-            {
-                return (b.ToDisplayString(Symbols.Readable), method, AttributeFor(MessageGraph.IsDescribedByMessagePack(b)));
-            }
-        }
-
-        return null;
-    }
-
-    private void CheckType(
-        INamedTypeSymbol type, Part part, string name, string place, string method, Action<DiagnosticDescriptor, object[]> report)
-    {
-        if (part.ByMessagePack && !_hasMessagePack)
-        {
-            report(Rules.MissingMessagePack, [name, method]);
-            return;
-        }
-
-        if (MessageGraph.HasConverter(type) || MessageGraph.IsCollection(type))
+        if (model.Find(payload.Type.ToDisplayString(Symbols.Readable)) is not { } root)
         {
             return;
         }
 
-        if (!part.ByMessagePack)
+        var parts = new List<Part> { new(root, Member: null, IsStrict: true, MessageAttributes.HoldsOnlyMessagePackCSharp(root.Symbol)) };
+        var seen = new HashSet<Part>(parts);
+        for (var i = 0; i < parts.Count; i++)
         {
-            foreach (var member in MessageGraph.Members(type, byMessagePack: false).Select(static m => m.Member!).Where(MessageGraph.IsIgnoredByMessagePack))
+            CheckPart(parts[i], payload, report);
+
+            // A type without parts is checked for each member, so that each gets its diagnostic.
+            parts.AddRange(Next(parts[i]).Where(p => p.Type is not { Kind: MessageKind.Scalar, Losses.Count: 0, ExceedsShape: false } && seen.Add(p.Type.Parts.Any() ? p with { Member = null } : p)));
+        }
+    }
+
+    private static IEnumerable<Part> Next(Part part)
+    {
+        var type = part.Type;
+        var inner = part with { InMessagePackCSharp = part.InMessagePackCSharp || type.Kind == MessageKind.Attributed };
+        var isOwn = !FrameworkTypes.Contains(type.Symbol);
+        return new[] { type.Key, type.Element }.OfType<MessageType>().Select(t => inner with { Type = t, IsStrict = part.IsStrict && !isOwn })
+            .Concat(type.Members.Select(m => inner with
             {
-                report(Rules.IgnoreMemberWithoutEffect, [$"{type.Name}.{member.Name}", method, type.Name]);
+                Type = m.Type,
+                Member = isOwn ? m : part.Member,
+                IsStrict = part.IsStrict && !m.ExceedsShape && CollectionForm.ItemOf(type.Symbol) is null,
+            }))
+            .Concat(type.Cases.Select(c => inner with { Type = c.Type, IsStrict = false }));
+    }
+
+    private void CheckPart(Part part, Payload payload, Action<Diagnostic> report)
+    {
+        var type = part.Type;
+        var subject = part.Member?.Symbol ?? type.Symbol;
+        if (type.UnsupportedReason is { } reason)
+        {
+            Fail(MessageLoss.OfMember(subject, reason), Rules.UnserializableType, reason);
+        }
+        else if (type.NeedsShape)
+        {
+            CheckShape(part, payload, report);
+        }
+        else if (type.Kind == MessageKind.Attributed && !_hasMessagePack)
+        {
+            Fail(MessageLoss.OfMember(type.Symbol, "it needs the package RpcNet.Serialization.MessagePack"), Rules.MissingMessagePack, "");
+        }
+        else if (part.InMessagePackCSharp && type.Kind != MessageKind.Attributed)
+        {
+            if (type.Kind == MessageKind.Object ? !FrameworkTypes.Contains(type.Symbol) : type is { Kind: MessageKind.Scalar, ExceedsShape: true })
+            {
+                Warn(MessageLoss.OfMember(subject, $"MessagePack-CSharp writes the message, so '{type.Name}' needs [MessagePackObject] or a formatter"));
+            }
+        }
+        else if (_generated.IsMissed(type))
+        {
+            Warn(MessageLoss.OfMember(subject, $"another source generator writes members of '{type.Name}', which RpcNet's can't see. Move the type to another project"));
+        }
+        else
+        {
+            type.Losses.ForEach(l => Warn(FrameworkTypes.Contains(type.Symbol) && l.Rule.Id == Rules.LostMember.Id ? l with { Symbol = subject } : l));
+            _derived.Check(type, payload, report);
+            foreach (var member in type.Members.Where(static m => MessageAttributes.Find(m.Symbol, "MessagePack", "IgnoreMember") is not null))
+            {
+                Fail(new(Rules.HiddenMember, member.Symbol, "[IgnoreMember], but is sent"), Rules.IgnoreMemberWithoutEffect, type.Symbol.Name);
+            }
+
+            if (LacksOrder(part))
+            {
+                Warn(MessageLoss.OfMember(subject, $"the receiver doesn't know how to sort '{(type.Key ?? type.Element)!.Name}'. Implement IComparable<T>, or add [UseComparer]"));
             }
         }
 
-        var attribute = AttributeFor(part.ByMessagePack);
-
-        if (type.IsAbstract && type.TypeKind is TypeKind.Class or TypeKind.Interface && !MessageGraph.KnownDerivedTypes(type).Any())
+        void Warn(MessageLoss loss)
         {
-            report(Rules.UnserializableType, [place, method, $"'{name}' is abstract and has no [{attribute}] that names its derived types"]);
+            if (_reported.TryAdd($"{loss.Symbol.OriginalDefinition} {loss.Explanation}", true))
+            {
+                report(Diagnostic.Create(loss.Rule, Editable(loss.Symbol) ?? Editable(subject) ?? payload.Place, loss.Subject, loss.Explanation));
+            }
+        }
+
+        void Fail(MessageLoss loss, DiagnosticDescriptor error, string detail)
+        {
+            if (part.IsStrict)
+            {
+                report(Diagnostic.Create(error, payload.Place, loss.Subject, payload.Method, detail));
+            }
+            else
+            {
+                Warn(loss);
+            }
+        }
+    }
+
+    private static bool LacksOrder(Part part) =>
+        part.Type.Collection?.Comparison == KeyComparison.Sorted
+        && !Symbols.WithoutNullable((part.Type.Key ?? part.Type.Element)!.Symbol).AllInterfaces.Any(static i => i.Name == "IComparable")
+        && !(part.Member is { } member && member.Type == part.Type
+            && (member.Comparer is not null || member.IsFilled || (member.Parameter is null && Bodies.Initializer(member.Symbol) is not null)));
+
+    private void CheckShape(Part part, Payload payload, Action<Diagnostic> report)
+    {
+        var type = part.Type.Symbol;
+        if (part.InMessagePackCSharp || _shapes.Value.Contains(type) || (type is INamedTypeSymbol named && ShapeSource.IsShapeable(named)))
+        {
             return;
         }
 
-        foreach (var derived in _derived.Value[type.OriginalDefinition].Where(d => !d.IsAbstract && !IsKnown(d, type)))
+        if (part.Member is { } member)
         {
-            report(Rules.UnknownDerivedType, [derived.ToDisplayString(Symbols.Readable), name, method, attribute]);
+            if (!MessageType.Reach([model.Find(payload.Type.ToDisplayString(Symbols.Readable))!], static t => t.Parts)
+                .Any(t => t.Symbol is INamedTypeSymbol holder && ShapeSource.IsShapeable(holder) && MessageType.Reach([t], static p => p.Parts).Contains(part.Type)))
+            {
+                var loss = MessageLoss.OfMember(member.Symbol, $"'{part.Type.Name}' travels only with a shape. Add [GenerateShapeFor<{part.Type.Name}>] to a partial class");
+                report(Diagnostic.Create(loss.Rule, Editable(member.Symbol) ?? payload.Place, loss.Subject, loss.Explanation));
+            }
+        }
+        else if (type is INamedTypeSymbol own && !Symbols.IsGeneric(own) && Editable(own) is not null)
+        {
+            report(Diagnostic.Create(Rules.MissingShape, payload.Place, part.Type.Name, payload.Method));
+        }
+        else
+        {
+            report(Diagnostic.Create(Rules.MissingWitness, payload.Place, part.Type.Name, payload.Method));
         }
     }
 
-    private static string AttributeFor(bool byMessagePack) => byMessagePack ? "Union" : "DerivedTypeShape";
+    /// <summary>The compiler drops diagnostics in generated files.</summary>
+    private Location? Editable(ISymbol symbol) =>
+        MessageAttributes.Find(symbol as ITypeSymbol ?? symbol.ContainingType, "System.CodeDom.Compiler", "GeneratedCode") is null
+            ? symbol.Locations.FirstOrDefault(l => l.SourceTree is { } tree && compilation.ContainsSyntaxTree(tree) && !Bodies.IsGenerated(tree))
+            : null;
 
-    private static bool IsKnown(INamedTypeSymbol derived, INamedTypeSymbol type) =>
-        MessageGraph.KnownDerivedTypes(type).Any(k => SymbolEqualityComparer.Default.Equals(k.OriginalDefinition, derived.OriginalDefinition));
-
-    /// <summary>The assembly's classes, by each of their base classes and interfaces.</summary>
-    private static ILookup<ISymbol, INamedTypeSymbol> Derived(Compilation compilation)
-    {
-        return Symbols.Types(compilation.Assembly)
-            .Where(static t => t.TypeKind is TypeKind.Class or TypeKind.Struct)
-            .SelectMany(static t => Bases(t).Select(b => (Base: (ISymbol)b.OriginalDefinition, Type: t)))
-            .ToLookup(static p => p.Base, static p => p.Type, SymbolEqualityComparer.Default);
-
-        static IEnumerable<INamedTypeSymbol> Bases(INamedTypeSymbol type)
-        {
-            for (var b = type.BaseType; b is not null && !MessageGraph.IsOfTheFramework(b); b = b.BaseType)
-            {
-                yield return b;
-            }
-
-            foreach (var i in type.AllInterfaces.Where(static i => !MessageGraph.IsOfTheFramework(i)))
-            {
-                yield return i;
-            }
-        }
-    }
-
-    private static Dictionary<ISymbol, string> MessageTypesOf(IAssemblySymbol assembly)
-    {
-        var types = new Dictionary<ISymbol, string>(SymbolEqualityComparer.Default);
-        if (!assembly.Modules.SelectMany(static m => m.ReferencedAssemblies).Any(static r => r.Name == "RpcNet.Abstractions"))
-        {
-            return types;
-        }
-
-        var methods = Symbols.Types(assembly)
-            .Where(static t => t.TypeKind == TypeKind.Interface && Symbols.Attribute(t, Symbols.RpcService) is not null)
-            .SelectMany(static t => t.GetMembers().OfType<IMethodSymbol>());
-        foreach (var method in methods)
-        {
-            foreach (var part in method.Parameters.Select(static p => p.Type).Append(method.ReturnType).SelectMany(MessageGraph.Parts))
-            {
-                types[part.Type.OriginalDefinition] = method.Name;
-            }
-        }
-
-        return types;
-    }
+    /// <summary>A type at one place of a payload.</summary>
+    /// <param name="Type">The type.</param>
+    /// <param name="Member">The nearest member of the application that holds it.</param>
+    /// <param name="IsStrict">False where release 0.2 builds without an error, so that only warnings are allowed.</param>
+    /// <param name="InMessagePackCSharp">Whether MessagePack-CSharp writes what's around it.</param>
+    private sealed record Part(MessageType Type, MessageMember? Member, bool IsStrict, bool InMessagePackCSharp);
 }

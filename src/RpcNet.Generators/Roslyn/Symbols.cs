@@ -24,6 +24,16 @@ internal static class Symbols
             | SymbolDisplayMiscellaneousOptions.EscapeKeywordIdentifiers
             | SymbolDisplayMiscellaneousOptions.ExpandValueTuple);
 
+    /// <summary>A type as the runtime sees it, for generated code: without nullable annotations and names of tuple elements.</summary>
+    public static readonly SymbolDisplayFormat Runtime = Readable.WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Included);
+
+    /// <summary>The type arguments, after those of the containing types.</summary>
+    public static IEnumerable<ITypeSymbol> AllTypeArguments(INamedTypeSymbol? type) =>
+        type is null ? [] : AllTypeArguments(type.ContainingType).Concat(type.TypeArguments);
+
+    public static ITypeSymbol WithoutNullable(ITypeSymbol type) =>
+        type.OriginalDefinition.SpecialType == SpecialType.System_Nullable_T ? ((INamedTypeSymbol)type).TypeArguments[0] : type;
+
     public static string Escape(string identifier) =>
         SyntaxFacts.GetKeywordKind(identifier) == SyntaxKind.None ? identifier : "@" + identifier;
 

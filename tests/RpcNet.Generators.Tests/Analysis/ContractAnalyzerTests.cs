@@ -51,15 +51,17 @@ public sealed class ContractAnalyzerTests
 
     public static TheoryData<string, string, string> Payloads => new()
     {
-        { "ValueTask<Message> A();", "public record Message(int A);", "RPCNET010" },
-        { "ValueTask A(IAsyncEnumerable<Message> a);", "public class Message;", "RPCNET010" },
-        { "IAsyncEnumerable<Message> A();", "public struct Message;", "RPCNET010" },
+        { "ValueTask<Message> A();", "public record Message(int A);", "" },
+        { "ValueTask A(IAsyncEnumerable<Message> a);", "public class Message;", "" },
+        { "IAsyncEnumerable<Message> A();", "public struct Message;", "" },
         { "ValueTask<Message> A();", "[GenerateShape] public partial record Message(int A);", "" },
         { "ValueTask<Inner> A();", "[GenerateShape] public partial record Message(Inner A); public record Inner;", "" },
         { "ValueTask<List<Inner>> A();", "[GenerateShape] public partial record Message(List<Inner> A); public record Inner;", "" },
-        { "ValueTask<List<Message>> A();", "[GenerateShape] public partial record Message(int A);", "RPCNET011" },
-        { "ValueTask<DayOfWeek> A();", "", "RPCNET011" },
-        { "ValueTask<(int, string)> A();", "", "RPCNET011" },
+        { "ValueTask<List<Message>> A();", "[GenerateShape] public partial record Message(int A);", "" },
+        { "ValueTask<DayOfWeek> A();", "", "" },
+        { "ValueTask<Four> A();", "[System.Runtime.CompilerServices.InlineArray(4)] public struct Four { int _a; }", "RPCNET010" },
+        { "ValueTask<Four<int>> A();", "[System.Runtime.CompilerServices.InlineArray(4)] public struct Four<T> { T _a; }", "RPCNET011" },
+        { "ValueTask<(int, string)> A();", "", "" },
         { "ValueTask<(int A, string? B)> A();", "[GenerateShapeFor<(int, string)>] partial class Witness;", "" },
         { "ValueTask<DayOfWeek> A();", "[GenerateShapeFor(typeof(DayOfWeek))] partial class Witness;", "" },
     };
@@ -82,7 +84,7 @@ public sealed class ContractAnalyzerTests
         { "[GenerateShape] public partial record Message(IEnumerable<int> A, IReadOnlyDictionary<string, string> B, Uri C, Version D, (int, string) E);", "" },
         { "[GenerateShape] public partial record Message(int A) { [PropertyShape(Ignore = true)] public object? B { get; set; } }", "" },
         { "[GenerateShape] public partial record Message(int A) { [System.Runtime.Serialization.IgnoreDataMember] public object? B { get; set; } }", "" },
-        { "[GenerateShape] public partial record Message(int A) { public object B => A; private object? C { get; set; } internal object? D; }", "" },
+        { "[GenerateShape] public partial record Message(int A) { public object B => A; private object? C { get; set; } internal object? D; }", "RPCNET033,RPCNET033" },
         { "[GenerateShape] public partial class Message { public Message? Next { get; set; } public List<Message> All { get; } = []; }", "" },
         { "[GenerateShape, Nerdbank.MessagePack.MessagePackConverter(typeof(int))] public partial class Message { public object? A { get; set; } }", "" },
     };

@@ -63,46 +63,6 @@ public sealed class CodeFixTests
     public async Task WireName_Fixed_IsUnique(string id, string before, string after) => Assert.Equal(
         Usings + Contract(after), await FixAsync(new WireNameFix(), id, Contract(before)));
 
-    [Theory]
-    [InlineData("public record Message(int A);", "[GenerateShape]\npublic partial record Message(int A);")]
-    [InlineData("public readonly struct Message;", "[GenerateShape]\npublic readonly partial struct Message;")]
-    [InlineData(
-        "/// <summary>Doc.</summary>\npublic sealed partial class Message { }",
-        "/// <summary>Doc.</summary>\n[GenerateShape]\npublic sealed partial class Message { }")]
-    public async Task MissingShape_Fixed_IsAnnotatedAndPartial(string before, string after)
-    {
-        var contract = Contract("Task A(Message message);") + "\n\n";
-        Assert.Equal(
-            Usings + contract + after, await FixAsync(new GenerateShapeFix(), "RPCNET010", contract + before));
-    }
-
-    [Fact]
-    public async Task MissingShape_OfNestedType_MakesOuterTypesPartial()
-    {
-        const string Before = "public static class Outer\n{\n    public record Message(int A);\n}";
-        const string After = "public static partial class Outer\n{\n    [GenerateShape]\n    public partial record Message(int A);\n}";
-        var contract = Contract("Task A(Outer.Message message);") + "\n";
-        Assert.Equal(Usings + contract + After, await FixAsync(new GenerateShapeFix(), "RPCNET010", contract + Before));
-    }
-
-    [Fact]
-    public async Task MissingWitness_WithoutWitness_MakesOne()
-    {
-        var text = await FixAsync(
-            new ShapeWitnessFix(), "RPCNET011", "namespace Samples;\n\n" + Contract("Task A(List<int[]> a);"));
-        Assert.EndsWith(
-            "[GenerateShapeFor<List<int[]>>]\ninternal sealed partial class RpcShapeWitness;", text.TrimEnd(), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task MissingWitness_WithWitness_ExtendsIt()
-    {
-        const string Witness = "\n[GenerateShapeFor<List<byte>>]\npartial class Witness;";
-        var text = await FixAsync(new ShapeWitnessFix(), "RPCNET011", Contract("Task A((int X, string Y) a);") + Witness);
-        Assert.Contains("[GenerateShapeFor<List<byte>>]\n[GenerateShapeFor<", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("RpcShapeWitness", text, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task MisplacedRpcMethod_Fixed_IsGone()
     {

@@ -14,7 +14,9 @@ public sealed class GeneratedCodeTests
     {
         var files = GeneratorHarness.Generate(GeneratorHarness.Compile(GeneratorHarness.Parse(Sources.All[name])));
         var actual = new StringBuilder();
-        foreach (var (file, text) in files.OrderBy(f => f.Key, StringComparer.Ordinal))
+
+        // One snapshot shows what codecs look like. Other tests run them.
+        foreach (var (file, text) in files.Where(f => name == "FourKinds" || f.Key != "RpcNet.Messages.g.cs").OrderBy(f => f.Key, StringComparer.Ordinal))
         {
             actual.Append("==> ").Append(file).Append('\n').Append(text);
         }

@@ -48,7 +48,7 @@ public sealed class IncrementalTests
             .ToList();
 
         // Outputs for two contracts, for the shapes, and for the baseline.
-        Assert.Equal(7, reasons.Count);
+        Assert.Equal(8, reasons.Count);
         return reasons;
     }
 }

@@ -1,0 +1,154 @@
+using System.Globalization;
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Messages;
+using RpcNet.Generators.Roslyn;
+
+namespace RpcNet.Generators.Emit;
+
+/// <summary>Writes the file with a codec for every message type of a project.</summary>
+internal sealed class CodecWriter
+{
+    public const string Runtime = Names.Rpc + "Messages.";
+
+    private const string Codecs = Runtime + "MessageCodecs.";
+    private const string Generic = "global::System.Collections.Generic.";
+
+    private readonly CodeWriter _code = Names.StartFile();
+    private readonly AccessorWriter _accessors = new();
+    private readonly List<MessageType> _types;
+    private readonly Dictionary<MessageType, (string Type, string Codec)> _names = [];
+    private readonly HashSet<MessageType> _keys;
+    private readonly MessageModel _model;
+
+    private CodecWriter(MessageModel model)
+    {
+        _model = model;
+        _types = MessageType.Reach(model.Payloads.Where(t => model.Types.CanName(t.Symbol)), static t => t.Kind == MessageKind.Attributed ? [] : t.Parts);
+        _keys = [.. MessageType.Reach(_types.Where(static t => t.Collection?.Comparison == KeyComparison.Hashed).Select(static t => t.Key ?? t.Element!), static t => t.Parts)];
+        foreach (var type in _types)
+        {
+            _names[type] = (type.Symbol.ToDisplayString(Symbols.Runtime), $"{(type.Symbol is IArrayTypeSymbol ? "Array" : type.Symbol.Name)}_{_names.Count}");
+        }
+    }
+
+    /// <summary>Returns null if the project's contracts send nothing.</summary>
+    public static string? Write(MessageModel model) => model.Payloads.Count == 0 ? null : new CodecWriter(model).WriteFile();
+
+    public string TypeOf(MessageType type) => _names[type].Type;
+
+    /// <summary>The property that has the type's codec.</summary>
+    public string CodecOf(MessageType type) => _names[type].Codec;
+
+    public string ItemOf(MessageType collection) =>
+        collection.Key is null ? TypeOf(collection.Element!) : $"{Generic}KeyValuePair<{TypeOf(collection.Key)}, {TypeOf(collection.Element!)}>";
+
+    public string CollectionCodecOf(MessageType type) => $"{Runtime}CollectionCodec<{TypeOf(type)}, {ItemOf(type)}>";
+
+    public string CreateCollection(MessageType type, string comparer)
+    {
+        MessageType[] parts = type.Key is null ? [type.Element!] : [type.Key, type.Element!];
+        var arguments = string.Join(", ", parts.Select(TypeOf));
+        var comparison = type.Collection!.Comparison switch
+        {
+            KeyComparison.Hashed => $"{Generic}IEqualityComparer<{TypeOf(parts[0])}>",
+            KeyComparison.Sorted => $"{Generic}IComparer<{TypeOf(parts[0])}>",
+            _ => "object",
+        };
+        return $"{Codecs}{type.Kind}<{TypeOf(type)}, {arguments}, {comparison}>({string.Join(", ", parts.Select(Lazy))}, "
+            + $"static (items, comparer) => {type.Collection.Create.Replace("$T", TypeOf(type)).Replace("$A", arguments)}, ({comparison}){comparer})";
+    }
+
+    private string WriteFile()
+    {
+        _code.Line("#nullable disable");
+        _code.Line(Names.GeneratedCode);
+        _code.Open("file static class RpcMessageCodecs");
+        WriteRegistration();
+        foreach (var type in _types)
+        {
+            var declared = type.Collection is { IsMutable: true } or { Comparison: not KeyComparison.None } ? CollectionCodecOf(type) : $"{Runtime}MessageCodec<{TypeOf(type)}>";
+            _code.Line();
+            _code.Line(GeneratedTypes.Mark(type));
+            _code.Line($"private static {declared} _{CodecOf(type)};");
+            _code.Line($"private static {declared} {CodecOf(type)} => _{CodecOf(type)} ?? Create{CodecOf(type)}();");
+            _code.Line($"private static {declared} Create{CodecOf(type)}() => _{CodecOf(type)} = {Create(type)};");
+            if (type is { Kind: MessageKind.Object, Symbol.IsAbstract: false })
+            {
+                new ObjectWriter(_code, this, _accessors, type).Write(_model.Types, isKey: _keys.Contains(type));
+            }
+        }
+
+        _accessors.WriteClasses(_code);
+        _code.Close();
+        return _code.ToString();
+    }
+
+    private void WriteRegistration()
+    {
+        var holders = _types.SelectMany(static t => t.Parts.Select(p => (Part: p, Holder: t))).ToLookup(static p => p.Part, static p => p.Holder);
+        var exceeding = new HashSet<MessageType>(MessageType.Reach(_types.Where(static t => t.ExceedsShape), t => holders[t]));
+        _code.Line(Names.ModuleInitializer);
+        _code.Line($"internal static void Register() => {Codecs}Register(Find);");
+        _code.Line();
+        _code.Open($"private static {Runtime}MessageCodec Find(global::System.Type type)");
+        foreach (var type in _types.Where(t => _model.Find(t.Name) == t && !IsLeftToMessagePackCSharp(t)))
+        {
+            _code.Line($"if (type == typeof({TypeOf(type)})) return {(exceeding.Contains(type) ? $"{Codecs}ExceedingShape({CodecOf(type)})" : CodecOf(type))};");
+        }
+
+        _code.Line("return null;");
+        _code.Close();
+    }
+
+    /// <summary>MessagePack-CSharp writes its own types, and containers of them for which it has another format or the only one.</summary>
+    private static bool IsLeftToMessagePackCSharp(MessageType type)
+    {
+        return MessageAttributes.HoldsOnlyMessagePackCSharp(type.Symbol) && (type.Kind == MessageKind.Attributed || Differs(type));
+
+        static bool Differs(MessageType part) => part.Kind != MessageKind.Attributed
+            && (part is { Kind: MessageKind.Opaque } or { Symbol: { Name: "KeyValuePair" or "ConcurrentBag" } or IArrayTypeSymbol { Rank: > 1 } } || part.Parts.Any(Differs));
+    }
+
+    private string Lazy(MessageType type) => $"static () => {CodecOf(type)}";
+
+    private string Create(MessageType type)
+    {
+        var name = TypeOf(type);
+        var converter = type.Converter?.ToDisplayString(Symbols.Runtime);
+        return type.Kind switch
+        {
+            MessageKind.Scalar when FrameworkTypes.IsJson(type.Name) => $"{Codecs}Json<{name}>()",
+            MessageKind.Scalar when FrameworkTypes.IsText(type.Name) => $"{Codecs}Text<{name}>({name}.Parse)",
+            MessageKind.Enum => $"{Codecs}Enum<{name}, {TypeOf(type.Element!)}>(static () => new() {{ {EnumNames(type)} }})",
+            MessageKind.Nullable => $"{Codecs}Nullable({CodecOf(type.Element!)})",
+            MessageKind.List when type.Symbol is IArrayTypeSymbol { Rank: > 1 } => $"{Codecs}Grid<{name}, {ItemOf(type)}>({Lazy(type.Element!)})",
+            MessageKind.List when IsVector(type) => $"{Codecs}ByLibrary({CreateCollection(type, "null")})",
+            MessageKind.List or MessageKind.Dictionary => CreateCollection(type, "null"),
+            MessageKind.Surrogate => $"{Codecs}Surrogate<{name}, {TypeOf(type.Element!)}>(new {converter}(), {Lazy(type.Element!)})",
+            MessageKind.Converted => $"{Codecs}Converted<{name}>(typeof({converter}))",
+            MessageKind.Object => CreateObject(type),
+            _ => $"{Codecs}{type.Kind}<{name}>()",
+        };
+    }
+
+    private string CreateObject(MessageType type)
+    {
+        var own = type.Symbol.IsAbstract ? "null" : $"new {CodecOf(type)}Codec()";
+        var cases = type.Cases.Where(c => c.Type != type || !type.Symbol.IsAbstract)
+            .Select(c => FormattableString.Invariant($".Add({(c.Type == type ? own : CodecOf(c.Type))}, {Names.Literal(c.Name)}, {c.Tag ?? -1})"));
+        var codec = type.Cases.Count == 0 ? own : $"new {Runtime}UnionCodec<{TypeOf(type)}>({own}){string.Concat(cases)}";
+        var needsLibrary = type.Members.Any(static m => ObjectParser.IsUnusedData(m.Symbol))
+            || type.Symbol.AllInterfaces.Any(static i => Symbols.Is(i, MessageAttributes.Nerdbank, "IMessagePackSerializationCallbacks"));
+        return needsLibrary ? $"{Codecs}ByLibrary({codec})" : codec;
+    }
+
+    private static bool IsVector(MessageType type) =>
+        type.Symbol is IArrayTypeSymbol or { Name: "Memory" or "ReadOnlyMemory" } && FrameworkTypes.Contains(type.Symbol)
+        && type.Element!.Symbol.SpecialType is SpecialType.System_Single or SpecialType.System_Double or SpecialType.System_Boolean;
+
+    private static string EnumNames(MessageType type) => string.Join(", ", type.Symbol.GetMembers().OfType<IFieldSymbol>().Where(static f => f.HasConstantValue).Select(static f =>
+    {
+        var name = MessageAttributes.Find(f, "PolyType", "EnumMemberShape").Named("Name") ?? MessageAttributes.Find(f, MessageAttributes.DataContracts, "EnumMember").Named("Value");
+        return $"[{Names.Literal(name as string ?? f.Name)}] = {Convert.ToString(f.ConstantValue, CultureInfo.InvariantCulture)}";
+    }));
+}

@@ -1,0 +1,234 @@
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Contracts;
+using RpcNet.Generators.Messages;
+using RpcNet.Generators.Roslyn;
+
+namespace RpcNet.Generators.Emit;
+
+/// <summary>Writes the codec of one class, struct or tuple.</summary>
+internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, AccessorWriter accessors, MessageType type)
+{
+    private const string Runtime = CodecWriter.Runtime;
+
+    private readonly string _name = codecs.TypeOf(type);
+    private readonly List<MessageMember> _members = [.. type.Members.OrderBy(static m => m is { Getter: null, Key: null })];
+
+    private IEnumerable<int> Indexes => Enumerable.Range(0, _members.Count);
+
+    public void Write(TypeTable types, bool isKey)
+    {
+        var layout = _members.Select(m => FormattableString.Invariant($"({Names.Literal(m.Name)}, {m.Key ?? -1}, {Traits(m)})"));
+        code.Open($"private sealed class {codecs.CodecOf(type)}Codec() : {Runtime}ObjectCodec<{_name}>({string.Join(", ", layout)})");
+        foreach (var i in Indexes.Where(HasComparer))
+        {
+            var collection = _members[i].ReadType;
+            code.Line($"private static readonly {codecs.CollectionCodecOf(collection)} Member{i} = {codecs.CreateCollection(collection, Comparer(_members[i].Comparer!))};");
+        }
+
+        WriteWriter();
+        WriteReader(types);
+        WriteShape(types);
+        if (isKey && HasGeneratedEquals())
+        {
+            WriteHash();
+        }
+
+        code.Close();
+    }
+
+    private void WriteWriter()
+    {
+        code.Open($"protected override void WriteMembers(ref {Runtime}MessageWriter writer, ref {Runtime}MemberCursor members, {_name} value)");
+        foreach (var member in _members.Where(static m => m.Getter is not null || m.Key is not null))
+        {
+            var write = member.Getter is null ? ""
+                : IsDirect(member.Type) ? $" writer.Write({accessors.Get(member.Getter)});"
+                : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {accessors.Get(member.Getter)});";
+            code.Line("writer.Next(ref members);" + write);
+        }
+
+        code.Close();
+    }
+
+    private void WriteReader(TypeTable types)
+    {
+        code.Open($"protected override {_name} ReadMembers(ref {Runtime}MessageReader reader, ref {Runtime}MemberCursor members)");
+        foreach (var i in Indexes)
+        {
+            code.Line($"{(TakesItems(i) ? $"{Runtime}MessageItems<{codecs.ItemOf(_members[i].ReadType)}>" : ReadType(i))} m{i} = {Default(_members[i].Parameter)};");
+        }
+
+        code.Open("while (true)");
+        code.Open("switch (members.Next(ref reader))");
+        foreach (var i in Indexes)
+        {
+            var read = IsDirect(_members[i].ReadType) ? $"reader.Read{_members[i].ReadType.Symbol.Name}()" : $"{Reader(i)}.{(TakesItems(i) ? "ReadItems" : "Read")}(ref reader)";
+            code.Line($"case {i}: m{i} = {read}; continue;");
+        }
+
+        code.Line("default: break;");
+        code.Close();
+        code.Line("break;");
+        code.Close();
+        code.Line($"var value = {Construct(types, static i => $"m{i}")};");
+        foreach (var i in Indexes.Where(IsAssigned).OrderByDescending(i => _members[i].HasSetterBody).ThenByDescending(i => _members[i].IsFilled))
+        {
+            code.Line($"if (members.Has({i})) {Assign(i, $"m{i}")}");
+        }
+
+        code.Line("return value;");
+        code.Close();
+    }
+
+    private void WriteShape(TypeTable types)
+    {
+        code.Line($"protected override {_name} Create(object[] members) => {Construct(types, i => $"({ReadType(i)})members[{i}]")};");
+        code.Open($"protected override object GetMember({_name} value, int index)");
+        foreach (var i in Indexes.Where(i => _members[i].Getter is not null))
+        {
+            code.Line($"if (index == {i}) return {accessors.Get(_members[i].Getter!)};");
+        }
+
+        code.Line("return null;");
+        code.Close();
+        code.Open($"protected override void SetMember(ref {_name} value, int index, object member)");
+        foreach (var i in Indexes.Where(IsAssigned))
+        {
+            var member = $"({ReadType(i)})member";
+            code.Line($"if (index == {i}) {Assign(i, TakesItems(i) ? $"{Reader(i)}.ItemsOf({member})" : member)}");
+        }
+
+        code.Close();
+        code.Open($"protected override void Describe({Runtime}ObjectShape<{_name}> shape)");
+        foreach (var i in Indexes)
+        {
+            var attributes = string.Concat(Attributes(i).Select(static a => ", new global::" + a));
+            code.Line($"shape.Add<{codecs.TypeOf(_members[i].Type)}, {ReadType(i)}>("
+                + $"{codecs.CodecOf(_members[i].Type)}, {codecs.CodecOf(_members[i].ReadType)}, {Default(_members[i].Parameter)}{attributes});");
+        }
+
+        code.Close();
+    }
+
+    private void WriteHash()
+    {
+        var parts = _members.Where(m => m.Getter is not null && (m.Symbol is not IPropertySymbol p || Storage.IsAutomatic(p.GetMethod) || FrameworkTypes.Contains(type.Symbol)))
+            .Select(m => $"{codecs.CodecOf(m.Type)}.Hash({accessors.Get(m.Getter!)})")
+            .ToList();
+        if (parts.Count == _members.Count)
+        {
+            var hash = parts.Aggregate("0", static (all, next) => $"Combine({all}, {next})");
+            code.Line($"public override int Hash({_name} value) => {(type.Symbol.IsValueType ? "" : "value is null ? 0 : ")}{hash};");
+        }
+    }
+
+    /// <summary>Whether two values are equal exactly if their fields are, so that the fields can be hashed.</summary>
+    private bool HasGeneratedEquals() => type.IsTuple
+        || ((type.Symbol.IsValueType || type.Symbol.IsRecord) && Storage.Hierarchy(type.Symbol).Where(static t => t.SpecialType == SpecialType.None)
+            .SelectMany(static t => t.GetMembers()).Where(static m => m.Name.EndsWith("Equals", StringComparison.Ordinal)).All(MessageAttributes.IsCompilerGenerated));
+
+    private string Construct(TypeTable types, Func<int, string> member)
+    {
+        if (type.IsTuple)
+        {
+            return Tuple((INamedTypeSymbol)type.Symbol, 0);
+        }
+
+        if (type.Constructor is not { } constructor)
+        {
+            return type.Symbol.IsValueType ? $"default({_name})" : $"({_name})global::System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(typeof({_name}))";
+        }
+
+        // The casts choose the overload.
+        var arguments = constructor.Parameters.Select(p => $"({p.Type.ToDisplayString(Symbols.Runtime)})("
+            + (_members.FindIndex(m => SymbolEqualityComparer.Default.Equals(m.Parameter, p)) is >= 0 and var i ? member(i) : Default(p)) + ")");
+        var isDirect = types.CanUse(constructor) && constructor.Parameters.All(static p => p.RefKind == RefKind.None)
+            && !Storage.Members(constructor.ContainingType).Any(Storage.IsRequired);
+        return $"{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
+
+        string Tuple(INamedTypeSymbol tuple, int first) => $"new {tuple.ToDisplayString(Symbols.Runtime)}("
+            + string.Join(", ", tuple.TypeArguments.Select((_, i) => i == 7 && ObjectParser.Rest(tuple) is { } rest ? Tuple(rest, first + i) : member(first + i))) + ")";
+    }
+
+    private string Assign(int index, string value)
+    {
+        var member = _members[index];
+        if (!TakesItems(index))
+        {
+            return accessors.Set(member.Setter!, value) + ";";
+        }
+
+        var arguments = $"({value}, {accessors.Get(member.Getter!)})";
+        var replace = member.Setter is null ? null : accessors.Set(member.Setter, $"{Reader(index)}.Create{arguments}") + ";";
+        return !member.IsFilled ? replace! : replace is null ? $"{Reader(index)}.Fill{arguments};" : $"{{ if (!{Reader(index)}.Fill{arguments}) {replace} }}";
+    }
+
+    private bool IsAssigned(int index) => _members[index] is { Setter: not null } or { IsFilled: true };
+
+    /// <summary>Whether the collection is made after the object, because the initial value or its comparer is needed.</summary>
+    private bool TakesItems(int index) => _members[index] is { IsFilled: true }
+        or { Parameter: null, Setter: not null, Getter: not null, IsStored: true, Type.Collection.Comparison: not KeyComparison.None };
+
+    private bool HasComparer(int index) => _members[index] is { Comparer: not null, ReadType.Collection.Comparison: not KeyComparison.None };
+
+    private string Reader(int index) => HasComparer(index) ? $"Member{index}" : codecs.CodecOf(_members[index].ReadType);
+
+    private string ReadType(int index) => codecs.TypeOf(_members[index].ReadType);
+
+    private static bool IsDirect(MessageType member) => member is { Kind: MessageKind.Scalar, Name: "string" or "int" or "long" or "double" or "bool" };
+
+    private static string Default(IParameterSymbol? parameter) => (parameter is null ? null : DefaultValue.Of(parameter)) ?? "default";
+
+    private static string Comparer(AttributeData attribute)
+    {
+        var source = (ITypeSymbol)attribute.Argument(0)!;
+        var name = source.ToDisplayString(Symbols.Runtime);
+        return "(object)" + (attribute.Argument(1) is not string member ? $"new {name}()"
+            : Storage.Hierarchy(source).SelectMany(t => t.GetMembers(member)).Any(static m => m.IsStatic) ? $"{name}.{member}"
+            : $"new {name}().{member}");
+    }
+
+    private IEnumerable<string> Attributes(int index)
+    {
+        var member = _members[index];
+        if (member.Type is { Kind: MessageKind.Converted, Converter: { } converter }
+            && (Converters.Named(member.Symbol, member.Type.Symbol) ?? Converters.Named(member.Parameter, member.Type.Symbol)) is not null)
+        {
+            yield return $"Nerdbank.MessagePack.MessagePackConverterAttribute(typeof({converter.ToDisplayString(Symbols.Runtime)}))";
+        }
+
+        if (HasComparer(index))
+        {
+            var property = member.Comparer.Argument(1) is string name ? ", " + Names.Literal(name) : "";
+            yield return $"Nerdbank.MessagePack.UseComparerAttribute(typeof({((ITypeSymbol)member.Comparer.Argument(0)!).ToDisplayString(Symbols.Runtime)}){property})";
+        }
+
+        if (MessageAttributes.Find(member.Symbol, "PolyType", "PropertyShape").Named("Name") is not null)
+        {
+            yield return $"PolyType.PropertyShapeAttribute {{ Name = {Names.Literal(member.Name)} }}";
+        }
+
+        if (MessageAttributes.Find(member.Symbol, "System.ComponentModel", "DefaultValue") is { ConstructorArguments: { Length: 1 } constants } attribute
+            && attribute.Argument(0) is not (null or ITypeSymbol) and var constant)
+        {
+            yield return $"System.ComponentModel.DefaultValueAttribute((object)({constants[0].Type!.ToDisplayString(Symbols.Runtime)})({DefaultValue.Literal(constant)}))";
+        }
+    }
+
+    private string Traits(MessageMember member)
+    {
+        var isNotNullable = !type.IsTuple && Symbols.IsNonNullable(Storage.TypeOf(member.Symbol.OriginalDefinition));
+        string?[] traits =
+        [
+            member.IsRequired ? "Required" : null,
+            member.RefusesNull ? "RefusesNull" : null,
+            isNotNullable ? "NotNullable" : null,
+            member.Parameter is not null || type.IsTuple ? "Parameter" : null,
+            member.Getter is null ? "NotWritten" : null,
+            member.HasSetterBody ? "SetFirst" : null,
+            member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
+                && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,
+        ];
+        return string.Join(" | ", traits.OfType<string>().DefaultIfEmpty("None").Select(static t => $"{Runtime}MemberTraits.{t}"));
+    }
+}

@@ -1,0 +1,139 @@
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Diagnostics;
+using RpcNet.Generators.Roslyn;
+
+namespace RpcNet.Generators.Messages;
+
+/// <summary>Finds the members and the constructor of a class, struct or tuple.</summary>
+internal sealed class ObjectParser(TypeTable types, MessageType type)
+{
+    private readonly INamedTypeSymbol _symbol = (INamedTypeSymbol)type.Symbol;
+
+    public void ParseTuple()
+    {
+        type.IsTuple = true;
+        var path = "";
+        for (var tuple = _symbol; tuple is not null; tuple = Rest(tuple), path += "Rest.")
+        {
+            for (var i = 0; i < (Rest(tuple) is null ? tuple.Arity : 7); i++)
+            {
+                var slot = new Slot(_symbol, i == 7 ? path + "Rest" : $"{path}Item{i + 1}", tuple.TypeArguments[i], IsField: true, IsDirect: true);
+                type.Members.Add(new MessageMember(_symbol, $"Item{type.Members.Count + 1}", types.Get(slot.DeclaredType))
+                {
+                    Key = type.Members.Count,
+                    Getter = slot,
+                    IsStored = true,
+                    IsRequired = _symbol.IsReferenceType,
+                });
+            }
+        }
+    }
+
+    /// <summary>The tuple that holds the elements after the seventh.</summary>
+    public static INamedTypeSymbol? Rest(INamedTypeSymbol tuple) =>
+        tuple.Arity == 8 && tuple.TypeArguments[7] is INamedTypeSymbol rest && FrameworkTypes.IsTuple(rest) ? rest : null;
+
+    public void Parse()
+    {
+        var candidates = Storage.Members(_symbol)
+            .Where(m => (MemberParser.IsOpen(m, m) || IsUnusedData(m)) && m.CanBeReferencedByName && !MessageAttributes.IsLeftOut(m) && types.CanName(Storage.TypeOf(m)))
+            .OrderBy(static m => MessageAttributes.Policy(m).Named("Order") as int? ?? 0)
+            .ToList();
+        var constructors = new Constructors(
+            types.Compilation, _symbol, candidates.FindAll(static m => m is not IPropertySymbol p || MemberParser.IsOpen(Storage.Getter(p), p)));
+        type.Constructor = constructors.Choose();
+        var parameters = (type.Constructor?.Parameters ?? []).ToLookup(constructors.MemberOf, SymbolEqualityComparer.Default);
+        var parser = new MemberParser(types, type);
+        type.Members.AddRange(candidates.Select(m => parser.Parse(m, parameters[m].FirstOrDefault())).OfType<MessageMember>());
+
+        RemoveViews();
+        SetRequirements();
+        StateCheck.Object(type);
+        CheckHiddenMembers();
+        CheckNamesAndKeys();
+        type.ExceedsShape |= type.Members.Any(static m => m.ExceedsShape || m.IsFilled)
+            || (type.Constructor is { } chosen ? chosen.DeclaredAccessibility != Accessibility.Public && !Constructors.IsMarked(chosen) : _symbol.IsReferenceType || _symbol.InstanceConstructors.Length > 1);
+    }
+
+    /// <summary>Whether the member is the one in which Nerdbank.MessagePack keeps members that it doesn't know.</summary>
+    public static bool IsUnusedData(ISymbol member) =>
+        member is not ITypeSymbol && Symbols.Is(Storage.TypeOf(member), MessageAttributes.Nerdbank, "UnusedDataPacket");
+
+    /// <summary>A field that two properties show travels once.</summary>
+    private void RemoveViews()
+    {
+        var sent = new HashSet<ISymbol>(type.Members.Where(static m => !m.ExceedsShape).SelectMany(static m => m.Fields), SymbolEqualityComparer.Default);
+        type.Members.RemoveAll(m => m is { ExceedsShape: true, Fields.Count: 1 } && !sent.Add(m.Fields[0]));
+    }
+
+    /// <summary>Refuses what Nerdbank.MessagePack refuses. It checks for null only in types that can't be created empty.</summary>
+    private void SetRequirements()
+    {
+        const string Analysis = "System.Diagnostics.CodeAnalysis";
+        var setsRequired = MessageAttributes.Find(type.Constructor, Analysis, "SetsRequiredMembers") is not null;
+        var members = type.Members.FindAll(static m => m.Parameter is not null || m is { ExceedsShape: false, IsFilled: false });
+        foreach (var member in members)
+        {
+            member.IsRequired = MessageAttributes.Find(member.Parameter, "PolyType", "ParameterShape").Named("IsRequired") as bool?
+                ?? MessageAttributes.Policy(member.Symbol).Named("IsRequired") as bool?
+                ?? (member.Parameter is { } parameter ? !parameter.HasExplicitDefaultValue : Storage.IsRequired(member.Symbol) && !setsRequired);
+        }
+
+        if (members.Any(static m => m.IsRequired || m.Parameter is not null || m.Symbol is IPropertySymbol { SetMethod.IsInitOnly: true }))
+        {
+            foreach (var member in members)
+            {
+                // The declaration decides, because Page<string> and Page<string?> are one type at run time.
+                var declared = member.Parameter?.OriginalDefinition.Type ?? Storage.TypeOf(member.Symbol.OriginalDefinition);
+                ISymbol?[] marked = [member.Parameter, member.Symbol, Storage.Setter(member.Symbol as IPropertySymbol)?.Parameters.Last()];
+                member.RefusesNull = Symbols.IsNonNullable(declared) && declared.TypeKind != TypeKind.TypeParameter
+                    && Storage.TypeOf(member.Symbol.OriginalDefinition).NullableAnnotation != NullableAnnotation.Annotated
+                    && marked.All(static s => MessageAttributes.Find(s, Analysis, "AllowNull") is null);
+            }
+        }
+    }
+
+    private void CheckHiddenMembers()
+    {
+        foreach (var member in type.Members.Where(static m => MessageAttributes.Policy(m.Symbol) is null).ToList())
+        {
+            if (member.Fields.Prepend(member.Symbol).Select(MessageAttributes.HiddenBy).FirstOrDefault(static a => a is not null) is not { } attribute)
+            {
+                continue;
+            }
+
+            // What 0.2 sends is still sent, and nothing else that may be a secret.
+            if (member.ExceedsShape)
+            {
+                type.Members.Remove(member);
+                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}] and isn't sent"));
+            }
+            else if (attribute != "IgnoreMember")
+            {
+                type.Losses.Add(new(Rules.HiddenMember, member.Symbol, $"[{attribute}], but is sent"));
+            }
+        }
+    }
+
+    private void CheckNamesAndKeys()
+    {
+        var hasKeys = type.Members.Any(static m => m.Key is not null);
+        var taken = new HashSet<object>();
+        foreach (var member in type.Members.Where(static m => !IsUnusedData(m.Symbol)).OrderBy(static m => m.ExceedsShape).ToList())
+        {
+            var problem = hasKeys && member.Key is null or < 0 ? "the other members have a [Key]. Give it one, or add [IgnoreDataMember] to leave it out"
+                : !taken.Add(member.Key ?? (object)member.Name) ? "another member has the same name or key on the wire. Change one of them"
+                : null;
+            if (problem is not null)
+            {
+                type.Members.Remove(member);
+                type.Losses.Add(MessageLoss.OfMember(member.Symbol, problem));
+            }
+        }
+
+        if (hasKeys)
+        {
+            type.Members.Sort(static (a, b) => Nullable.Compare(a.Key, b.Key));
+        }
+    }
+}

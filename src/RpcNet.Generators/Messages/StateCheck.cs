@@ -1,0 +1,116 @@
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Roslyn;
+
+namespace RpcNet.Generators.Messages;
+
+/// <summary>Keeps the rule that every field of a message travels, is left out by its author, or is reported.</summary>
+internal static class StateCheck
+{
+    public static void Object(MessageType type)
+    {
+        var rest = Remaining(type).ToList();
+        Report(type, rest, "no public member carries it. " + MessageLoss.Decide);
+        var isVisible = CheckVisible(type);
+        if (isVisible && rest.Count == 0)
+        {
+            // Other members carry all state, so a collection without a field is computed from them, or shared.
+            foreach (var member in type.Members.Where(static m => m is { IsFilled: true, Setter: null }))
+            {
+                member.IsFilled = false;
+            }
+        }
+
+        if (type is { Constructor: null, Symbol.IsReferenceType: true, Losses.Count: 0 }
+            && rest.Any(static f => !IsEvent(f) && (f.IsReadOnly && f.Name[0] != '<' || Bodies.Initializer(Storage.Declaration(f)) is not null)))
+        {
+            type.Losses.Add(MessageLoss.OfMember(
+                type.Symbol, "no constructor fits its members, so those that don't travel aren't initialized. Add a constructor without parameters, which may be private"));
+        }
+    }
+
+    public static void Collection(MessageType type)
+    {
+        var fields = Storage.Fields(type.Symbol).ToList();
+        var item = CollectionForm.ItemOf(type.Symbol);
+        var inherits = Storage.Hierarchy(type.Symbol).Any(static t => FrameworkTypes.Contains(t) && CollectionForm.ItemOf(t) is not null);
+        var items = inherits ? null : fields.Find(f =>
+            !f.Type.Name.EndsWith("Stack", StringComparison.Ordinal)
+            && (SymbolEqualityComparer.Default.Equals(CollectionForm.ItemOf(f.Type), item) || SymbolEqualityComparer.Default.Equals(CollectionForm.Of(f.Type)?.Element, item)));
+        Report(
+            type,
+            fields.Where(f => !SymbolEqualityComparer.Default.Equals(f, items)),
+            "only the items of a collection travel. Send a class that holds the items and this member, or add [IgnoreDataMember] to leave it out");
+        if (Storage.Members((INamedTypeSymbol)type.Symbol).OfType<IPropertySymbol>()
+            .FirstOrDefault(static p => !FrameworkTypes.Contains(p.ContainingType) && Storage.IsStripped(p.ContainingType) && Storage.IsAutomatic(p.GetMethod)) is { } extra)
+        {
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"only its items travel, without '{extra.Name}'"));
+        }
+    }
+
+    public static void Attributed(MessageType type) => Report(
+        type,
+        Remaining(type).Where(static f => MessageAttributes.HiddenBy(Storage.Declaration(f)) != "IgnoreMember"),
+        "MessagePack-CSharp can't set it. Give it a [Key] and a public setter or constructor parameter, or add [IgnoreMember] to leave it out");
+
+    private static IEnumerable<IFieldSymbol> Remaining(MessageType type)
+    {
+        var carried = new HashSet<ISymbol?>(type.Members.SelectMany(static m => m.Fields), SymbolEqualityComparer.Default);
+        foreach (var member in type.Members.Where(static m => m.Getter is not null))
+        {
+            for (var p = (member.Symbol as IPropertySymbol)?.OverriddenProperty; p is not null; p = p.OverriddenProperty)
+            {
+                carried.Add(Storage.Exposed(p));
+            }
+        }
+
+        return Storage.Fields(type.Symbol).Where(f => !carried.Contains(f));
+    }
+
+    private static void Report(MessageType type, IEnumerable<IFieldSymbol> fields, string explanation)
+    {
+        var lost = fields.Where(f => !IsEvent(f) && !IsLock(f) && !IsLeftOut(type, f)).ToList();
+        type.Losses.AddRange(lost.Where(static f => Storage.HasSource(f.ContainingType)).Select(f => MessageLoss.OfMember(Storage.Declaration(f), explanation)));
+        if (lost.FindAll(static f => !Storage.HasSource(f.ContainingType)) is { Count: > 0 } foreign)
+        {
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
+        }
+    }
+
+    /// <summary>Reports a type whose fields the compiler can't see, unless it's plain data.</summary>
+    private static bool CheckVisible(MessageType type)
+    {
+        foreach (var part in Storage.Hierarchy(type.Symbol))
+        {
+            var reason = FrameworkTypes.Contains(part) ? FrameworkTypes.IsTransparent(part) ? null : $"its base class '{part.Name}' may have private state"
+                : part.IsReferenceType && Storage.IsStripped(part) && part.GetMembers().FirstOrDefault(MayUsePrivateState) is { } member
+                    ? $"'{member.Name}' may use private state, which the reference assembly of {part.ContainingAssembly.Name} doesn't show"
+                : null;
+            if (reason is not null)
+            {
+                type.Losses.Add(MessageLoss.OfType(type.Symbol, reason));
+                return false;
+            }
+        }
+
+        return true;
+
+        bool MayUsePrivateState(ISymbol member) => !member.IsStatic && !member.IsAbstract && !MessageAttributes.IsCompilerGenerated(member) && member switch
+        {
+            IPropertySymbol => !MessageAttributes.IsLeftOut(member) && !type.Members.Any(m => m.Symbol.Name == member.Name && m.Getter is not null),
+            IMethodSymbol method => method is { MethodKind: MethodKind.Ordinary, IsOverride: false, Name: not ("Equals" or "Validate" or "CompareTo") },
+            _ => false,
+        };
+    }
+
+    private static bool IsLeftOut(MessageType type, IFieldSymbol field) =>
+        Storage.Declaration(field) is var declaration
+        && (MessageAttributes.IsLeftOut(declaration)
+            || (declaration.DeclaredAccessibility != Accessibility.Public && (MessageAttributes.HiddenBy(declaration) ?? MessageAttributes.HiddenBy(field)) is not null)
+            || Storage.Members((INamedTypeSymbol)type.Symbol).OfType<IPropertySymbol>().Any(p =>
+                (MessageAttributes.IsLeftOut(p) || MessageAttributes.HiddenBy(p) == "IgnoreMember") && SymbolEqualityComparer.Default.Equals(Storage.Exposed(p), field)));
+
+    private static bool IsEvent(IFieldSymbol field) => field.ContainingType.GetMembers(field.Name).Any(static m => m is IEventSymbol);
+
+    private static bool IsLock(IFieldSymbol field) => Symbols.Is(field.Type, "System.Threading", "Lock")
+        || (field is { IsReadOnly: true, Type.SpecialType: SpecialType.System_Object } && Bodies.Initializer(field)?.ToString() is "new()" or "new object()");
+}

@@ -1,0 +1,53 @@
+using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Roslyn;
+
+namespace RpcNet.Generators.Messages;
+
+/// <summary>Gives each type one <see cref="MessageType"/>, and knows what generated code can refer to.</summary>
+internal sealed class TypeTable(Compilation compilation)
+{
+    private readonly Dictionary<ISymbol, MessageType> _bySymbol = new(SymbolEqualityComparer.Default);
+    private readonly Dictionary<string, MessageType> _byName = new(StringComparer.Ordinal);
+
+    public Compilation Compilation => compilation;
+
+    /// <summary>The types in the order in which they were found.</summary>
+    public List<MessageType> All { get; } = [];
+
+    /// <summary>The type of one member that names its own converter.</summary>
+    public static MessageType Converted(ITypeSymbol type, INamedTypeSymbol converter) =>
+        new(type, type.ToDisplayString(Symbols.Readable)) { Kind = MessageKind.Converted, Converter = converter };
+
+    public MessageType? Find(string name) => _byName.TryGetValue(name, out var type) ? type : null;
+
+    /// <summary>Returns the entry for a type. A new one is parsed later.</summary>
+    public MessageType Get(ITypeSymbol symbol)
+    {
+        if (!_bySymbol.TryGetValue(symbol, out var type))
+        {
+            var name = symbol.ToDisplayString(Symbols.Readable);
+            if (!_byName.TryGetValue(name, out type))
+            {
+                All.Add(_byName[name] = type = new MessageType(symbol.TypeKind == TypeKind.Dynamic ? compilation.ObjectType : symbol, name));
+            }
+
+            _bySymbol[symbol] = type;
+        }
+
+        return type;
+    }
+
+    public bool CanUse(ISymbol symbol) =>
+        compilation.IsSymbolAccessibleWithin(symbol, compilation.Assembly) && MessageAttributes.Find(symbol, "System", "Obsolete").Argument(1) is not true;
+
+    /// <summary>Whether generated code can use the type as a type argument.</summary>
+    public bool CanName(ITypeSymbol type) => type switch
+    {
+        IArrayTypeSymbol array => CanName(array.ElementType),
+        INamedTypeSymbol named => named is { TypeKind: not TypeKind.Error, IsRefLikeType: false, IsFileLocal: false, IsUnboundGenericType: false, IsStatic: false }
+            && compilation.IsSymbolAccessibleWithin(named, compilation.Assembly) && Symbols.AllTypeArguments(named).All(CanName),
+        _ => type.TypeKind == TypeKind.Dynamic,
+    };
+
+    public bool CanCreate(INamedTypeSymbol type) => CanName(type) && type.InstanceConstructors.Any(c => c.Parameters.Length == 0 && CanUse(c));
+}
