@@ -50,6 +50,16 @@ public sealed class ShopTests : IAsyncLifetime
         Assert.Equal(3, await CountTeapotsAsync());
     }
 
+    [Theory]
+    [InlineData(4, """ "error":"OutOfStock","data":{"product":"teapot","available":3} """)]
+    [InlineData(-2, """ "errors":{"order.Quantity":["The field Quantity must be between 1 and 100."]} """)]
+    public async Task RefusedOrder_HasProblemDetails(int quantity, string json)
+    {
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "teapot", quantity), Token);
+
+        Assert.Contains(json.Trim(), await response.Content.ReadAsStringAsync(Token));
+    }
+
     [Fact]
     public async Task Reservation_SentTwice_CountsOnce()
     {

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using PolyType;
 using RpcNet;
 
@@ -11,6 +12,7 @@ public interface IInventory
 
     /// <summary>Takes items from the stock, once for each order. If a worker dies, RpcNet repeats the call at another one.</summary>
     [RpcMethod(Idempotent = true)]
+    [RpcError<OutOfStockException>]
     Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken = default);
 }
 
@@ -18,4 +20,4 @@ public interface IInventory
 public sealed partial record Product(string Name, int Stock);
 
 [GenerateShape]
-public sealed partial record Reservation(Guid OrderId, string Product, int Quantity);
+public sealed partial record Reservation(Guid OrderId, string Product, [Range(1, 100)] int Quantity);

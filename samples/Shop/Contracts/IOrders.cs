@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using PolyType;
 using RpcNet;
 
@@ -7,6 +8,7 @@ namespace Shop.Contracts;
 public interface IOrders
 {
     /// <summary>Reserves the items and stores the order. It isn't idempotent, so RpcNet never runs it twice.</summary>
+    [RpcError<OutOfStockException>]
     Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken = default);
 
     [RpcMethod(Idempotent = true)]
@@ -14,7 +16,7 @@ public interface IOrders
 }
 
 [GenerateShape]
-public sealed partial record NewOrder(string Customer, string Product, int Quantity);
+public sealed partial record NewOrder([Required] string Customer, [Required] string Product, [Range(1, 100)] int Quantity);
 
 [GenerateShape]
 public sealed partial record Order(Guid Id, string Customer, string Product, int Quantity);

@@ -12,11 +12,6 @@ internal sealed class InventoryService(InventoryDatabase database, ILogger<Inven
     public async Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken)
     {
         var (orderId, name, quantity) = reservation;
-        if (quantity < 1)
-        {
-            throw new RpcFaultException(RpcStatusCode.InvalidArgument, "The quantity must be at least 1.");
-        }
-
         await using var transaction = await database.Database.BeginTransactionAsync(cancellationToken);
         if (await database.Reservations.AnyAsync(r => r.OrderId == orderId, cancellationToken))
         {
@@ -29,7 +24,7 @@ internal sealed class InventoryService(InventoryDatabase database, ILogger<Inven
         if (changed == 0)
         {
             throw await database.Products.FindAsync([name], cancellationToken) is { } product
-                ? new RpcFaultException(RpcStatusCode.FailedPrecondition, $"Only {product.Stock} of '{name}' in stock.")
+                ? new OutOfStockException(name, product.Stock)
                 : new RpcFaultException(RpcStatusCode.NotFound, $"There's no product '{name}'.");
         }
 

@@ -8,7 +8,7 @@ public static class InventoryWorker
 
     public static void Configure(IHostApplicationBuilder builder)
     {
-        builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddValidation().AddCluster(cluster => cluster.Tags["role"] = Role);
         builder.Services.AddSqlite<InventoryDatabase>(builder.Configuration.GetConnectionString("Inventory"));
         builder.Services.AddHostedService<DatabaseMigration<InventoryDatabase>>();
     }

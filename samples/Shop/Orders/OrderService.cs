@@ -7,11 +7,6 @@ internal sealed class OrderService(OrdersDatabase database, IInventory inventory
 {
     public async Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken)
     {
-        if (string.IsNullOrWhiteSpace(order.Customer))
-        {
-            throw new RpcFaultException(RpcStatusCode.InvalidArgument, "An order needs a customer.");
-        }
-
         var placed = new Order(Guid.CreateVersion7(), order.Customer, order.Product, order.Quantity);
 
         // Not cancellable: a customer who hangs up must not leave a reservation without an order.

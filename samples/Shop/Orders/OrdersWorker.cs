@@ -8,7 +8,7 @@ public static class OrdersWorker
 
     public static void Configure(IHostApplicationBuilder builder)
     {
-        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddValidation().AddCluster(cluster => cluster.Tags["role"] = Role);
         builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
         builder.Services.AddSqlite<OrdersDatabase>(builder.Configuration.GetConnectionString("Orders"));
         builder.Services.AddHostedService<DatabaseMigration<OrdersDatabase>>();

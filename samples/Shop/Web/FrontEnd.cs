@@ -10,7 +10,7 @@ internal static class FrontEnd
         builder.Services.AddRpcClient<IOrders>("cluster:role=orders");
         builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
         builder.Services.AddHealthChecks().AddRpcNet();
-        builder.Services.AddProblemDetails().AddExceptionHandler<FaultHandler>();
+        builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false);
         builder.Services.ConfigureHttpJsonOptions(json =>
         {
             json.SerializerOptions.RespectNullableAnnotations = true;
@@ -20,7 +20,7 @@ internal static class FrontEnd
 
     public static void Map(WebApplication app)
     {
-        app.UseExceptionHandler();
+        app.UseRpcProblemDetails();
         app.MapHealthChecks("/healthz");
         app.MapGet("/", () => Results.Redirect("/products"));
         app.MapGet("/products", (IInventory inventory, CancellationToken token) => inventory.ListAsync(token).ToListAsync(token));

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using PolyType;
 using RpcNet;
 
@@ -9,9 +10,17 @@ public interface IWork
 {
     /// <summary>Squares a number. Idempotent, so that a call is tried again at another worker when one fails.</summary>
     [RpcMethod(Idempotent = true)]
-    ValueTask<Square> SquareAsync(int number, CancellationToken cancellationToken = default);
+    [RpcError<TooLargeException>(RpcStatusCode.OutOfRange)]
+    ValueTask<Square> SquareAsync([Range(0, int.MaxValue)] int number, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A square, and who computed it.</summary>
 [GenerateShape]
 public sealed partial record Square(int Value, string Worker);
+
+/// <summary>A worker throws it, and the caller catches it. It's an answer, so the call isn't tried again.</summary>
+public sealed class TooLargeException(int limit) : Exception($"The largest number is {limit}.")
+{
+    /// <summary>The largest number that the worker can square.</summary>
+    public int Limit { get; } = limit;
+}

@@ -19,7 +19,7 @@ internal static class Roles
                 builder.Services.AddRpcNet(settings).AddCluster(o => o.Tags["role"] = "director").AddDirector();
                 break;
             case "worker":
-                builder.Services.AddRpcNet(settings).AddService<IWork, Work>().AddCluster(o => o.Tags["role"] = "worker");
+                builder.Services.AddRpcNet(settings).AddService<IWork, Work>().AddValidation().AddCluster(o => o.Tags["role"] = "worker");
                 break;
             case "client":
                 builder.Services.AddRpcClient<IWork>();
@@ -34,8 +34,10 @@ internal static class Roles
 /// <summary>The worker's service.</summary>
 internal sealed class Work(IClusterMembership cluster) : IWork
 {
+    private const int Limit = 46_340;
+
     public ValueTask<Square> SquareAsync(int number, CancellationToken cancellationToken) =>
-        new(new Square(number * number, cluster.Local.Name));
+        number > Limit ? throw new TooLargeException(Limit) : new(new Square(number * number, cluster.Local.Name));
 }
 
 /// <summary>Calls whichever worker fits, once a second.</summary>
@@ -51,6 +53,11 @@ internal sealed class Caller(IWork work, TimeProvider time, ILogger<Caller> logg
             {
                 var square = await patient.SquareAsync(number, stoppingToken);
                 logger.LogInformation("{Number}² = {Square}, says {Worker}", number, square.Value, square.Worker);
+            }
+            catch (TooLargeException e)
+            {
+                logger.LogInformation("Reached {Limit}; starting again", e.Limit);
+                number = 0;
             }
             catch (RpcFaultException e)
             {

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using PolyType;
 using RpcNet;
 
@@ -9,9 +10,17 @@ public interface IGreeter
 {
     /// <summary>Greets by name.</summary>
     [RpcMethod(Idempotent = true)]
-    ValueTask<Greeting> GreetAsync(string name, CancellationToken cancellationToken = default);
+    [RpcError<ReservedNameException>]
+    ValueTask<Greeting> GreetAsync([Required, StringLength(50)] string name, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A greeting, and how many there were before it.</summary>
 [GenerateShape]
 public sealed partial record Greeting(string Text, int Before);
+
+/// <summary>The service throws it, and the caller catches it.</summary>
+public sealed class ReservedNameException(string name) : Exception($"The name '{name}' is reserved.")
+{
+    /// <summary>The name that was refused.</summary>
+    public string Name { get; } = name;
+}

@@ -12,5 +12,5 @@ internal sealed class GreetingCounter
 internal sealed class Greeter(GreetingCounter counter) : IGreeter
 {
     public ValueTask<Greeting> GreetAsync(string name, CancellationToken cancellationToken) =>
-        new(new Greeting($"Hello {name}", counter.Next()));
+        name == "admin" ? throw new ReservedNameException(name) : new(new Greeting($"Hello {name}", counter.Next()));
 }

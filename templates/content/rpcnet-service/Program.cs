@@ -16,6 +16,11 @@ if (builder.Configuration["call"] is { } name)
         Console.WriteLine($"{greeting.Text} (after {greeting.Before} others)");
         return 0;
     }
+    catch (ReservedNameException e)
+    {
+        Console.Error.WriteLine($"'{e.Name}' is reserved. Choose another name.");
+        return 1;
+    }
     catch (RpcFaultException e)
     {
         Console.Error.WriteLine($"{e.Status}: {e.Message}");
@@ -28,5 +33,5 @@ if (builder.Configuration["call"] is { } name)
 }
 
 builder.Services.AddSingleton<GreetingCounter>();
-builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IGreeter, Greeter>();
+builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IGreeter, Greeter>().AddValidation();
 return await RpcNetHost.RunAsync(builder.Build());

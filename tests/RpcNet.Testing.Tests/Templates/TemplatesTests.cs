@@ -22,11 +22,13 @@ public sealed class TemplatesTests
         await using var host = await RpcTestHost.StartAsync(static builder =>
         {
             builder.Services.AddSingleton<RpcNetService1.GreetingCounter>();
-            builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<RpcNetService1.IGreeter, RpcNetService1.Greeter>();
+            builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<RpcNetService1.IGreeter, RpcNetService1.Greeter>().AddValidation();
         });
         var greeter = host.CreateClient<RpcNetService1.IGreeter>();
         Assert.Equal(new RpcNetService1.Greeting("Hello you", 0), await greeter.GreetAsync("you"));
         Assert.Equal(1, (await greeter.GreetAsync("me")).Before);
+        Assert.Equal("admin", (await Assert.ThrowsAsync<RpcNetService1.ReservedNameException>(async () => await greeter.GreetAsync("admin"))).Name);
+        Assert.Contains("name", (await Assert.ThrowsAsync<RpcFaultException>(async () => await greeter.GreetAsync(""))).ValidationErrors);
     }
 
     [Fact]
