@@ -24,7 +24,7 @@ using var certificate = CreateCertificate();
 var compression = new RpcCompressionOptions { Algorithm = RpcCompressionAlgorithm.Brotli };
 var filtered = 0;
 var server = new RpcServer(
-    new RpcServiceMap().AddService<IReadings>(new Readings()).AddBuiltInServices(),
+    new RpcServiceMap().AddService<IReadings>(new Readings()).AddService<IStock>(new Stock()).AddValidation().AddBuiltInServices(),
     new RpcServerOptions
     {
         Compression = compression,
@@ -66,6 +66,7 @@ catch (RpcFaultException e)
 var describe = new RpcUnaryMethod<string, List<string>>("rpcnet.Describe", "Methods", RpcMarshaller.Value<string>(), RpcMarshaller.Value<List<string>>());
 Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 5);
 Check($"filter ({filtered} calls)", filtered == 6); // It does not see the call to a built-in service.
+await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
 Check("drain", await server.DrainAsync("done", TimeSpan.FromSeconds(5)));
 Console.WriteLine("aot: all passed");
 return 0;

@@ -110,9 +110,15 @@ internal sealed class TypeRules
 
         bool IsStored(MemberInfo member) => member is not PropertyInfo { CanWrite: false } property || parameters.Contains(member.Name)
             || related[member.Name].Any(IsGenerated)
-            || all.Any(m => m is FieldInfo { IsPublic: false } field && !field.Name.EndsWith("BackingField", StringComparison.Ordinal)
-                && MayHaveRules(field.FieldType) && AreRelated(field.FieldType, property.PropertyType));
+            || all.OfType<FieldInfo>().Any(field => IsBehind(field, property));
     }
+
+    /// <summary>Whether a property without a setter may show a private field: it has the field's name, or its type.</summary>
+    /// <remarks>A property that returns more objects of its own class, such as a copy, needs the name.</remarks>
+    private static bool IsBehind(FieldInfo field, PropertyInfo property) => !field.IsPublic && !field.Name.EndsWith("BackingField", StringComparison.Ordinal)
+        && (string.Equals(field.Name.Split('_')[^1], property.Name, StringComparison.OrdinalIgnoreCase)
+            || (field.FieldType != typeof(object) && property.PropertyType != property.DeclaringType && MayHaveRules(field.FieldType)
+                && AreRelated(field.FieldType, property.PropertyType)));
 
     /// <summary>Whether a value of one type can be shown as the other.</summary>
     private static bool AreRelated(Type a, Type b) => a.IsAssignableFrom(b) || b.IsAssignableFrom(a) || (IsCollection(a) && IsCollection(b));

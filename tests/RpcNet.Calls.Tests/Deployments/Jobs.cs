@@ -28,6 +28,7 @@ public sealed partial record Job(JobKind Kind = JobKind.Write, int Milliseconds 
 
 /// <summary>Each method answers with its worker's name.</summary>
 [RpcService("tests.calls.Jobs")]
+[RpcError<ClosedException>]
 public interface IJobs
 {
     ValueTask<string> WriteAsync(Job job, byte[] data, CancellationToken cancellationToken = default);

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace RpcNet.Calls.Tests.Support;
 
 /// <summary>The service under test. Handlers that a test doesn't replace send back what they receive.</summary>
-public sealed class Exchange : IExchange
+public sealed class Exchange : IDeclaringExchange
 {
     private static readonly RpcContextAccessor Accessor = new();
 

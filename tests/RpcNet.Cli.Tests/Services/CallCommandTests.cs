@@ -19,6 +19,12 @@ public sealed class CallCommandTests(OrdersServer server) : IClassFixture<Orders
     public async Task Call_PrintsTheResultAsLines(string method, string json, string output) =>
         Assert.Equal((0, output, ""), await CallAsync(method, [json]));
 
+    [Theory]
+    [InlineData(51, 73, """FailedPrecondition: Sold out. SoldOut {"Available":50,"State":"Open"}""")]
+    [InlineData(-2, 67, "InvalidArgument: copies: The field copies must be between 0 and 100.")]
+    public async Task DeclaredErrorsAndInvalidMembers_ArePrinted(int copies, int code, string error) =>
+        Assert.Equal((code, "", $"rpcnet: {error}"), await CallAsync("Place", [$$"""{"order":{"id":"{{Id}}","customer":"Ada"},"copies":{{copies}}}"""]));
+
     [Fact]
     public async Task Streams_AreReadLineByLine()
     {

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Runtime.CompilerServices;
 using PolyType;
 
@@ -19,7 +20,8 @@ public interface IOrders
     [RpcMethod(Idempotent = true)]
     ValueTask<Order> FindAsync(Guid id, CancellationToken cancellationToken = default);
 
-    ValueTask<string> PlaceAsync(Order order, int copies, CancellationToken cancellationToken = default);
+    [RpcError<SoldOutException>]
+    ValueTask<string> PlaceAsync(Order order, [Range(0, 100)] int copies, CancellationToken cancellationToken = default);
 
     ValueTask ClearAsync(CancellationToken cancellationToken = default);
 
@@ -38,7 +40,8 @@ internal sealed class Orders(IRpcContextAccessor calls) : IOrders
         ? throw new RpcFaultException(RpcStatusCode.NotFound, "There's no such order.")
         : new(new Order(id, "Zoë", OrderState.Sent));
 
-    public ValueTask<string> PlaceAsync(Order order, int copies, CancellationToken cancellationToken) => new($"{copies} × {order.Customer}, {order.State}");
+    public ValueTask<string> PlaceAsync(Order order, int copies, CancellationToken cancellationToken) =>
+        copies > 50 ? throw new SoldOutException(50, order.State) : new($"{copies} × {order.Customer}, {order.State}");
 
     public ValueTask ClearAsync(CancellationToken cancellationToken) => default;
 

@@ -9,7 +9,7 @@ public sealed class OrdersServer : IAsyncLifetime
 
     public string Address => _host.Address;
 
-    public async ValueTask InitializeAsync() => _host = await ServerHost.StartAsync(static services => services.AddRpcNet().AddService<IOrders, Orders>());
+    public async ValueTask InitializeAsync() => _host = await ServerHost.StartAsync(static services => services.AddRpcNet().AddService<IOrders, Orders>().AddValidation());
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 }
