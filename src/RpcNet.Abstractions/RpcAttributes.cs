@@ -34,6 +34,7 @@ public sealed class RpcMethodAttribute : Attribute
 /// <remarks>
 /// Marks the parameter that says where the stream begins: as an <see cref="int"/> or <see cref="long"/>, how many items the caller has; as the type of the
 /// items, the last one that it has, or null. The method must return a stream and take none, and it must be able to run twice.
+/// For a <see cref="Stream"/> result, it's a <see cref="long"/> that counts bytes.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class RpcResumeAttribute : Attribute;

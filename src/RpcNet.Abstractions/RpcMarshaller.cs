@@ -17,6 +17,15 @@ public abstract class RpcMarshaller<T>
     /// <summary>Passes the types of the payload's values to a visitor, in their order.</summary>
     /// <returns>False if the marshaller doesn't say them.</returns>
     public virtual bool Describe(IRpcPayloadVisitor visitor) => false;
+
+    /// <summary>The form of the arguments, if some are optional.</summary>
+    internal virtual ArgumentForm Form => ArgumentForm.Unstated;
+
+    /// <summary>Returns the marshaller that reads the arguments of a caller, whose contract may have more or fewer.</summary>
+    internal virtual RpcMarshaller<T> ForCaller(ArgumentForm form) => this;
+
+    /// <summary>Returns the marshaller that writes the arguments for a server whose method has so many parameters.</summary>
+    internal virtual RpcMarshaller<T> ForServer(int parameters) => this;
 }
 
 /// <summary>Receives the types of a payload's values, to describe them to tools.</summary>
@@ -26,6 +35,12 @@ public interface IRpcPayloadVisitor
     /// <typeparam name="T">Its type.</typeparam>
     /// <param name="isNotNull">Whether the contract declares a reference type without "?".</param>
     void Value<T>(bool isNotNull);
+
+    /// <summary>The next value, an argument that callers can leave out.</summary>
+    /// <typeparam name="T">Its type.</typeparam>
+    /// <param name="isNotNull">Whether the contract declares a reference type without "?".</param>
+    /// <param name="defaultValue">The parameter's default value.</param>
+    void OptionalValue<T>(bool isNotNull, T defaultValue) => Value<T>(isNotNull);
 
     /// <summary>The payload has bytes that no serializer has written.</summary>
     void Bytes();
@@ -78,7 +93,29 @@ public static class RpcMarshaller
         }
     }
 
-    private sealed class ValueMarshaller<T> : RpcMarshaller<T>
+    /// <summary>One value. As a request, it can be followed by the optional arguments of a newer contract.</summary>
+    private abstract class SingleMarshaller<T> : RpcMarshaller<T>
+    {
+        private FirstOfList? _firstOfList;
+
+        internal sealed override RpcMarshaller<T> ForCaller(ArgumentForm form) =>
+            form is ArgumentForm.ListWithOneRequired or ArgumentForm.OptionalList ? _firstOfList ??= new FirstOfList(this) : this;
+
+        protected virtual T Check(T value) => value;
+
+        private sealed class FirstOfList(SingleMarshaller<T> single) : RpcMarshaller<T>
+        {
+            public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value) => throw new NotSupportedException();
+
+            public override T Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)
+            {
+                ReadArguments(serializer, ref payload, expected: 1);
+                return single.Check(serializer.Deserialize<T>(ref payload));
+            }
+        }
+    }
+
+    private sealed class ValueMarshaller<T> : SingleMarshaller<T>
     {
         public static readonly ValueMarshaller<T> Instance = new();
 
@@ -99,9 +136,11 @@ public static class RpcMarshaller
         }
     }
 
-    private sealed class NotNullMarshaller<T>(string subject) : RpcMarshaller<T>
+    private sealed class NotNullMarshaller<T>(string subject) : SingleMarshaller<T>
         where T : class
     {
+        protected override T Check(T value) => EnsureNotNull(value, subject);
+
         public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value) =>
             serializer.Serialize(writer, EnsureNotNull(value, subject));
 
@@ -115,15 +154,20 @@ public static class RpcMarshaller
         }
     }
 
-    private sealed class EmptyMarshaller : RpcMarshaller<RpcEmpty>
+    private sealed class EmptyMarshaller(bool ignoresPayload = false) : RpcMarshaller<RpcEmpty>
     {
+        private static readonly EmptyMarshaller Ignoring = new(ignoresPayload: true);
+
+        internal override RpcMarshaller<RpcEmpty> ForCaller(ArgumentForm form) =>
+            form is ArgumentForm.OptionalValue or ArgumentForm.OptionalList ? Ignoring : this;
+
         public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in RpcEmpty value)
         {
         }
 
         public override RpcEmpty Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)
         {
-            EnsureConsumed(payload);
+            EnsureConsumed(ignoresPayload ? default : payload);
             return default;
         }
 

@@ -55,7 +55,21 @@ public abstract class RpcMethod
     public TimeSpan? Timeout { get; }
 
     /// <summary>The names of the arguments, for tools. Without the stream. Empty if the contract doesn't say them.</summary>
-    public IReadOnlyList<string> ParameterNames { get; init; } = [];
+    public IReadOnlyList<string> ParameterNames
+    {
+        get;
+        init
+        {
+            field = value;
+            if (ArgumentForm == ArgumentForm.Unstated && value is { Count: > 0 })
+            {
+                ArgumentForm = value.Count == 1 ? ArgumentForm.Value : ArgumentForm.List;
+            }
+        }
+    } = [];
+
+    /// <summary>Unstated without a contract, where a tuple or raw bytes can stand for several arguments.</summary>
+    internal ArgumentForm ArgumentForm { get; private protected init; }
 
     /// <summary>The errors that the contract declares for the method.</summary>
     public IReadOnlyList<RpcDeclaredError> Errors { get; init; } = [];
@@ -80,6 +94,7 @@ public sealed class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
         : base(serviceName, name, RpcMethodKind.Unary, idempotent, timeout)
     {
         Request = request;
+        ArgumentForm = request?.Form ?? default;
         Response = response;
     }
 
@@ -111,6 +126,7 @@ public sealed class RpcStreamingMethod<TRequest, TInput, TOutput> : RpcMethod
     {
         ArgumentOutOfRangeException.ThrowIfEqual(kind, RpcMethodKind.Unary);
         Request = request;
+        ArgumentForm = request?.Form ?? default;
         Input = input;
         Output = output;
     }

@@ -90,7 +90,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     /// <summary>Starts a server on any port, or on the one given.</summary>
     private async Task ServeAsync(RpcServerOptions? options = null, int port = 0)
     {
-        Server = new RpcServer(new RpcServiceMap().AddService<IExchange>(Exchange).AddService<IDeclaringExchange>(Exchange).AddBuiltInServices(), options ?? new RpcServerOptions());
+        Server = new RpcServer(new RpcServiceMap().AddService<IExchange>(Exchange).AddService<IBlobs>(Blobs).AddService<IDeclaringExchange>(Exchange).AddBuiltInServices(), options ?? new RpcServerOptions());
         Listener = Own(await RpcListener.StartAsync(
             ServerTransport,
             new IPEndPoint(Address, port),

@@ -9,7 +9,9 @@ await (args switch
     ["cluster"] => ClusterProbe.RunAsync(),
     ["slow-start-caller"] => SlowStartProbe.CallAsync(),
     ["slow-start-worker"] => SlowStartProbe.ServeAsync(),
+    ["optional-caller"] => OptionalParametersProbe.CallAsync(),
+    ["optional-server"] => OptionalParametersProbe.ServeAsync(),
     ["write-files"] => FilesProbe.WriteAsync(),
     ["open-files"] => FilesProbe.OpenAsync(),
-    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, write-files or open-files."),
+    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, write-files or open-files."),
 });

@@ -103,7 +103,8 @@ internal static class DescribeCommand
         var parameters = method.Request switch
         {
             null => [],
-            { Members: { } members, Wire: Descriptions.Internal.Keywords.Arguments } => members.All.Select(m => $"{m.Name}: {types.Format(m.Schema)}").ToList(),
+            { Members: { } members, Wire: Descriptions.Internal.Keywords.Arguments } =>
+                members.All.Select(m => $"{m.Name}: {types.Format(m.Schema)}{(m.Default is null ? "" : " (optional)")}").ToList(),
             var schema => [types.Format(schema)],
         };
         if (method.Input is { } input)

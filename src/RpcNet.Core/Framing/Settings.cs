@@ -14,7 +14,8 @@ internal readonly record struct PeerSettings(
     int Decompresses = 0,
     int HostId = 0,
     bool SendsAccepted = false,
-    PauseSettings Pauses = default)
+    PauseSettings Pauses = default,
+    bool ReadsArgumentForms = false)
 {
     public const int MaxBytes = 4096;
 
@@ -33,7 +34,8 @@ internal readonly record struct PeerSettings(
     public void Write(IBufferWriter<byte> output)
     {
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3));
+        writer.WriteMapHeader(
+            5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3) + (ReadsArgumentForms ? 1 : 0));
         Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
         Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
         Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
@@ -59,6 +61,11 @@ internal readonly record struct PeerSettings(
             Write(ref writer, SettingKey.IdleTimeout, Pauses.IdleMilliseconds);
             Write(ref writer, SettingKey.TetherToken, Pauses.TetherToken);
             Write(ref writer, SettingKey.TetherPort, Pauses.TetherPort);
+        }
+
+        if (ReadsArgumentForms)
+        {
+            Write(ref writer, SettingKey.ReadsArgumentForms, 1);
         }
 
         writer.Flush();
@@ -108,6 +115,9 @@ internal readonly record struct PeerSettings(
                         break;
                     case SettingKey.TetherPort:
                         settings = settings with { Pauses = settings.Pauses with { TetherPort = reader.ReadUInt16() } };
+                        break;
+                    case SettingKey.ReadsArgumentForms:
+                        settings = settings with { ReadsArgumentForms = ReadLimit(ref reader, 0) != 0 };
                         break;
                     default:
                         reader.Skip(new SerializationContext());

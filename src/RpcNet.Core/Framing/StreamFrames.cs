@@ -125,7 +125,7 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
 
                 beforeFirstItem?.Invoke();
                 beforeFirstItem = null;
-                AppendMessage(FrameType.Item, FrameFlags.None, [], marshaller, serializer, enumerator.Current, limit);
+                AppendItem(marshaller, serializer, enumerator.Current, limit);
                 if (ShouldFlush)
                 {
                     await FlushAsync(endStream: false, cancellationToken).ConfigureAwait(false);
@@ -151,6 +151,23 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     }
 
     public void Dispose() => _buffer.Dispose();
+
+    /// <summary>A chunk of a Stream becomes as many items as the peer's limit requires.</summary>
+    private void AppendItem<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T item, MessageLimit limit)
+    {
+        var room = limit.Bytes - ChunkMarshaller.MaxHeaderBytes;
+        if (typeof(T).IsValueType || item is not RpcStreamChunk { Bytes: var bytes } || bytes.Length <= room || room <= 0)
+        {
+            AppendMessage(FrameType.Item, FrameFlags.None, [], marshaller, serializer, item, limit);
+            return;
+        }
+
+        for (var start = 0; start < bytes.Length; start += room)
+        {
+            var part = new RpcStreamChunk(bytes.Slice(start, Math.Min(room, bytes.Length - start)));
+            AppendMessage(FrameType.Item, FrameFlags.None, [], RpcByteStreams.Marshaller, serializer, part, limit);
+        }
+    }
 
     private static async Task DisposeLaterAsync<T>(IAsyncEnumerator<T> enumerator, Task moving)
     {

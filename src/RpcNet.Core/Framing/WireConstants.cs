@@ -53,6 +53,7 @@ internal static class SettingKey
     public const int IdleTimeout = 9;
     public const int TetherToken = 10;
     public const int TetherPort = 11;
+    public const int ReadsArgumentForms = 12;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

@@ -26,6 +26,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.DuplicateWireName,
         Rules.InvalidName,
         Rules.SeveralStreams,
+        Rules.StreamSubclass,
         Rules.ImpossibleResume,
         Rules.MissingShape,
         Rules.MissingWitness,

@@ -74,7 +74,7 @@ internal sealed record MethodModel(
     /// <summary>The errors that the method and its interfaces declare.</summary>
     public EquatableArray<ErrorModel> Errors { get; init; }
 
-    public CallKind Kind => (Stream is not null, Returns == ReturnKind.AsyncEnumerable) switch
+    public CallKind Kind => (Stream is not null, Returns == ReturnKind.AsyncEnumerable || ReturnsByteStream) switch
     {
         (false, false) => CallKind.Unary,
         (false, true) => CallKind.ServerStreaming,
@@ -82,12 +82,17 @@ internal sealed record MethodModel(
         (true, true) => CallKind.Bidirectional,
     };
 
+    public bool ReturnsByteStream => ResultType == ByteStreams.Chunk;
+
     public ParameterModel? Stream => Parameters.FirstOrDefault(p => p.Role == ParameterRole.Stream);
 
     public ParameterModel? CancellationToken =>
         Parameters.FirstOrDefault(p => p.Role == ParameterRole.CancellationToken);
 
     public IReadOnlyList<ParameterModel> Arguments => [.. Parameters.Where(p => p.Role == ParameterRole.Argument)];
+
+    /// <summary>How many arguments a caller must send: all but the optional ones at the end.</summary>
+    public int RequiredArguments => Arguments.ToList().FindLastIndex(static a => a.OmittedValue is null) + 1;
 }
 
 /// <summary>What a parameter is used for.</summary>
@@ -108,6 +113,9 @@ internal enum ResumeKind
 
     /// <summary>The last item that the caller has.</summary>
     LastItem,
+
+    /// <summary>How many bytes of a Stream the caller has.</summary>
+    Bytes,
 }
 
 /// <summary>A parameter of a method.</summary>
@@ -132,6 +140,11 @@ internal sealed record ParameterModel(
     ResumeKind Resume)
 {
     public string Name => Identifier.TrimStart('@');
+
+    public bool IsByteStream => PayloadType == ByteStreams.Chunk;
+
+    /// <summary>What the handler gets if the caller doesn't send the argument, as C#; null if it's required.</summary>
+    public string? OmittedValue => IsParams ? "[]" : Default;
 
     /// <summary>The name of the value in error messages.</summary>
     public string Subject => Role == ParameterRole.Stream ? $"an item of '{Name}'" : $"the argument '{Name}'";

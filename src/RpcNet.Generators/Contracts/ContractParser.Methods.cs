@@ -110,9 +110,9 @@ internal sealed partial class ContractParser
             method.ContainingType.ToDisplayString(Symbols.Full),
             returns.Value,
             method.ReturnType.ToDisplayString(Symbols.Full),
-            result?.ToDisplayString(Symbols.Full),
+            result is null ? null : ByteStreams.PayloadType(result),
             result?.ToDisplayString(Symbols.Readable),
-            result is not null && Symbols.IsNonNullable(result),
+            result is not null && (Symbols.IsNonNullable(result) || parameters.Any(static p => p!.Resume == ResumeKind.Bytes)),
             new EquatableArray<ParameterModel>(parameters!),
             idempotent,
             timeout);
@@ -138,7 +138,7 @@ internal sealed partial class ContractParser
 
         if (result is not null)
         {
-            ParsePayload(method, result, Symbols.LocationOf(method));
+            ParseValue(method, result, isItem: kind == ReturnKind.AsyncEnumerable, Symbols.LocationOf(method));
         }
 
         return (kind, result);
@@ -161,25 +161,44 @@ internal sealed partial class ContractParser
         }
 
         var role = Symbols.IsCancellationToken(type) ? ParameterRole.CancellationToken
-            : Symbols.IsAsyncEnumerable(type) ? ParameterRole.Stream
+            : IsStream(type) ? ParameterRole.Stream
             : ParameterRole.Argument;
-        var payload = role == ParameterRole.Stream ? ((INamedTypeSymbol)type).TypeArguments[0] : type;
+        var payload = Symbols.IsAsyncEnumerable(type) ? ((INamedTypeSymbol)type).TypeArguments[0] : type;
         if (role != ParameterRole.CancellationToken)
         {
-            ParsePayload(method, payload, Symbols.LocationOf(parameter));
+            ParseValue(method, payload, isItem: Symbols.IsAsyncEnumerable(type), Symbols.LocationOf(parameter));
         }
 
         return new ParameterModel(
             Symbols.Escape(parameter.Name),
             role,
             type.ToDisplayString(Symbols.Full),
-            payload.ToDisplayString(Symbols.Full),
+            ByteStreams.PayloadType(payload),
             payload.ToDisplayString(Symbols.Readable),
             Symbols.IsNonNullable(payload),
             Symbols.IsNonNullable(type),
             parameter.IsParams,
             DefaultValue.Of(parameter),
             ParseResume(method, parameter));
+    }
+
+    private static bool IsStream(ITypeSymbol type) => Symbols.IsAsyncEnumerable(type) || ByteStreams.Is(type);
+
+    /// <summary>Checks a parameter, a result, or an item of their streams.</summary>
+    private void ParseValue(IMethodSymbol method, ITypeSymbol type, bool isItem, Location place)
+    {
+        if (ByteStreams.IsSubclass(type, _compilation))
+        {
+            Report(Rules.StreamSubclass, place, method.Name, type.Name);
+        }
+        else if (!ByteStreams.Is(type))
+        {
+            ParsePayload(method, type, place);
+        }
+        else if (isItem)
+        {
+            Fail(Rules.UnserializableType, place, type.ToDisplayString(Symbols.Readable), method.Name, "a stream must be a parameter or the result, not an item");
+        }
     }
 
     private ResumeKind ParseResume(IMethodSymbol method, IParameterSymbol parameter)
@@ -189,14 +208,18 @@ internal sealed partial class ContractParser
             return ResumeKind.None;
         }
 
-        var item = Symbols.IsAsyncEnumerable(method.ReturnType) ? ((INamedTypeSymbol)method.ReturnType).TypeArguments[0] : null;
+        var result = (method.ReturnType as INamedTypeSymbol)?.TypeArguments.FirstOrDefault();
+        var isBytes = ByteStreams.Is(result);
+        var item = isBytes || Symbols.IsAsyncEnumerable(method.ReturnType) ? result : null;
         var type = parameter.Type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } nullable
             ? nullable.TypeArguments[0]
             : parameter.Type;
         var isCount = parameter.Type.SpecialType is SpecialType.System_Int32 or SpecialType.System_Int64;
         var problem = item is null ? "the method doesn't return a stream"
-            : method.Parameters.Any(p => Symbols.IsAsyncEnumerable(p.Type)) ? "the method takes a stream, which can't be sent again"
+            : method.Parameters.Any(p => IsStream(p.Type)) ? "the method takes a stream, which can't be sent again"
             : method.Parameters.Take(parameter.Ordinal).Any(p => Symbols.Attribute(p, Symbols.RpcResume) is not null) ? "another parameter has it too"
+            : isBytes && parameter.Type.SpecialType != SpecialType.System_Int64 ? "the parameter must be a long (how many bytes the caller has)"
+            : isBytes && item.NullableAnnotation == NullableAnnotation.Annotated ? "null from the next server would look like the end of the Stream"
             : !isCount && !SymbolEqualityComparer.Default.Equals(type, item)
                 ? $"the parameter must be an int or long (how many items the caller has), or a '{item.ToDisplayString(Symbols.Readable)}' (the last one)"
             : null;
@@ -206,7 +229,7 @@ internal sealed partial class ContractParser
             return ResumeKind.None;
         }
 
-        return isCount ? ResumeKind.Count : ResumeKind.LastItem;
+        return isBytes ? ResumeKind.Bytes : isCount ? ResumeKind.Count : ResumeKind.LastItem;
     }
 
     private void ParsePayload(IMethodSymbol method, ITypeSymbol type, Location place)

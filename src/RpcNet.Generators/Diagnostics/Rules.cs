@@ -60,7 +60,7 @@ internal static class Rules
         "RPCNET009",
         DiagnosticSeverity.Error,
         "Contract method has more than one stream parameter",
-        "'{0}' has more than one IAsyncEnumerable<T> parameter, but a call has at most one stream in each direction");
+        "'{0}' has more than one Stream or IAsyncEnumerable<T> parameter, but a call has at most one stream in each direction");
 
     public static readonly DiagnosticDescriptor MissingShape = Create(
         "RPCNET010",
@@ -222,6 +222,12 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         "Attribute belongs on the contract",
         "RpcNet doesn't read '{0}' on a service's class. Move it to '{1}'.");
+
+    public static readonly DiagnosticDescriptor StreamSubclass = Create(
+        "RPCNET050",
+        DiagnosticSeverity.Error,
+        "Contract method uses a subclass of Stream",
+        "'{0}' uses '{1}', but only a stream's bytes travel. Declare it as 'Stream'; the sender can still pass a '{1}'.");
 
     private static DiagnosticDescriptor Create(
         string id, DiagnosticSeverity severity, string title, string message, params string[] tags) =>

@@ -61,7 +61,7 @@ internal sealed partial class ContractWriter
         {
             CallKind.Unary => "",
             CallKind.ServerStreaming => "null, ",
-            _ => Argument(method, method.Stream!) + ", ",
+            _ => ByteStreamWriter.SendArgument(method.Stream!, Argument(method, method.Stream!)) + ", ",
         };
         var invoke = method.Kind switch
         {
@@ -73,6 +73,7 @@ internal sealed partial class ContractWriter
         var call = ErrorWriter.Unwrap(method, $"this._invoker.{invoke}({Descriptor(method)}, {request}, {input}this._options, {token})");
         return method.Returns switch
         {
+            _ when method.ReturnsByteStream => ByteStreamWriter.ReceiveResult(method, call, token),
             ReturnKind.Task or ReturnKind.TaskOfT => call + ".AsTask()",
             ReturnKind.ValueTask => $"{Names.Rpc}RpcGeneratedCode.WithoutResult({call})",
             _ => call,

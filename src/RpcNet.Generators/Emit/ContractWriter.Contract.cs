@@ -114,6 +114,7 @@ internal sealed partial class ContractWriter
             return a.Resume switch
             {
                 ResumeKind.Count => $"{value} + 1",
+                ResumeKind.Bytes => $"{value} + item.Bytes.Length",
                 ResumeKind.LastItem => "item",
                 _ => value,
             };
@@ -126,15 +127,12 @@ internal sealed partial class ContractWriter
 
     private static string Marshaller(string? type, bool isNonNullable, string subject) =>
         type is null ? $"{Names.Rpc}RpcMarshaller.Empty"
+        : type == ByteStreams.Chunk ? ByteStreamWriter.Marshaller
         : isNonNullable ? $"{Names.Rpc}RpcMarshaller.NotNull<{type}>({Names.Literal(subject)})"
         : $"{Names.Rpc}RpcMarshaller.Value<{type}>()";
 
-    private static string RequestMarshaller(MethodModel method) => method.Arguments.Count switch
-    {
-        0 => Marshaller(null),
-        1 => Marshaller(method.Arguments[0]),
-        _ => $"{method.MemberName}Arguments.Instance",
-    };
+    private static string RequestMarshaller(MethodModel method) =>
+        ArgumentsWriter.IsNeeded(method) ? $"{method.MemberName}Arguments.Instance" : Marshaller(method.Arguments.FirstOrDefault());
 
     private void WriteBinding(MethodModel method)
     {
@@ -151,13 +149,14 @@ internal sealed partial class ContractWriter
         var call = $"{target}.{method.Identifier}({string.Join(", ", Arguments(method))})";
         var result = method.Returns switch
         {
+            _ when method.ReturnsByteStream => ByteStreamWriter.SendResult(method, call),
             ReturnKind.Task => $"{Names.Rpc}RpcGeneratedCode.WithEmptyResult(new global::System.Threading.Tasks.ValueTask({call}))",
             ReturnKind.ValueTask => $"{Names.Rpc}RpcGeneratedCode.WithEmptyResult({call})",
             ReturnKind.TaskOfT => $"new global::System.Threading.Tasks.ValueTask<{method.ResultType}>({call})",
             _ => call,
         };
         _code.Line($"binder.{bind}({Descriptor(method)}, static (service, request, {input}cancellationToken) =>");
-        _code.Continue(() => _code.Line($"{result});"));
+        _code.Continue(() => _code.Line($"{ByteStreamWriter.ReceiveArgument(method, result)});"));
     }
 
     private static IEnumerable<string> Arguments(MethodModel method)
@@ -169,7 +168,7 @@ internal sealed partial class ContractWriter
             yield return parameter.Role switch
             {
                 ParameterRole.CancellationToken => "cancellationToken",
-                ParameterRole.Stream => "input",
+                ParameterRole.Stream => parameter.IsByteStream ? ByteStreamWriter.Argument : "input",
                 _ => several ? $"request.Item{++item}" : "request",
             };
         }
@@ -178,59 +177,9 @@ internal sealed partial class ContractWriter
     /// <summary>The marshallers are nested classes, so their names can't conflict with message types.</summary>
     private void WriteArgumentMarshallers()
     {
-        foreach (var method in _contract.Methods.Where(m => m.Arguments.Count > 1))
+        foreach (var method in _contract.Methods.Where(ArgumentsWriter.IsNeeded))
         {
-            WriteArgumentMarshaller($"{method.MemberName}Arguments", RequestType(method), method.Arguments);
+            new ArgumentsWriter(_code, method, RequestType(method)).Write();
         }
     }
-
-    private void WriteArgumentMarshaller(string name, string tuple, IReadOnlyList<ParameterModel> arguments)
-    {
-        var count = arguments.Count;
-        _code.Line();
-        _code.Open($"private sealed class {name} : {Names.Rpc}RpcMarshaller<{tuple}>");
-        _code.Line($"public static readonly {name} Instance = new {name}();");
-        _code.Line();
-        _code.Open(
-            $"public override void Write({Names.Rpc}IRpcSerializer serializer, "
-            + $"global::System.Buffers.IBufferWriter<byte> writer, in {tuple} value)");
-        _code.Line($"serializer.WriteArgumentCount(writer, {count});");
-        for (var i = 0; i < count; i++)
-        {
-            _code.Line($"serializer.Serialize<{arguments[i].PayloadType}>(writer, {Checked(arguments[i], $"value.Item{i + 1}")});");
-        }
-
-        _code.Close();
-        _code.Line();
-        _code.Open(
-            $"public override {tuple} Read({Names.Rpc}IRpcSerializer serializer, "
-            + "global::System.ReadOnlyMemory<byte> payload)");
-        _code.Line($"var unknown = {Names.Rpc}RpcMarshaller.ReadArguments(serializer, ref payload, {count});");
-        for (var i = 0; i < count; i++)
-        {
-            _code.Line($"var item{i + 1} = {Checked(arguments[i], $"serializer.Deserialize<{arguments[i].PayloadType}>(ref payload)")};");
-        }
-
-        _code.Open("if (unknown == 0)");
-        _code.Line($"{Names.Rpc}RpcMarshaller.EnsureConsumed(payload);");
-        _code.Close();
-        _code.Line();
-        _code.Line($"return ({string.Join(", ", arguments.Select((_, i) => $"item{i + 1}"))});");
-        _code.Close();
-        _code.Line();
-        _code.Open($"public override bool Describe({Names.Rpc}IRpcPayloadVisitor visitor)");
-        foreach (var argument in arguments)
-        {
-            _code.Line($"visitor.Value<{argument.PayloadType}>(isNotNull: {(argument.IsPayloadNonNullable ? "true" : "false")});");
-        }
-
-        _code.Line();
-        _code.Line("return true;");
-        _code.Close();
-        _code.Close();
-    }
-
-    private static string Checked(ParameterModel argument, string value) => argument.IsPayloadNonNullable
-        ? $"{Names.Rpc}RpcMarshaller.EnsureNotNull({value}, {Names.Literal(argument.Subject)})"
-        : value;
 }

@@ -17,6 +17,9 @@ public sealed class Versions : IAsyncLifetime
 
     public Installation Current { get; private set; } = null!;
 
+    /// <summary>Unlike in <see cref="Current"/>, the program's generated code is the working tree's too.</summary>
+    public Installation Rebuilt { get; private set; } = null!;
+
     public async ValueTask InitializeAsync()
     {
         var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
@@ -32,6 +35,7 @@ public sealed class Versions : IAsyncLifetime
         }
 
         Current = new Installation(root, upgraded, _scratch);
+        Rebuilt = new Installation(root, GetBinaries(root), _scratch);
     }
 
     public ValueTask DisposeAsync()

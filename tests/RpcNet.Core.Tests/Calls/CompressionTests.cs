@@ -73,7 +73,7 @@ public sealed class CompressionTests
         new Random(5).NextBytes(noise);
         var borrowed = await Eventually.Soon(probe.BorrowAsync(new Borrower(noise)));
         Assert.Equal(noise, borrowed.Data.ToArray());
-        Assert.All(tap.Frames(sent: true), static f => Assert.Equal(FrameFlags.None, f.Header.Flags));
+        Assert.All(tap.Frames(sent: true), static f => Assert.Equal(FrameFlags.None, f.Header.Flags & FrameFlags.Compressed));
         Assert.All(tap.Frames(sent: false), static f => Assert.Equal(FrameFlags.None, f.Header.Flags));
     }
 

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Text.Json.Nodes;
+using RpcNet.Serialization;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -58,7 +60,7 @@ internal sealed class DescriptionBuilder
             properties[name] = payload.Values[i];
         }
 
-        var required = properties.Select(static p => (JsonNode)p.Key).ToArray();
+        var required = properties.Where(static p => p.Value![Keywords.Default] is null).Select(static p => (JsonNode)p.Key).ToArray();
         return new JsonObject { ["type"] = "object", ["properties"] = properties, ["required"] = new JsonArray(required), [Keywords.Type] = Keywords.Arguments };
     }
 
@@ -87,6 +89,26 @@ internal sealed class DescriptionBuilder
         public bool IsRaw { get; private set; }
 
         public void Value<T>(bool isNotNull) => Values.Add(schemas.Describe<T>(isNotNull));
+
+        public void OptionalValue<T>(bool isNotNull, T defaultValue)
+        {
+            Value<T>(isNotNull);
+            if (isNotNull && defaultValue is null)
+            {
+                return;
+            }
+
+            try
+            {
+                var bytes = new ArrayBufferWriter<byte>();
+                MessagePackRpcSerializer.Default.Serialize(bytes, defaultValue);
+                Values[^1][Keywords.Default] = Convert.ToBase64String(bytes.WrittenSpan);
+            }
+            catch (RpcSerializationException)
+            {
+                // Only the application's own serializer can write the type, so tools have to give the argument.
+            }
+        }
 
         public void Bytes()
         {

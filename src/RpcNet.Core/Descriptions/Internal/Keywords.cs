@@ -18,6 +18,9 @@ internal static class Keywords
     /// <summary>What stands before the value of a derived type.</summary>
     public const string Tag = "x-msgpack-tag";
 
+    /// <summary>The MessagePack that stands for an argument that is left out, in base64.</summary>
+    public const string Default = "x-msgpack-default";
+
     /// <summary>The arguments of a call: one is the value itself, several are an array.</summary>
     public const string Arguments = "arguments";
 

@@ -24,7 +24,10 @@ internal sealed class Members
                 throw new FormatException($"the key {key} of {property.Name} isn't from 0 to {MaxKey}");
             }
 
-            var member = new Member(property.Name, Schema.Read(property.Value, definitions), required.Contains(property.Name), key);
+            var member = new Member(property.Name, Schema.Read(property.Value, definitions), required.Contains(property.Name), key)
+            {
+                Default = property.Value.TryGetProperty(Keywords.Default, out var bytes) ? bytes.GetBytesFromBase64() : null,
+            };
             if (_byName.TryAdd(member.Name, member))
             {
                 all.Add(member);
@@ -61,5 +64,8 @@ internal sealed class Members
 /// <param name="Key">Its place, if the object is an array on the wire.</param>
 internal sealed record Member(string Name, Schema Schema, bool IsRequired, int? Key)
 {
+    /// <summary>The MessagePack of an optional argument's default value.</summary>
+    public byte[]? Default { get; init; }
+
     public string WireName { get; } = Key is { } key ? FormattableString.Invariant($"{key}") : Name;
 }

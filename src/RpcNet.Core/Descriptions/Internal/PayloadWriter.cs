@@ -19,21 +19,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     /// <exception cref="JsonException">The JSON doesn't match.</exception>
     public void WriteArguments(Members parameters, JsonElement json)
     {
-        var isObject = json.ValueKind == JsonValueKind.Object;
-        if (parameters.All is [var only] && !(isObject && json.EnumerateObject().Any(p => parameters.Find(p.Name) is not null)))
-        {
-            // The value itself. An empty object can also mean that the argument was left out.
-            var isMissing = isObject && !json.EnumerateObject().Any() && !only.Schema.IsAny && only.Schema.Resolved.Type != "object";
-            Write(only.Schema, isMissing ? ValueOf(only, [], path: "") : json, only.Name);
-            return;
-        }
-
-        if (!isObject)
-        {
-            throw Unexpected("", $"an object with {parameters}", json);
-        }
-
-        var values = Match(json, parameters, path: "");
+        var values = MatchArguments(parameters, json);
         if (parameters.All.Count > 1)
         {
             Header(parameters.All.Count, isMap: false);
@@ -41,8 +27,40 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
 
         foreach (var parameter in parameters.All)
         {
-            Write(parameter.Schema, ValueOf(parameter, values, path: ""), parameter.Name);
+            if (parameter.Default is { } bytes && !values.ContainsKey(parameter.Name))
+            {
+                payload.Write(bytes);
+            }
+            else
+            {
+                Write(parameter.Schema, ValueOf(parameter, values, path: ""), parameter.Name);
+            }
         }
+    }
+
+    /// <summary>The first argument can stand alone if no other is required, so a command keeps working when optional ones are added.</summary>
+    private static Dictionary<string, JsonElement> MatchArguments(Members parameters, JsonElement json)
+    {
+        var isObject = json.ValueKind == JsonValueKind.Object;
+        if (parameters.All is [var first, ..] && parameters.All.Skip(1).All(static p => p.Default is not null))
+        {
+            var takesObject = first.Schema.IsAny || first.Schema.Resolved.Type == "object";
+            var names = isObject ? json.EnumerateObject().Select(static p => p.Name).ToList() : null;
+            var standsAlone = names switch
+            {
+                null => true,
+                [] => takesObject && first.Default is null,
+                _ when names.Exists(name => parameters.Find(name) == first) => false,
+                _ when first.Default is not null && names.TrueForAll(name => parameters.Find(name) is not null) => false,
+                _ => takesObject || first.Schema.Resolved.Cases is not null || parameters.All.Count == 1,
+            };
+            if (standsAlone)
+            {
+                return new() { [first.Name] = json };
+            }
+        }
+
+        return isObject ? Match(json, parameters, path: "") : throw Unexpected("", $"an object with {parameters}", json);
     }
 
     /// <summary>Writes a value.</summary>

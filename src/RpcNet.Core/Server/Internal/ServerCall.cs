@@ -231,7 +231,12 @@ internal abstract partial class ServerCall(bool isInLane)
 
     /// <summary>Reads the request for the method's context.</summary>
     /// <exception cref="RpcFaultException">InvalidArgument: the payload isn't what the method takes.</exception>
-    public TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) => ReadMessage(marshaller, _request, _requestFlags);
+    public TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller)
+    {
+        // Without a contract, one value can stand for all arguments.
+        var hasParameters = Method.Descriptor.ArgumentForm != ArgumentForm.Unstated || typeof(TRequest) == typeof(RpcEmpty);
+        return ReadMessage(hasParameters ? marshaller.ForCaller(_requestFlags.ToArgumentForm()) : marshaller, _request, _requestFlags);
+    }
 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private RpcFaultException? DeadlineFault() =>

@@ -166,7 +166,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 return;
             }
 
-            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, Pauses = _pauses!.Settings };
+            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, ReadsArgumentForms = true, Pauses = _pauses!.Settings };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {

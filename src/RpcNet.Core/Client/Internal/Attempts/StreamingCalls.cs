@@ -142,6 +142,12 @@ internal static class StreamingCalls
                 {
                     Items = send(attempt).GetAsyncEnumerator(call.CancellationToken);
                     hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
+
+                    // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
+                    if (hasItem && Server is not null && Items.Current is RpcStreamChunk { Bytes.IsEmpty: true })
+                    {
+                        hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
+                    }
                 }
                 catch (RpcFaultException fault)
                 {

@@ -11,7 +11,7 @@ internal sealed partial class ClientConnection
     /// <summary>Starts a unary call if possible.</summary>
     /// <returns>
     /// The call; null if the caller has to wait for a slot or for room in a lane (<see cref="WaitForCapacityAsync"/>) or, when
-    /// <paramref name="tooLarge"/> is true, has to use a stream.
+    /// <paramref name="needsStream"/> is true, has to use a stream.
     /// </returns>
     public UnaryCall<TRequest, TResponse>? TryStart<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -19,9 +19,14 @@ internal sealed partial class ClientConnection
         in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
-        out bool tooLarge)
+        out bool needsStream)
     {
-        tooLarge = false;
+        needsStream = Parameters.NeedsProbe(method);
+        if (needsStream)
+        {
+            return null;
+        }
+
         var lane = PickLane();
         if (!lane.Writer.HasRoom || !_calls.TryRent(out var slot))
         {
@@ -43,16 +48,16 @@ internal sealed partial class ClientConnection
             WriteExtension(buffer, setup.Metadata, timeout, serializer);
             var extensionLength = buffer.Count;
             CheckMetadata(extensionLength);
-            method.Request.Write(serializer, buffer, request);
+            Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
             var payloadLength = buffer.Count - extensionLength;
             if (payloadLength > MaxInlineBytes)
             {
-                tooLarge = true;
+                needsStream = true;
                 ReturnSlot(slot);
                 return null;
             }
 
-            var flags = Compression.Compress(buffer, extensionLength);
+            var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method);
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
             call = UnaryCall<TRequest, TResponse>.Rent(method);

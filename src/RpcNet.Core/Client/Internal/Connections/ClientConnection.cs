@@ -77,6 +77,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     public StreamCalls Streams { get; } = new();
 
+    public ServerParameters Parameters { get; } = new();
+
     /// <summary>The server's reason for GOAWAY, or null.</summary>
     public string? GoAwayReason => _goAway;
 
@@ -327,6 +329,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.Host?.Id ?? 0, Pauses = Pauses.Settings };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;
         await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));
         MaxInlineBytes = Math.Min(Limits.InlinePayloadBytes, _peer.MaxInlinePayloadBytes);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Framing;
+using RpcNet.Serialization;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -47,7 +48,40 @@ internal sealed class StreamCall : IAsyncDisposable
 
     public ICallOwner Owner => _setup.Owner;
 
-    public static async ValueTask<StreamCall> OpenAsync(
+    public static ValueTask<StreamCall> OpenAsync(
+        ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken) =>
+        connection.Parameters.NeedsProbe(method)
+            ? ProbeAndOpenAsync(connection, method, setup, timeout, time, cancellationToken)
+            : OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken);
+
+    private static async ValueTask<StreamCall> ProbeAndOpenAsync(
+        ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        RpcFaultException? answer = null;
+        var probe = await OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+        await using (probe.ConfigureAwait(false))
+        {
+            try
+            {
+                // Only MessagePack is certain to refuse the probe.
+                await probe.WriteRequestAsync(RpcMarshaller.Raw, MessagePackRpcSerializer.Default, ServerParameters.Probe, FrameFlags.EndOfInput).ConfigureAwait(false);
+                await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
+            }
+            catch (RpcFaultException fault)
+            {
+                answer = fault;
+            }
+        }
+
+        connection.Parameters.Learn(method, answer);
+        timeout -= time.GetElapsedTime(started);
+        return timeout <= TimeSpan.Zero
+            ? throw Faults.DeadlineExceeded(method, mayHaveExecuted: false)
+            : await OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async ValueTask<StreamCall> OpenStreamAsync(
         ClientConnection connection,
         RpcMethod method,
         CallSetup setup,
@@ -221,11 +255,14 @@ internal sealed class StreamCall : IAsyncDisposable
         }
     }
 
-    private async ValueTask SendRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags)
+    private ValueTask SendRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags) => WriteRequestAsync(
+        _connection.Parameters.Fit(_method, marshaller), _connection.SerializerOf(_method), request, flags | _connection.Parameters.FlagsOf(_method));
+
+    private async ValueTask WriteRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags)
     {
         TimeSpan? timeout = _deadlineTimestamp == long.MaxValue ? null : _connection.Deadlines.Remaining(_deadlineTimestamp);
         using var extension = new PooledBufferWriter();
-        _connection.WriteExtension(extension, _setup.Metadata, timeout, _connection.SerializerOf(_method), _method);
+        _connection.WriteExtension(extension, _setup.Metadata, timeout, serializer, _method);
         _connection.CheckMetadata(extension.Count);
         _writer.AppendVarInt(StreamType.Call);
         try
@@ -235,7 +272,7 @@ internal sealed class StreamCall : IAsyncDisposable
                 flags,
                 extension.WrittenSpan,
                 marshaller,
-                _connection.SerializerOf(_method),
+                serializer,
                 request,
                 _connection.MessageLimit);
         }
@@ -246,7 +283,7 @@ internal sealed class StreamCall : IAsyncDisposable
 
         try
         {
-            await _writer.FlushAsync(endStream: flags == FrameFlags.EndOfInput, _lifetime.Token).ConfigureAwait(false);
+            await _writer.FlushAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput), _lifetime.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TransportException { Error: not TransportError.StreamAborted })
         {

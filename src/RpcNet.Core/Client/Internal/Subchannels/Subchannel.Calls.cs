@@ -252,9 +252,9 @@ internal sealed partial class Subchannel
         out ValueTask<TResponse> response,
         out bool tookSlot)
     {
-        var call = connection.TryStart(method, request, setup, timeout, cancellationToken, out var tooLarge);
+        var call = connection.TryStart(method, request, setup, timeout, cancellationToken, out var needsStream);
         tookSlot = call is not null;
-        if (call is null && !tooLarge)
+        if (call is null && !needsStream)
         {
             response = default;
             return false;

@@ -1,0 +1,83 @@
+namespace RpcNet;
+
+/// <summary>The receiver's end of a <see cref="Stream"/> parameter or result.</summary>
+internal sealed class ReceivedStream(ChunkReader reader) : Stream
+{
+    private const int MaxSpanBytes = 64 * 1024;
+
+    private volatile bool _isDisposed;
+
+    public override bool CanRead => !_isDisposed;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => false;
+
+    public override long Length => throw CreateUnsupported();
+
+    public override long Position
+    {
+        get => throw CreateUnsupported();
+        set => throw CreateUnsupported();
+    }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => reader.ReadAsync(buffer, cancellationToken);
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken)
+    {
+        ValidateBufferArguments(buffer, offset, count);
+        return reader.ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+    }
+
+    public override int Read(byte[] buffer, int offset, int count)
+    {
+        ValidateBufferArguments(buffer, offset, count);
+
+        // A filter that awaits must not wait for the thread that is blocked here.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            var read = reader.ReadAsync(buffer.AsMemory(offset, count), CancellationToken.None);
+            return read.IsCompletedSuccessfully ? read.Result : read.AsTask().GetAwaiter().GetResult();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    // The base class rents an array of the span's size for each read.
+    public override int Read(Span<byte> buffer) => base.Read(buffer[..Math.Min(buffer.Length, MaxSpanBytes)]);
+
+    public override IAsyncResult BeginRead(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
+        TaskToAsyncResult.Begin(ReadAsync(buffer, offset, count), callback, state);
+
+    public override int EndRead(IAsyncResult asyncResult) => TaskToAsyncResult.End<int>(asyncResult);
+
+    public override void Flush()
+    {
+    }
+
+    public override long Seek(long offset, SeekOrigin origin) => throw CreateUnsupported();
+
+    public override void SetLength(long value) => throw CreateUnsupported();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw CreateUnsupported();
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync().ConfigureAwait(false);
+        await reader.CloseAsync().ConfigureAwait(false);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _isDisposed = true;
+        _ = reader.CloseAsync();
+        base.Dispose(disposing);
+    }
+
+    private static NotSupportedException CreateUnsupported() =>
+        new("The stream of a call can only be read, from its beginning to its end. To seek or to get its length, copy it to a file or a MemoryStream.");
+}
