@@ -1,4 +1,3 @@
-using PolyType;
 using RpcNet;
 
 namespace FileTransfer;
@@ -6,22 +5,16 @@ namespace FileTransfer;
 [RpcService("files.v1.Files")]
 public interface IFiles
 {
+    Task UploadAsync(string name, Stream content, CancellationToken cancellationToken = default);
+
     ValueTask<long> GetLengthAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a file in chunks.</summary>
+    /// <summary>Opens a file for reading.</summary>
     /// <param name="name">The file's name.</param>
-    /// <param name="received">
-    /// The number of chunks that the caller already has. Because of [RpcResume], RpcNet counts on from there: if the server is lost, the client
+    /// <param name="offset">
+    /// The number of bytes that the caller already has. Because of [RpcResume], RpcNet counts on from there: if the server is lost, the client
     /// asks another one for the rest.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    IAsyncEnumerable<Chunk> DownloadAsync(string name, [RpcResume] int received = 0, CancellationToken cancellationToken = default);
-}
-
-/// <summary>A part of a file, and which server sent it.</summary>
-[GenerateShape]
-public sealed partial record Chunk(string Server, byte[] Data)
-{
-    /// <summary>The size of all chunks but the last one, in bytes.</summary>
-    public const int Size = 512 * 1024;
+    ValueTask<Stream> OpenAsync(string name, [RpcResume] long offset = 0, CancellationToken cancellationToken = default);
 }

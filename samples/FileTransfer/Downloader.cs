@@ -2,17 +2,19 @@ namespace FileTransfer;
 
 internal static class Downloader
 {
-    /// <summary>Downloads a file, or what is missing of it if an earlier download was interrupted. Reports the progress after each chunk.</summary>
-    public static async IAsyncEnumerable<(long Percent, string Server)> DownloadAsync(this IFiles files, string name, string path)
+    /// <summary>Downloads a file, or what is missing of it if an earlier download was interrupted. Reports the progress in percent.</summary>
+    public static async IAsyncEnumerable<long> DownloadAsync(this IFiles files, string name, string path)
     {
         var length = await files.GetLengthAsync(name);
-        await using var file = File.OpenWrite(path);
-        var received = (int)(file.Length / Chunk.Size);
-        file.Position = (long)received * Chunk.Size;
-        await foreach (var chunk in files.DownloadAsync(name, received))
+        await using var file = File.Open(path, FileMode.Append);
+        await using var content = await files.OpenAsync(name, offset: file.Length);
+
+        // Without progress, this would be content.CopyToAsync(file).
+        var buffer = new byte[512 * 1024];
+        while (await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false) is > 0 and var count)
         {
-            await file.WriteAsync(chunk.Data);
-            yield return (100 * file.Position / length, chunk.Server);
+            await file.WriteAsync(buffer.AsMemory(0, count));
+            yield return 100 * file.Position / length;
         }
     }
 }

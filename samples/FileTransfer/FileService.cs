@@ -1,29 +1,32 @@
-using System.Runtime.CompilerServices;
 using RpcNet;
 
 namespace FileTransfer;
 
 /// <summary>Serves the files of a folder.</summary>
-internal sealed class FileService(string server, string folder) : IFiles
+internal sealed class FileService(string folder, Action onDownload) : IFiles
 {
+    public async Task UploadAsync(string name, Stream content, CancellationToken cancellationToken)
+    {
+        await using var file = Locate(name).Create();
+        await content.CopyToAsync(file, cancellationToken);
+    }
+
     public ValueTask<long> GetLengthAsync(string name, CancellationToken cancellationToken) => new(Find(name).Length);
 
-    public async IAsyncEnumerable<Chunk> DownloadAsync(string name, int received, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public ValueTask<Stream> OpenAsync(string name, long offset, CancellationToken cancellationToken)
     {
-        await using var file = Find(name).OpenRead();
-        file.Position = (long)received * Chunk.Size;
-        while (file.Position < file.Length)
-        {
-            var data = new byte[Math.Min(Chunk.Size, file.Length - file.Position)];
-            await file.ReadExactlyAsync(data, cancellationToken);
-            yield return new Chunk(server, data);
-        }
+        ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        onDownload();
+
+        // RpcNet disposes the stream when the call ends.
+        var file = Find(name).OpenRead();
+        file.Position = offset;
+        return new(file);
     }
 
-    private FileInfo Find(string name)
-    {
-        // Without its path, a name such as "../secret" can't lead out of the folder.
-        var file = new FileInfo(Path.Combine(folder, Path.GetFileName(name)));
-        return file.Exists ? file : throw new RpcFaultException(RpcStatusCode.NotFound, $"There's no file '{name}'.");
-    }
+    private FileInfo Find(string name) =>
+        Locate(name) is { Exists: true } file ? file : throw new RpcFaultException(RpcStatusCode.NotFound, $"There's no file '{name}'.");
+
+    // Without its path, a name such as "../secret" can't lead out of the folder.
+    private FileInfo Locate(string name) => new(Path.Combine(folder, Path.GetFileName(name)));
 }

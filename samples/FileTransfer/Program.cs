@@ -5,9 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 var folder = Directory.CreateTempSubdirectory("rpcnet-files-").FullName;
-var original = Path.Combine(folder, "video.bin");
+var original = Path.Combine(folder, "original.bin");
 var copy = Path.Combine(folder, "copy.bin");
-await File.WriteAllBytesAsync(original, RandomNumberGenerator.GetBytes(100 * Chunk.Size));
+await File.WriteAllBytesAsync(original, RandomNumberGenerator.GetBytes(50 * 1024 * 1024));
 
 // The client finds the servers under Services:files in appsettings.json.
 var builder = Host.CreateApplicationBuilder(args);
@@ -17,17 +17,24 @@ using var client = builder.Build();
 await client.StartAsync();
 var files = client.Services.GetRequiredService<IFiles>();
 
-// Two servers have the same file. They share the client's process here, so that one command shows everything.
+// Two servers have the same folder. They share the client's process here, so that one command shows everything.
+var sender = "";
 var servers = new Dictionary<string, IHost>();
 foreach (var address in builder.Configuration.GetSection("Services:files:rpc").Get<string[]>()!)
 {
     servers[address] = await StartServerAsync(address);
 }
 
-Console.WriteLine("Downloading 50 MiB. The client stops at 30 %.");
-await foreach (var (percent, server) in files.DownloadAsync("video.bin", copy))
+Console.WriteLine("Uploading 50 MiB.");
+await using (var content = File.OpenRead(original))
 {
-    Print(percent, server);
+    await files.UploadAsync("video.bin", content);
+}
+
+Console.WriteLine("Downloading 50 MiB. The client stops at 30 %.");
+await foreach (var percent in files.DownloadAsync("video.bin", copy))
+{
+    Print(percent, sender);
     if (percent == 30)
     {
         break;
@@ -35,12 +42,12 @@ await foreach (var (percent, server) in files.DownloadAsync("video.bin", copy))
 }
 
 Console.WriteLine("Downloading the rest. The server that sends it stops at 60 %.");
-await foreach (var (percent, server) in files.DownloadAsync("video.bin", copy))
+await foreach (var percent in files.DownloadAsync("video.bin", copy))
 {
-    Print(percent, server);
+    Print(percent, sender);
     if (percent == 60)
     {
-        servers[server].Dispose();
+        servers[sender].Dispose();
     }
 }
 
@@ -60,7 +67,7 @@ async Task<IHost> StartServerAsync(string address)
 {
     var builder = Host.CreateApplicationBuilder(args);
     builder.Configuration["RpcNet:Listen:Address"] = address;
-    builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IFiles>(new FileService(address, folder));
+    builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IFiles>(new FileService(folder, onDownload: () => sender = address));
     var host = builder.Build();
     await host.StartAsync();
     return host;
