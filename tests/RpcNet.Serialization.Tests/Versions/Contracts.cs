@@ -1,5 +1,3 @@
-using PolyType;
-
 namespace RpcNet.Serialization.Tests.Versions;
 
 // Three versions of one service. Each adds an optional parameter to every method.
@@ -85,7 +83,3 @@ public interface IVersion2
 
 [MessagePack.MessagePackObject]
 public sealed record Pair([property: MessagePack.Key(0)] string? First, [property: MessagePack.Key(1)] string? Second);
-
-[GenerateShapeFor<List<string>>]
-[GenerateShapeFor<(string, string)?>]
-internal sealed partial class VersionShapes;
