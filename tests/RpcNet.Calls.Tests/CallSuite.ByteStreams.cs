@@ -119,7 +119,7 @@ public abstract partial class CallSuite
         Task? abandoned = null;
         Blobs.Put = content => Task.FromResult(abandoned = content.CopyToAsync(Stream.Null, token));
         await blobs.PutAsync(ScriptedStream.Stalling(0), token);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => abandoned!);
+        Assert.Contains("the handler that received it has returned", (await Assert.ThrowsAsync<ObjectDisposedException>(() => abandoned!)).Message);
 
         var runs = 0;
         Blobs.Put = async content =>
