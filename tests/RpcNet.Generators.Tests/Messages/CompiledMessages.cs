@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Emit;
+using Nerdbank.MessagePack;
+using RpcNet.Generators.Contracts;
+using RpcNet.Generators.Messages;
+using RpcNet.Serialization;
+
+namespace RpcNet.Generators.Tests.Messages;
+
+/// <summary>Where the types are, seen from the contract.</summary>
+public enum Home
+{
+    Source,
+    OtherAssembly,
+    ReferenceAssembly,
+}
+
+/// <summary>Message types that are compiled with a contract that sends each of them, and loaded.</summary>
+internal sealed class CompiledMessages
+{
+    public static readonly MessagePackSerializer Library = new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc);
+
+    /// <summary>The generated code, and the library with the shapes of the generated code.</summary>
+    public static readonly IRpcSerializer[] Serializers = [MessagePackRpcSerializer.Default, new MessagePackRpcSerializer(Library)];
+
+    private readonly AssemblyLoadContext _context = new(name: null);
+    private readonly Compilation _compilation;
+    private readonly MessageModel _model;
+    private readonly Assembly _types;
+
+    public CompiledMessages(string source, IEnumerable<string> names, Home home)
+    {
+        var methods = string.Concat(names.Select((n, i) => $"Task Send{i}({n} value);"));
+        var types = GeneratorHarness.Parse(TypeGenerator.Usings + source, "Types.cs");
+        var contract = GeneratorHarness.Compile(GeneratorHarness.Parse(TypeGenerator.Usings + $"[RpcService(\"s\")] public interface IService {{ {methods} }}"));
+        Assembly? other = null;
+        if (home == Home.Source)
+        {
+            contract = contract.AddSyntaxTrees(types);
+        }
+        else
+        {
+            var library = GeneratorHarness.Compile(types).WithAssemblyName("Types");
+            var image = Emit(library, new());
+            other = _context.LoadFromStream(new MemoryStream(image));
+            contract = contract.AddReferences(
+                MetadataReference.CreateFromImage(home == Home.OtherAssembly ? image : Emit(library, new(metadataOnly: true, includePrivateMembers: false))));
+        }
+
+        GeneratorHarness.Driver().RunGeneratorsAndUpdateCompilation(contract, out _compilation, out var failures);
+        Assert.Empty(failures.Where(d => d.Id.StartsWith("CS", StringComparison.Ordinal)).Select(d => d.Descriptor.Description + d.GetMessage()));
+        var loaded = _context.LoadFromStream(new MemoryStream(Emit(_compilation, new())));
+        RuntimeHelpers.RunModuleConstructor(loaded.ManifestModule.ModuleHandle);
+        _types = other ?? loaded;
+        _model = ContractMessages.Of(_compilation, CancellationToken.None);
+    }
+
+    public List<Diagnostic> DiagnosticsOf(string name)
+    {
+        var all = new List<Diagnostic>();
+        new MessageCheck(_compilation, _model).Check(new(_model.Find(name)!.Symbol, "Send", Location.None), all.Add);
+        return all;
+    }
+
+    /// <summary>Calls a generic method of a test with the result of the type's method Make.</summary>
+    public void WithValue(string name, Action<object> test)
+    {
+        var type = _types.GetType(name)!;
+        test.Method.GetGenericMethodDefinition().MakeGenericMethod(type)
+            .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [type.GetMethod("Make")!.Invoke(null, null)], null);
+    }
+
+    public static void AssertArrives<T>(T value)
+    {
+        foreach (var (writer, reader) in Serializers.SelectMany(w => Serializers.Select(r => (w, r))))
+        {
+            Assert.Equal(State.Of(value), State.Of(Read<T>(reader, Write(writer, value))));
+        }
+    }
+
+    public static byte[] Write<T>(IRpcSerializer serializer, T value)
+    {
+        var buffer = new ArrayBufferWriter<byte>(1);
+        serializer.Serialize(buffer, value);
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    public static T Read<T>(IRpcSerializer serializer, byte[] bytes) => RpcMarshaller.Value<T>().Read(serializer, bytes);
+
+    private static byte[] Emit(Compilation compilation, EmitOptions options)
+    {
+        using var image = new MemoryStream();
+        var errors = compilation.WithOptions(compilation.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress)).Emit(image, options: options).Diagnostics
+            .Where(d => d.Severity == DiagnosticSeverity.Error).Take(5)
+            .Select(d => $"{d}: {d.Location.SourceTree?.GetText().Lines.GetLineFromPosition(d.Location.SourceSpan.Start)}");
+        Assert.True(!errors.Any(), string.Join("\n", errors));
+        return image.ToArray();
+    }
+}

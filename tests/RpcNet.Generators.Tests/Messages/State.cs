@@ -1,0 +1,47 @@
+using System.Collections;
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace RpcNet.Generators.Tests.Messages;
+
+/// <summary>Prints all that's in a value, with private fields, the order of items and string comparers. It knows nothing of RpcNet.</summary>
+internal static class State
+{
+    public static string Of(object? value) => value switch
+    {
+        null => "null",
+        string text => $"\"{text}\"",
+        JsonElement { ValueKind: JsonValueKind.Undefined } => "undefined",
+        JsonElement or JsonDocument or JsonNode => "json " + JsonSerializer.Serialize(value),
+        DateTime or DateTimeOffset or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
+        _ when !IsOfFramework(value.GetType()) && value is not Enum => Fields(value) + (value is IEnumerable own ? Items(own) : ""),
+        IFormattable or System.Net.EndPoint or bool => Convert.ToString(value, CultureInfo.InvariantCulture)!,
+        IEnumerable items => Items(items),
+        _ when value.GetType().Name.EndsWith("Memory`1", StringComparison.Ordinal) => Of(value.GetType().GetMethod("ToArray")!.Invoke(value, null)),
+        _ => Fields(value),
+    };
+
+    private static bool IsOfFramework(Type type) => type.IsArray || type.Name[0] == '<' || type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true;
+
+    private static string Items(IEnumerable items)
+    {
+        var type = items.GetType();
+        var isUnordered = new[] { "Frozen", "ImmutableHashSet", "ImmutableDictionary", "ConcurrentDictionary", "ConcurrentBag" }.Any(type.Name.Contains);
+        var all = items.Cast<object>().Select(Of);
+        var ignoresCase = type.GetProperty("Comparer")?.GetValue(items) is IEqualityComparer<string> comparer && comparer.Equals("a", "A");
+        return $"{(ignoresCase ? "ignoring case " : "")}[{string.Join(", ", isUnordered ? all.Order(StringComparer.Ordinal) : all)}]";
+    }
+
+    private static string Fields(object value)
+    {
+        var fields = new List<FieldInfo>();
+        for (var type = value.GetType(); type == value.GetType() || !IsOfFramework(type); type = type.BaseType!)
+        {
+            fields.AddRange(type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
+        }
+
+        return $"{value.GetType().Name} {{{string.Join(", ", fields.Select(f => $"{f.Name}: {Of(f.GetValue(value))}"))}}}";
+    }
+}
