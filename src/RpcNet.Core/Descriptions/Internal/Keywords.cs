@@ -35,4 +35,7 @@ internal static class Keywords
     public const string Reference = "$ref";
 
     public const string ReferencePrefix = "#/$defs/";
+
+    /// <summary>The wire type of a member that holds JSON, whose numbers keep their digits.</summary>
+    public const string Json = "json";
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Nerdbank.MessagePack;
+using RpcNet.Messages;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -56,7 +57,11 @@ internal sealed class PayloadReader(Utf8JsonWriter json, ReadOnlyMemory<byte> pa
 
     private void ReadNotNull(Schema schema, MessagePackType type)
     {
-        if (schema.Names is { } names)
+        if (schema.Wire == Keywords.Json)
+        {
+            ReadJson();
+        }
+        else if (schema.Names is { } names)
         {
             ReadEnum(names, type);
         }
@@ -250,6 +255,20 @@ internal sealed class PayloadReader(Utf8JsonWriter json, ReadOnlyMemory<byte> pa
         }
 
         Advance(ref reader);
+    }
+
+    private void ReadJson()
+    {
+        var reader = new MessageReader(_payload, library: null);
+        try
+        {
+            JsonFormat.Read(ref reader, json);
+            _payload = reader.Rest;
+        }
+        catch (Exception e) when (e is InvalidDataException or JsonException or ArgumentException)
+        {
+            throw new RpcSerializationException(e.Message, e);
+        }
     }
 
     private void ReadExtension()

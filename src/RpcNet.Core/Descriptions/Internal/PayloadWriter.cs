@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Nerdbank.MessagePack;
+using RpcNet.Messages;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -69,7 +70,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     {
         if (schema.IsAny)
         {
-            WriteAny(json);
+            WriteAny(schema, json);
         }
         else if (json.ValueKind != JsonValueKind.Null)
         {
@@ -94,7 +95,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
 
         if (schema.IsAny)
         {
-            WriteAny(json);
+            WriteAny(schema, json);
         }
         else if (schema.Cases is { } cases)
         {
@@ -331,6 +332,26 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     private static JsonException Error(string path, string message) => new(path.Length == 0 ? message : $"{path}: {message}", path, lineNumber: null, bytePositionInLine: null);
 
     /// <summary>Writes JSON as MessagePack of the same form.</summary>
+    private void WriteAny(Schema schema, JsonElement json)
+    {
+        if (schema.Wire != Keywords.Json)
+        {
+            WriteAny(json);
+            return;
+        }
+
+        var writer = new MessageWriter(payload, library: null);
+        try
+        {
+            JsonFormat.Write(ref writer, json);
+            writer.Flush();
+        }
+        catch (InvalidDataException e)
+        {
+            throw new JsonException(e.Message, e);
+        }
+    }
+
     private void WriteAny(JsonElement json)
     {
         switch (json.ValueKind)

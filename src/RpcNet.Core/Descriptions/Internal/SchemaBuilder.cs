@@ -104,6 +104,11 @@ internal sealed class SchemaBuilder
     private JsonObject Describe(ITypeShape shape)
     {
         shape = MessageShapes.Resolve(shape);
+        if (shape is { Provider: MessageShapes, Kind: TypeShapeKind.Object, Type.Namespace: "System.Text.Json" or "System.Text.Json.Nodes" })
+        {
+            return new() { ["description"] = "Any JSON", [Keywords.Type] = Keywords.Json };
+        }
+
         if (Simple.TryGetValue(shape.Type, out var simple))
         {
             return simple();
