@@ -42,8 +42,9 @@ public sealed class ContractGenerator : IIncrementalGenerator
             output.AddSource($"{contract.HintName}.g.cs", SourceText.From(ContractWriter.Write(contract), Encoding.UTF8)));
 
         // Any file can change a message, so the text is made for each compilation, and replaces the file only if it differs.
-        var codecs = contracts.Collect().Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
-            source.Left.IsEmpty ? null : CodecWriter.Write(ContractMessages.Of(source.Right, cancellationToken)));
+        var untyped = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => UntypedCalls.IsCandidate(node), static (_, _) => true).Collect();
+        var codecs = contracts.Collect().Combine(untyped).Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
+            source.Left is ({ IsEmpty: true }, { IsEmpty: true }) ? null : CodecWriter.Write(ContractMessages.Of(source.Right, cancellationToken)));
         context.RegisterSourceOutput(codecs, static (output, text) =>
         {
             if (text is not null)

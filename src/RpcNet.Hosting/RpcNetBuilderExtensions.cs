@@ -42,8 +42,8 @@ public static class RpcNetBuilderExtensions
     }
 
     /// <summary>Serves one unary method without an interface.</summary>
-    /// <typeparam name="TRequest">The argument; it has [GenerateShape].</typeparam>
-    /// <typeparam name="TResponse">The result; it has [GenerateShape].</typeparam>
+    /// <typeparam name="TRequest">The argument.</typeparam>
+    /// <typeparam name="TResponse">The result.</typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">"service/method".</param>
     /// <param name="handler">Answers a request.</param>
@@ -56,8 +56,8 @@ public static class RpcNetBuilderExtensions
     }
 
     /// <summary>Serves one unary method without an interface.</summary>
-    /// <typeparam name="TRequest">The argument; it has [GenerateShape].</typeparam>
-    /// <typeparam name="TResponse">The result; it has [GenerateShape].</typeparam>
+    /// <typeparam name="TRequest">The argument.</typeparam>
+    /// <typeparam name="TResponse">The result.</typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">"service/method".</param>
     /// <param name="handler">Answers a request.</param>

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.ComponentModel;
 using Nerdbank.MessagePack;
 using PolyType;
@@ -62,19 +63,38 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
     }
 
     /// <summary>Gets a member for the shape.</summary>
-    protected internal abstract object? GetMember(T value, int index);
+    public abstract object? GetMember(T value, int index);
 
     /// <summary>Sets a member for the shape, unless only the constructor can.</summary>
-    protected internal abstract void SetMember(ref T value, int index, object? member);
+    public abstract void SetMember(ref T value, int index, object? member);
 
     /// <summary>Calls the constructor for the shape. The arguments are at the indexes of their members.</summary>
-    protected internal abstract T Create(object?[] members);
+    public abstract T Create(object?[] members);
 
     /// <summary>Adds each member to the shape.</summary>
-    protected internal abstract void Describe(ObjectShape<T> shape);
+    public abstract void Describe(ObjectShape<T> shape);
 
     /// <summary>Combines the results of <see cref="MessageCodec{T}.Hash"/>.</summary>
     protected static int Combine(int first, int second) => KeyedHash.Of(((long)first << 32) | (uint)second);
+
+    /// <summary>Whether two values are equal, or have equal items.</summary>
+    protected static bool Same<TMember>(TMember first, TMember second) =>
+        EqualityComparer<TMember>.Default.Equals(first, second) || (!typeof(TMember).IsValueType && first is IEnumerable a && second is IEnumerable b && a.Cast<object>().SequenceEqual(b.Cast<object>()));
+
+    /// <summary>Whether the constructor changes a member that has passed it before.</summary>
+    protected bool ConstructorChanges(T value, int index)
+    {
+        try
+        {
+            object?[] members = [.. _layout.Members.Select((m, i) => m.Traits.HasFlag(MemberTraits.Parameter) ? GetMember(value, i) : null)];
+            return !Same(members[index], GetMember(Create(members), index));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // A constructor that refuses its own result doesn't normalize. A cast fails if a parameter has another type than its member.
+            return e is not InvalidCastException;
+        }
+    }
 
     /// <summary>Writes all members.</summary>
     protected abstract void WriteMembers(ref MessageWriter writer, ref MemberCursor members, T value);

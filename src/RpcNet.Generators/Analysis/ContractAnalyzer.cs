@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
 using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Diagnostics;
@@ -65,6 +66,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             {
                 var analysis = new Analysis(start);
                 start.RegisterSymbolAction(analysis.OnType, SymbolKind.NamedType);
+                start.RegisterSyntaxNodeAction(analysis.OnCall, SyntaxKind.InvocationExpression);
                 start.RegisterCompilationEndAction(analysis.OnEnd);
             }
         });
@@ -99,6 +101,14 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             if (model is not null)
             {
                 _baseline?.Check(model, type, context.ReportDiagnostic);
+            }
+        }
+
+        public void OnCall(SyntaxNodeAnalysisContext context)
+        {
+            foreach (var payload in UntypedCalls.IsCandidate(context.Node) ? UntypedCalls.Payloads(context.Node, context.SemanticModel, context.CancellationToken) : [])
+            {
+                _messages.Value.Check(payload, context.ReportDiagnostic);
             }
         }
 

@@ -9,7 +9,8 @@ internal static class ContractMessages
 {
     /// <summary>Creates the model of all messages of a project's contracts.</summary>
     public static MessageModel Of(Compilation compilation, CancellationToken cancellationToken) =>
-        MessageModel.Create(compilation, c => Payloads(c.Assembly, c, cancellationToken).Select(static p => p.Type), cancellationToken);
+        MessageModel.Create(
+            compilation, c => Payloads(c.Assembly, c, cancellationToken).Concat(UntypedCalls.Payloads(c, cancellationToken)).Select(static p => p.Type), cancellationToken);
 
     public static List<Payload> Payloads(IAssemblySymbol assembly, Compilation compilation, CancellationToken cancellationToken)
     {

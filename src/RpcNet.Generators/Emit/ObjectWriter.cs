@@ -82,8 +82,8 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
 
     private void WriteShape(TypeTable types)
     {
-        code.Line($"protected override {_name} Create(object[] members) => {Construct(types, i => $"({ReadType(i)})members[{i}]")};");
-        code.Open($"protected override object GetMember({_name} value, int index)");
+        code.Line($"public override {_name} Create(object[] members) => {Construct(types, i => $"({ReadType(i)})members[{i}]")};");
+        code.Open($"public override object GetMember({_name} value, int index)");
         foreach (var i in Indexes.Where(i => _members[i].Getter is not null))
         {
             code.Line($"if (index == {i}) return {accessors.Get(_members[i].Getter!)};");
@@ -91,7 +91,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
 
         code.Line("return null;");
         code.Close();
-        code.Open($"protected override void SetMember(ref {_name} value, int index, object member)");
+        code.Open($"public override void SetMember(ref {_name} value, int index, object member)");
         foreach (var i in Indexes.Where(IsAssigned))
         {
             var member = $"({ReadType(i)})member";
@@ -99,7 +99,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         }
 
         code.Close();
-        code.Open($"protected override void Describe({Runtime}ObjectShape<{_name}> shape)");
+        code.Open($"public override void Describe({Runtime}ObjectShape<{_name}> shape)");
         foreach (var i in Indexes)
         {
             var attributes = string.Concat(Attributes(i).Select(static a => ", new global::" + a));
@@ -155,7 +155,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         var member = _members[index];
         if (!TakesItems(index))
         {
-            return accessors.Set(member.Setter!, value) + ";";
+            return member.Correction is null ? accessors.Set(member.Setter!, value) + ";" : AssignAndCorrect(index, value);
         }
 
         var arguments = $"({value}, {accessors.Get(member.Getter!)})";
@@ -163,7 +163,19 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         return !member.IsFilled ? replace! : replace is null ? $"{Reader(index)}.Fill{arguments};" : $"{{ if (!{Reader(index)}.Fill{arguments}) {replace} }}";
     }
 
-    private bool IsAssigned(int index) => _members[index] is { Setter: not null } or { IsFilled: true };
+    /// <summary>Code that normalizes, such as Trim, leaves its own result alone and is respected. Code that changes it again is bypassed.</summary>
+    private string AssignAndCorrect(int index, string value)
+    {
+        var member = _members[index];
+        var current = accessors.Get(member.Getter!);
+        var correct = $"if ((object){value} is {Symbols.WithoutNullable(member.Fields.FirstOrDefault()?.Type ?? member.Type.Symbol).ToDisplayString(Symbols.Runtime)} sent) {accessors.Set(member.Correction!, "sent")};";
+        var same = $"Same<{ReadType(index)}>";
+        return member.Setter is not { } setter
+            ? $"{{ if (!{same}({current}, {value}) && ConstructorChanges(value, {index})) {correct} }}"
+            : $"{{ {accessors.Set(setter, value)}; var once = {current}; if (!{same}(once, {value})) {{ {accessors.Set(setter, "once")}; if (!{same}(once, {current})) {correct} }} }}";
+    }
+
+    private bool IsAssigned(int index) => _members[index] is { Setter: not null } or { Correction: not null } or { IsFilled: true };
 
     /// <summary>Whether the collection is made after the object, because the initial value or its comparer is needed.</summary>
     private bool TakesItems(int index) => _members[index] is { IsFilled: true }

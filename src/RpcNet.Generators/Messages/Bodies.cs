@@ -4,29 +4,21 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RpcNet.Generators.Messages;
 
-/// <summary>What a constructor or setter does to a value that has passed it once before, at the sender.</summary>
+/// <summary>What a constructor or setter does with a value.</summary>
 internal enum Effect
 {
-    /// <summary>It stores, checks, copies or normalizes the value.</summary>
-    Keeps,
+    Stores,
 
-    /// <summary>It stores something else, such as a multiple.</summary>
-    Changes,
+    /// <summary>It gives the member another value, or none.</summary>
+    Ignores,
 
+    /// <summary>It may check, copy, normalize or change the value.</summary>
     Unknown,
 }
 
 /// <summary>Recognizes the usual forms of accessors and constructors. It uses syntax alone, so it also works across projects in an editor.</summary>
 internal static class Bodies
 {
-    private static readonly string[] Harmless =
-    [
-        "Guard", "Check", "Ensure", "Valid", "Require", "Throw", "Null", "Normaliz", "Sanitiz", "Clamp", "Round", "Min", "Max", "Abs", "Trim",
-        "Truncate", "Clone", "Copy", "SpecifyKind", "Intern", "AsReadOnly", "CreateRange", "nameof",
-    ];
-
-    private static readonly string[] Shifting = ["Reverse", "Append", "Prepend", "Concat", "Add", "Insert", "Skip", "Substring", "Remove"];
-
     /// <summary>The body of an accessor; null if the compiler writes it.</summary>
     public static SyntaxNode? Of(IMethodSymbol? accessor) => Syntax(accessor?.PartialImplementationPart ?? accessor) switch
     {
@@ -55,27 +47,29 @@ internal static class Bodies
         _ => null,
     };
 
-    public static Effect OfSetter(IMethodSymbol setter, string field) => Worst(Assigned(Of(setter), field, "field"), "value");
+    public static Effect OfSetter(IMethodSymbol setter, string field) => Stores(Assigned(Of(setter), field, "field"), "value") ? Effect.Stores : Effect.Unknown;
 
     public static Effect OfConstructor(IParameterSymbol parameter, ISymbol member, IFieldSymbol field)
     {
         var declaration = Syntax(parameter.ContainingSymbol);
-        var values = declaration is ConstructorDeclarationSyntax
-            ? Assigned(declaration, member.Name, field.Name).ToList()
-            : [.. new[] { Initializer(member), Initializer(field) }.OfType<ExpressionSyntax>()];
-        if (values.Count > 0)
+        if (declaration is null || !SymbolEqualityComparer.Default.Equals(field.ContainingType, parameter.ContainingType))
         {
-            return values.Any(v => Mentions(v, parameter.Name)) ? Worst(values, parameter.Name)
-                : values.All(static v => v is IdentifierNameSyntax or BaseObjectCreationExpressionSyntax or CollectionExpressionSyntax) ? Effect.Keeps
-                : Effect.Changes;
+            return Effect.Unknown;
         }
 
-        // The value is passed on to another constructor or a method, or the compiler stores it.
-        var scope = declaration is TypeDeclarationSyntax type ? type.BaseList : declaration;
-        var passed = scope?.DescendantNodes().OfType<ArgumentSyntax>().Select(static a => a.Expression).Where(e => Mentions(e, parameter.Name)).ToList() ?? [];
-        return passed.Count > 0 ? passed.Min(e => Classify(e, parameter.Name))
-            : declaration is null || Storage.NameOf(field) == parameter.Name && SymbolEqualityComparer.Default.Equals(field.ContainingType, parameter.ContainingType) ? Effect.Keeps
-            : Effect.Changes;
+        if (declaration is not ConstructorDeclarationSyntax)
+        {
+            var initial = Initializer(member) ?? Initializer(field);
+            return Syntax(member) is ParameterSyntax || field.Name == $"<{parameter.Name}>P" || initial?.ToString() == parameter.Name ? Effect.Stores
+                : Mentions(initial, parameter.Name) ? Effect.Unknown
+                : Effect.Ignores;
+        }
+
+        var values = Assigned(declaration, member.Name, field.Name, parameter.Name);
+        var uses = declaration.DescendantNodes().OfType<IdentifierNameSyntax>().Where(n => n.Identifier.ValueText == parameter.Name);
+        return Stores(values, parameter.Name) ? Effect.Stores
+            : !values.Any(v => Mentions(v, parameter.Name)) && uses.All(static n => n.Parent is AssignmentExpressionSyntax) ? Effect.Ignores
+            : Effect.Unknown;
     }
 
     /// <summary>Whether a file looks like a tool's output.</summary>
@@ -86,31 +80,11 @@ internal static class Bodies
 
     private static SyntaxNode? Syntax(ISymbol? symbol) => symbol?.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax();
 
-    private static IEnumerable<ExpressionSyntax> Assigned(SyntaxNode? body, params string[] names) =>
-        body?.DescendantNodes().OfType<AssignmentExpressionSyntax>()
-            .Where(a => a.Parent is not InitializerExpressionSyntax && names.Contains(Viewed(a.Left)))
-            .Select(static a => a.Kind() is SyntaxKind.SimpleAssignmentExpression or SyntaxKind.CoalesceAssignmentExpression ? a.Right : a) ?? [];
+    private static List<AssignmentExpressionSyntax> Assigned(SyntaxNode? body, params string[] names) =>
+        [.. body?.DescendantNodes().OfType<AssignmentExpressionSyntax>().Where(a => a.Parent is not InitializerExpressionSyntax && names.Contains(Viewed(a.Left))) ?? []];
 
-    private static Effect Worst(IEnumerable<ExpressionSyntax> values, string name) => values.Select(v => Classify(v, name)).DefaultIfEmpty().Max();
-
-    private static Effect Classify(ExpressionSyntax value, string name) => value switch
-    {
-        AssignmentExpressionSyntax => Effect.Changes,
-        _ when !Mentions(value, name) => Effect.Keeps,
-        ParenthesizedExpressionSyntax inner => Classify(inner.Expression, name),
-        CastExpressionSyntax cast => Classify(cast.Expression, name),
-        CheckedExpressionSyntax inner => Classify(inner.Expression, name),
-        ConditionalExpressionSyntax choice => new[] { choice.WhenTrue, choice.WhenFalse }
-            .Where(e => e is not ThrowExpressionSyntax && Mentions(e, name)).Select(e => Classify(e, name)).DefaultIfEmpty().Min(),
-        BinaryExpressionSyntax binary => binary.OperatorToken.Text is "+" or "-" or "*" or "/" or "^" or "<<" or ">>" ? Effect.Changes : Effect.Keeps,
-        PrefixUnaryExpressionSyntax or InterpolatedStringExpressionSyntax or CollectionExpressionSyntax { Elements.Count: > 1 } => Effect.Changes,
-        InvocationExpressionSyntax call when Mentions(call.Expression, name) =>
-            Shifting.Any(s => call.Expression.ToString().Contains("." + s)) ? Effect.Unknown : Effect.Keeps,
-        InvocationExpressionSyntax call => Harmless.Any(call.Expression.ToString().Contains)
-            ? Worst(call.ArgumentList.Arguments.Take(1).Select(static a => a.Expression), name)
-            : Effect.Unknown,
-        _ => Effect.Keeps,
-    };
+    private static bool Stores(List<AssignmentExpressionSyntax> assignments, string name) =>
+        assignments.Count == 1 && assignments[0].IsKind(SyntaxKind.SimpleAssignmentExpression) && assignments[0].Right.ToString() == name;
 
     private static string? Viewed(ExpressionSyntax? value) => value switch
     {

@@ -59,19 +59,17 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         if (field is null)
         {
             member.Fields.AddRange(Storage.Fields(owner.Symbol).Where(f => Uses(getter, f) && (Uses(setter, f) || (parameter is not null && f.IsReadOnly))));
+            if (parameter is not null && Storage.IsAutomatic(getter) && !FrameworkTypes.Contains(property.ContainingType) && IsComparable(member))
+            {
+                member.Correction = HiddenBackingField(getter!);
+            }
+
             return member;
         }
 
         member.Fields.Add(field);
-        var effect = parameter is null ? Effect.Keeps : Bodies.OfConstructor(parameter, property, field);
-        if (effect == Effect.Keeps && setter is not null)
-        {
-            effect = Bodies.OfSetter(setter, Storage.NameOf(field));
-        }
-
-        // A stack that's copied from a sequence has the opposite order.
-        var copiesStack = field.Type.Name.EndsWith("Stack", StringComparison.Ordinal) && parameter is not null;
-        Correct(member, field, copiesStack ? Effect.Changes : effect);
+        var effect = parameter is null ? Effect.Stores : Bodies.OfConstructor(parameter, property, field);
+        Correct(member, field, effect == Effect.Stores && setter is not null && !Storage.IsAutomatic(setter) ? Bodies.OfSetter(setter, Storage.NameOf(field)) : effect);
         return member;
 
         bool Uses(IMethodSymbol? accessor, IFieldSymbol used) => Bodies.Mentions(Bodies.Of(accessor), Storage.NameOf(used));
@@ -89,7 +87,7 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         {
             member = Create(property, property.Type, null);
             member.Getter = SlotOf(getter);
-            member.Setter = member.Getter with { Name = field?.Name ?? Storage.BackingFieldName(property), IsField = true, IsDirect = false };
+            member.Setter = field is null ? HiddenBackingField(getter) : SlotOf(field);
             member.IsFilled = CanFill(property);
         }
         else if (field is not null && Shows(property, field))
@@ -125,19 +123,28 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         && (CollectionForm.AreAlike(property.Type, field.Type)
             || (Storage.HasSource(property) && SymbolEqualityComparer.Default.Equals(Symbols.WithoutNullable(property.Type), Symbols.WithoutNullable(field.Type))));
 
-    /// <summary>Writes to the field if a constructor or setter would change the value a second time.</summary>
+    /// <summary>The value has passed the constructor or setter at the sender. The receiver's must not change it a second time.</summary>
     private void Correct(MessageMember member, IFieldSymbol field, Effect effect)
     {
-        if (effect == Effect.Changes && types.Compilation.HasImplicitConversion(member.ReadType.Symbol, field.Type) && types.CanName(field.Type))
+        if (effect == Effect.Stores || FrameworkTypes.Contains(owner.Symbol) || !types.CanName(field.Type))
+        {
+            return;
+        }
+
+        if (effect == Effect.Ignores && types.Compilation.HasImplicitConversion(member.ReadType.Symbol, field.Type))
         {
             member.Setter = SlotOf(field);
-            member.HasSetterBody = false;
             owner.ExceedsShape = true;
         }
-        else if (effect != Effect.Keeps && MessageAttributes.Policy(member.Symbol) is null)
+        else if (field.Type.Name.EndsWith("Stack", StringComparison.Ordinal) && member.Parameter is not null && !SymbolEqualityComparer.Default.Equals(member.Type.Symbol, field.Type))
         {
-            owner.Losses.Add(MessageLoss.OfMember(
-                member.Symbol, "its constructor or setter computes it, and does so again at the receiver. Compute it elsewhere, or add [PropertyShape] if twice gives the same"));
+            owner.Losses.Add(MessageLoss.OfMember(member.Symbol, "the constructor copies it into a stack, which may reverse it. Give the parameter another name"));
+        }
+        else if (IsComparable(member) && (member.IsStored || !Storage.HasSource(owner.Symbol))
+            && types.Compilation.ClassifyCommonConversion(member.Type.Symbol, field.Type) is { IsIdentity: true } or { IsReference: true })
+        {
+            member.Correction = SlotOf(field);
+            owner.ExceedsShape |= !owner.Symbol.IsRecord;
         }
     }
 
@@ -160,6 +167,13 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         member.Comparer = comparer.Argument(0) is ITypeSymbol source && types.CanName(source) || comparer.Argument(0) is ITypeSymbol { IsStatic: true } ? comparer : null;
         return member;
     }
+
+    private static bool IsComparable(MessageMember member) =>
+        member.Type == member.ReadType && (member.Type.Symbol.IsValueType || FrameworkTypes.Contains(member.Type.Symbol));
+
+    /// <summary>The field of an automatic property in a reference assembly.</summary>
+    private Slot HiddenBackingField(IMethodSymbol getter) =>
+        SlotOf(getter) with { Name = Storage.BackingFieldName(getter.AssociatedSymbol!), IsField = true, IsDirect = false };
 
     private static bool IsMutableCollection(ITypeSymbol type) => CollectionForm.Of(type) is { IsMutable: true };
 

@@ -23,7 +23,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
             return;
         }
 
-        var parts = new List<Part> { new(root, Member: null, IsStrict: true, MessageAttributes.HoldsOnlyMessagePackCSharp(root.Symbol)) };
+        var parts = new List<Part> { new(root, Member: null, payload.IsStrict, MessageAttributes.HoldsOnlyMessagePackCSharp(root.Symbol)) };
         var seen = new HashSet<Part>(parts);
         for (var i = 0; i < parts.Count; i++)
         {
@@ -37,7 +37,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     private static IEnumerable<Part> Next(Part part)
     {
         var type = part.Type;
-        var inner = part with { InMessagePackCSharp = part.InMessagePackCSharp || type.Kind == MessageKind.Attributed };
+        var inner = part with { IsCase = false, InMessagePackCSharp = part.InMessagePackCSharp || type.Kind == MessageKind.Attributed };
         var isOwn = !FrameworkTypes.Contains(type.Symbol);
         return new[] { type.Key, type.Element }.OfType<MessageType>().Select(t => inner with { Type = t, IsStrict = part.IsStrict && !isOwn })
             .Concat(type.Members.Select(m => inner with
@@ -46,7 +46,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
                 Member = isOwn ? m : part.Member,
                 IsStrict = part.IsStrict && !m.ExceedsShape && CollectionForm.ItemOf(type.Symbol) is null,
             }))
-            .Concat(type.Cases.Select(c => inner with { Type = c.Type, IsStrict = false }));
+            .Concat(type.Cases.Select(c => inner with { Type = c.Type, IsStrict = false, IsCase = true }));
     }
 
     private void CheckPart(Part part, Payload payload, Action<Diagnostic> report)
@@ -79,7 +79,11 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         else
         {
             type.Losses.ForEach(l => Warn(FrameworkTypes.Contains(type.Symbol) && l.Rule.Id == Rules.LostMember.Id ? l with { Symbol = subject } : l));
-            _derived.Check(type, payload, report);
+            if (!part.IsCase)
+            {
+                _derived.Check(type, payload, report);
+            }
+
             foreach (var member in type.Members.Where(static m => MessageAttributes.Find(m.Symbol, "MessagePack", "IgnoreMember") is not null))
             {
                 Fail(new(Rules.HiddenMember, member.Symbol, "[IgnoreMember], but is sent"), Rules.IgnoreMemberWithoutEffect, type.Symbol.Name);
@@ -126,13 +130,13 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
             return;
         }
 
-        if (part.Member is { } member)
+        if (part.Member is not null || !part.IsStrict)
         {
             if (!MessageType.Reach([model.Find(payload.Type.ToDisplayString(Symbols.Readable))!], static t => t.Parts)
                 .Any(t => t.Symbol is INamedTypeSymbol holder && ShapeSource.IsShapeable(holder) && MessageType.Reach([t], static p => p.Parts).Contains(part.Type)))
             {
-                var loss = MessageLoss.OfMember(member.Symbol, $"'{part.Type.Name}' travels only with a shape. Add [GenerateShapeFor<{part.Type.Name}>] to a partial class");
-                report(Diagnostic.Create(loss.Rule, Editable(member.Symbol) ?? payload.Place, loss.Subject, loss.Explanation));
+                var loss = MessageLoss.OfMember(part.Member?.Symbol ?? type, $"'{part.Type.Name}' travels only with a shape. Add [GenerateShapeFor<{part.Type.Name}>] to a partial class");
+                report(Diagnostic.Create(loss.Rule, Editable(loss.Symbol) ?? payload.Place, loss.Subject, loss.Explanation));
             }
         }
         else if (type is INamedTypeSymbol own && !Symbols.IsGeneric(own) && Editable(own) is not null)
@@ -156,5 +160,6 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     /// <param name="Member">The nearest member of the application that holds it.</param>
     /// <param name="IsStrict">False where release 0.2 builds without an error, so that only warnings are allowed.</param>
     /// <param name="InMessagePackCSharp">Whether MessagePack-CSharp writes what's around it.</param>
-    private sealed record Part(MessageType Type, MessageMember? Member, bool IsStrict, bool InMessagePackCSharp);
+    /// <param name="IsCase">Whether it's a derived type, so that those below it have been checked with its base type.</param>
+    private sealed record Part(MessageType Type, MessageMember? Member, bool IsStrict, bool InMessagePackCSharp, bool IsCase = false);
 }

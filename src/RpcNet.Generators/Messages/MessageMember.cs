@@ -38,6 +38,9 @@ internal sealed class MessageMember(ISymbol symbol, string name, MessageType typ
     /// <summary>Where the value goes after the constructor has run.</summary>
     public Slot? Setter { get; set; }
 
+    /// <summary>The field that gets the value if the constructor or setter turns out to change it each time.</summary>
+    public Slot? Correction { get; set; }
+
     /// <summary>The [UseComparer] of a collection.</summary>
     public AttributeData? Comparer { get; set; }
 

@@ -69,9 +69,9 @@ internal sealed class CompiledMessages
     /// <summary>Calls a generic method of a test with the result of the type's method Make.</summary>
     public void WithValue(string name, Action<object> test)
     {
-        var type = _types.GetType(name)!;
-        test.Method.GetGenericMethodDefinition().MakeGenericMethod(type)
-            .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [type.GetMethod("Make")!.Invoke(null, null)], null);
+        var make = _types.GetType(name)!.GetMethod("Make")!;
+        test.Method.GetGenericMethodDefinition().MakeGenericMethod(make.ReturnType)
+            .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [make.Invoke(null, null)], null);
     }
 
     public static void AssertArrives<T>(T value)
