@@ -50,6 +50,9 @@ var stamped = await client.StampAsync(reading, "b");
 Check("unary", stamped.Id == reading.Id && stamped.Unit == Unit.Kelvin && stamped.Tags is ["a", "b"] && stamped.Counts!["b"] == 1);
 var large = await client.StampAsync(reading, new string('x', 200_000));
 Check("unary, large and compressed", large.Tags[1].Length == 200_000);
+var sensor = Sensor.Create();
+Check("private state", await client.PageAsync([sensor]) is { Range.Total: 1, Items: [{ Samples: [[1f]] } copy] }
+    && copy.Id == sensor.Id && copy.Settings!["gain"]!.ToString() == "1.10" && copy.Grids[default][0, 0] == 7);
 Check("server streaming", await Values(client.RepeatAsync(reading, 3)) is [1.5m, 2.5m, 3.5m]);
 Check("client streaming", await client.SumAsync(Source(reading, 4)) == 6m);
 Check("bidirectional", await Values(client.ScaleAsync(2, Source(reading, 2))) is [3m, 3m]);

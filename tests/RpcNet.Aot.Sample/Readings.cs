@@ -7,6 +7,9 @@ internal sealed class Readings : IReadings
     public ValueTask<Reading> StampAsync(Reading reading, string tag, CancellationToken cancellationToken) =>
         new(reading with { Tags = [.. reading.Tags, tag], Counts = new() { [tag] = reading.Tags.Count } });
 
+    public Task<Page<Sensor>> PageAsync(List<Sensor> sensors, CancellationToken cancellationToken) =>
+        Task.FromResult(new Page<Sensor>(sensors) { Range = (0, sensors.Count) });
+
     public async IAsyncEnumerable<Reading> RepeatAsync(Reading reading, int count, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         for (var i = 0; i < count; i++)

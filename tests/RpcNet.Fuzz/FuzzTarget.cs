@@ -58,7 +58,8 @@ internal sealed record FuzzTarget(Action<byte[]> Run, Func<IEnumerable<byte[]>> 
         ["settings"] = new(
             static input => Read<RpcProtocolException>(() => PeerSettings.Read(input)),
             static () => [Write(PeerSettings.Default.Write)]),
-        ["message"] = new(static input => ReadMessage<Message>(Nerdbank, input), static () => [Write(b => Nerdbank.Serialize(b, Sample))]),
+        ["message"] = new(GeneratedMessages.CompareWithLibrary, static () => [Write(b => Nerdbank.Serialize(b, Sample))]),
+        ["entity"] = new(static input => ReadMessage<Entity>(Nerdbank, input), static () => [Write(static b => Nerdbank.Serialize(b, new Entity()))]),
         ["message-csharp"] = new(static input => ReadMessage<Message>(CSharp, input), static () => [Write(b => CSharp.Serialize(b, Sample))]),
         ["compressed"] = new(Decompress, static () => [Compress(new byte[500]), Compress([.. Enumerable.Range(0, 300).Select(static i => (byte)(i / 7))])]),
         ["gossip"] = new(ReadGossip, static () => GossipSeeds.All.Select(SwimCodec.Encode)),
