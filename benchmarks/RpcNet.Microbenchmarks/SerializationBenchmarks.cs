@@ -1,6 +1,5 @@
 using System.Buffers;
 using BenchmarkDotNet.Attributes;
-using PolyType;
 using RpcNet.Serialization;
 
 namespace RpcNet.Microbenchmarks;
@@ -40,5 +39,4 @@ public class SerializationBenchmarks
 }
 
 /// <summary>A message of two members.</summary>
-[GenerateShape]
-public sealed partial record Payload(string Id, byte[] Data);
+public sealed record Payload(string Id, byte[] Data);

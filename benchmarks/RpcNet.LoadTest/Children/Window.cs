@@ -63,6 +63,7 @@ internal static class Window
         return order.Kind switch
         {
             WorkKind.Unary => StartWorkers(worker => client.CallAsync(payload, worker, work), work),
+            WorkKind.Order => StartWorkers(_ => client.OrderAsync(work), work),
             WorkKind.Receive => StartWorkers(worker => client.ReceiveAsync(order.PayloadBytes, order.StreamBytesPerSecond, worker, work), work),
             WorkKind.Send => StartWorkers(worker => client.SendAsync(payload, worker, work), work),
             WorkKind.Exchange => StartWorkers(worker => client.ExchangeAsync(payload, worker, work), work),

@@ -6,6 +6,9 @@ internal enum WorkKind
     /// <summary>Calls that echo a payload.</summary>
     Unary,
 
+    /// <summary>Calls that echo an order with many lines.</summary>
+    Order,
+
     /// <summary>Messages from the server.</summary>
     Receive,
 
@@ -44,6 +47,7 @@ internal sealed record Scenario(
         new("unary-16k", "Unary calls, 16 KiB", WorkKind.Unary, 16 * KiB, [64]),
         new("unary-256k", "Unary calls, 256 KiB", WorkKind.Unary, 256 * KiB, [16]),
         new("unary-4m", "Unary calls, 4 MiB", WorkKind.Unary, 4 * KiB * KiB, [4]),
+        new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]),
         new("server-stream", "Server streaming, 100 B messages", WorkKind.Receive, 100, [1, 64]),
         new("client-stream", "Client streaming, 100 B messages", WorkKind.Send, 100, [1, 64]),
         new("bidi-stream", "Bidirectional streaming, 100 B messages echoed", WorkKind.Exchange, 100, [1, 64]),

@@ -15,6 +15,9 @@ internal abstract class LoadClient : IAsyncDisposable
     /// <summary>Echoes the payload, call after call.</summary>
     public abstract Task CallAsync(byte[] payload, int worker, Workload workload);
 
+    /// <summary>Echoes <see cref="Order.Sample"/>, call after call.</summary>
+    public virtual Task OrderAsync(Workload workload) => throw new NotSupportedException();
+
     /// <summary>Reads messages of the server.</summary>
     public virtual Task ReceiveAsync(int payloadBytes, long bytesPerSecond, int worker, Workload workload) => throw new NotSupportedException();
 

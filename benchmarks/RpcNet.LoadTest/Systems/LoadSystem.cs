@@ -29,7 +29,7 @@ internal sealed record LoadSystem(
 
 #if PEER_STREAMJSONRPC
     // A stream given as an argument ends when the method has returned, though its result be a stream.
-    private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange])];
+    private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order])];
 #endif
 
 #if PEER_ORLEANS

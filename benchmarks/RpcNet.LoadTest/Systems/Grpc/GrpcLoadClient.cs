@@ -47,6 +47,23 @@ internal sealed class GrpcLoadClient : LoadClient
         }
     }
 
+    public override async Task OrderAsync(Workload workload)
+    {
+        while (!workload.Stopped)
+        {
+            var started = Stopwatch.GetTimestamp();
+            try
+            {
+                Check((await _client.OrderAsync(OrderMessage.Sample)).Lines.Count, Order.Sample.Lines.Count);
+                workload.Completed(started);
+            }
+            catch (Exception e)
+            {
+                workload.Failed(e);
+            }
+        }
+    }
+
     public override async Task ReceiveAsync(int payloadBytes, long bytesPerSecond, int worker, Workload workload)
     {
         var counter = workload.CounterOf(worker);

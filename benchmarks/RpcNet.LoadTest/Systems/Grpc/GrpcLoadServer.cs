@@ -57,6 +57,8 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
     {
         public override Task<Message> Unary(Message request, ServerCallContext context) => Task.FromResult(request);
 
+        public override Task<OrderMessage> Order(OrderMessage request, ServerCallContext context) => Task.FromResult(request);
+
         public override async Task Receive(
             GrpcContract.StreamOrder request, IServerStreamWriter<Message> responseStream, ServerCallContext context)
         {

@@ -8,6 +8,8 @@ internal sealed class EchoService : IEcho
 {
     public ValueTask<EchoMessage> UnaryAsync(EchoMessage message, CancellationToken cancellationToken) => new(message);
 
+    public ValueTask<Order> OrderAsync(Order order, CancellationToken cancellationToken) => new(order);
+
     public async IAsyncEnumerable<EchoMessage> ReceiveAsync(
         StreamOrder order, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

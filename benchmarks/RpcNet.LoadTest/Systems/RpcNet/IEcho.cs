@@ -1,5 +1,3 @@
-using PolyType;
-
 namespace RpcNet.LoadTest.Systems;
 
 /// <summary>The work, as an RpcNet contract.</summary>
@@ -7,6 +5,8 @@ namespace RpcNet.LoadTest.Systems;
 public interface IEcho
 {
     ValueTask<EchoMessage> UnaryAsync(EchoMessage message, CancellationToken cancellationToken = default);
+
+    ValueTask<Order> OrderAsync(Order order, CancellationToken cancellationToken = default);
 
     IAsyncEnumerable<EchoMessage> ReceiveAsync(StreamOrder order, CancellationToken cancellationToken = default);
 
@@ -16,9 +16,7 @@ public interface IEcho
 }
 
 /// <summary>A message of any size.</summary>
-[GenerateShape]
-public sealed partial record EchoMessage(byte[] Payload);
+public sealed record EchoMessage(byte[] Payload);
 
 /// <summary>Asks for messages until the call is cancelled.</summary>
-[GenerateShape]
-public sealed partial record StreamOrder(int PayloadBytes, long BytesPerSecond);
+public sealed record StreamOrder(int PayloadBytes, long BytesPerSecond);

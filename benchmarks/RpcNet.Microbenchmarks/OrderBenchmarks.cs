@@ -1,0 +1,37 @@
+using System.Buffers;
+using BenchmarkDotNet.Attributes;
+using Google.Protobuf;
+using RpcNet.LoadTest.Systems;
+using RpcNet.LoadTest.Systems.GrpcContract;
+using RpcNet.Serialization;
+
+namespace RpcNet.Microbenchmarks;
+
+/// <summary>Writes an order with 500 lines into a buffer that's reused, and reads it.</summary>
+public class OrderBenchmarks
+{
+    private readonly ArrayBufferWriter<byte> _buffer = new(1 << 16);
+    private readonly MessagePackRpcSerializer _withOptions = new(new());
+
+    [Benchmark(Baseline = true)]
+    public OrderMessage Protobuf()
+    {
+        _buffer.ResetWrittenCount();
+        OrderMessage.Sample.WriteTo(_buffer);
+        return OrderMessage.Parser.ParseFrom(_buffer.WrittenSpan);
+    }
+
+    [Benchmark]
+    public Order RpcNet() => WriteAndRead(MessagePackRpcSerializer.Default);
+
+    [Benchmark]
+    public Order RpcNetWithOwnOptions() => WriteAndRead(_withOptions);
+
+    private Order WriteAndRead(MessagePackRpcSerializer serializer)
+    {
+        _buffer.ResetWrittenCount();
+        serializer.Serialize(_buffer, Order.Sample);
+        var payload = _buffer.WrittenMemory;
+        return serializer.Deserialize<Order>(ref payload);
+    }
+}
