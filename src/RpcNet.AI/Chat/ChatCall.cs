@@ -1,14 +1,12 @@
 using System.Text.Json;
 using Microsoft.Extensions.AI;
 using Nerdbank.MessagePack;
-using PolyType;
 using RpcNet.AI.Models;
 
 namespace RpcNet.AI.Chat;
 
 /// <summary>What a caller asks a model.</summary>
-[GenerateShape]
-internal sealed partial record ChatCall
+internal sealed record ChatCall
 {
     /// <summary>The model's name; null if the worker has only one.</summary>
     [Key(0)]

@@ -1,5 +1,4 @@
 using Nerdbank.MessagePack;
-using PolyType;
 
 namespace RpcNet.AI.Chat;
 
@@ -15,8 +14,7 @@ internal interface IChatService
 }
 
 /// <summary>A part of an answer: a whole update, or the text of one that's otherwise like the last whole one.</summary>
-[GenerateShape]
-internal sealed partial record ChatChunk
+internal sealed record ChatChunk
 {
     [Key(0)]
     public string? Text { get; init; }

@@ -1,5 +1,4 @@
 using Nerdbank.MessagePack;
-using PolyType;
 
 namespace RpcNet.AI.Embeddings;
 
@@ -13,8 +12,7 @@ internal interface IEmbeddingService
 }
 
 /// <summary>Texts for a model.</summary>
-[GenerateShape]
-internal sealed partial record EmbeddingCall
+internal sealed record EmbeddingCall
 {
     /// <summary>The model's name; null if the worker has only one.</summary>
     [Key(0)]
@@ -29,8 +27,7 @@ internal sealed partial record EmbeddingCall
 }
 
 /// <summary>Vectors, all of the same length, in the order of their texts.</summary>
-[GenerateShape]
-internal sealed partial record EmbeddingVectors
+internal sealed record EmbeddingVectors
 {
     /// <summary>The numbers of all vectors, one vector after the other: little-endian, 4 bytes each.</summary>
     [Key(0)]

@@ -1,5 +1,4 @@
 using Nerdbank.MessagePack;
-using PolyType;
 
 namespace RpcNet.Cluster.Director;
 
@@ -17,8 +16,7 @@ internal interface IDirectorService
 }
 
 /// <summary>Which workers a client wants.</summary>
-[GenerateShape]
-internal sealed partial record DirectorRequest
+internal sealed record DirectorRequest
 {
     /// <summary>A tag expression.</summary>
     [Key(0)]
@@ -34,16 +32,14 @@ internal sealed partial record DirectorRequest
 }
 
 /// <summary>The matching workers.</summary>
-[GenerateShape]
-internal sealed partial record DirectorView
+internal sealed record DirectorView
 {
     [Key(0)]
     public List<DirectorWorker> Workers { get; init; } = [];
 }
 
 /// <summary>A worker as the director sees it.</summary>
-[GenerateShape]
-internal sealed partial record DirectorWorker
+internal sealed record DirectorWorker
 {
     [Key(0)]
     public required string Id { get; init; }

@@ -1,12 +1,10 @@
 using Nerdbank.MessagePack;
-using PolyType;
 using RpcNet.Cluster;
 
 namespace RpcNet.Hosting.Admin;
 
 /// <summary>What somebody wants to watch, besides the members.</summary>
-[GenerateShape]
-internal sealed partial record WatchRequest
+internal sealed record WatchRequest
 {
     /// <summary>Whether the stream continues with changes. Otherwise it ends after the first message.</summary>
     [Key(0)]
@@ -28,8 +26,7 @@ internal sealed partial record WatchRequest
 /// <summary>
 /// What is new since the last message. The first one has everything, except <see cref="Traffic"/>. <see cref="ClusterView"/> adds them up.
 /// </summary>
-[GenerateShape]
-internal sealed partial record ClusterUpdate
+internal sealed record ClusterUpdate
 {
     [Key(0)]
     public DateTimeOffset Time { get; init; }
@@ -60,8 +57,7 @@ internal sealed partial record ClusterUpdate
 }
 
 /// <summary>A member. What only the member itself can tell is missing until it has answered the observer.</summary>
-[GenerateShape]
-internal sealed partial record MemberInfo
+internal sealed record MemberInfo
 {
     [Key(0)]
     public required string Id { get; init; }
@@ -128,8 +124,7 @@ internal sealed partial record MemberInfo
 }
 
 /// <summary>The calls that ended in an interval.</summary>
-[GenerateShape]
-internal sealed partial record Traffic
+internal sealed record Traffic
 {
     /// <summary>A row for each method of each member that was called.</summary>
     [Key(0)]
@@ -141,8 +136,7 @@ internal sealed partial record Traffic
 }
 
 /// <summary>The calls of one method at one member.</summary>
-[GenerateShape]
-internal sealed partial record MethodTraffic
+internal sealed record MethodTraffic
 {
     /// <summary>The id of the member that served the calls.</summary>
     [Key(0)]
@@ -165,8 +159,7 @@ internal sealed partial record MethodTraffic
 }
 
 /// <summary>A call that has ended, without its contents.</summary>
-[GenerateShape]
-internal sealed partial record CallSample
+internal sealed record CallSample
 {
     [Key(0)]
     public DateTimeOffset Time { get; init; }
@@ -189,8 +182,7 @@ internal sealed partial record CallSample
 }
 
 /// <summary>Something that happened in the cluster.</summary>
-[GenerateShape]
-internal sealed partial record AdminEvent
+internal sealed record AdminEvent
 {
     [Key(0)]
     public DateTimeOffset Time { get; init; }
@@ -239,8 +231,7 @@ internal enum AdminEventKind
 }
 
 /// <summary>Which member to act on.</summary>
-[GenerateShape]
-internal sealed partial record ActionRequest
+internal sealed record ActionRequest
 {
     /// <summary>The member's id, name or address.</summary>
     [Key(0)]
@@ -252,8 +243,7 @@ internal sealed partial record ActionRequest
 }
 
 /// <summary>Which tags to change.</summary>
-[GenerateShape]
-internal sealed partial record TagsRequest
+internal sealed record TagsRequest
 {
     /// <summary>The member's id, name or address.</summary>
     [Key(0)]
@@ -273,8 +263,7 @@ internal sealed partial record TagsRequest
 }
 
 /// <summary>What an action has done.</summary>
-[GenerateShape]
-internal sealed partial record ActionResult
+internal sealed record ActionResult
 {
     /// <summary>The id of the member.</summary>
     [Key(0)]

@@ -1,5 +1,4 @@
 using Nerdbank.MessagePack;
-using PolyType;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -16,8 +15,7 @@ internal interface IMemberService
 }
 
 /// <summary>What to report.</summary>
-[GenerateShape]
-internal sealed partial record ReportRequest
+internal sealed record ReportRequest
 {
     /// <summary>Whether to measure calls and report them.</summary>
     [Key(0)]
@@ -37,8 +35,7 @@ internal sealed partial record ReportRequest
 }
 
 /// <summary>What a member says about itself.</summary>
-[GenerateShape]
-internal sealed partial record MemberReport
+internal sealed record MemberReport
 {
     [Key(0)]
     public DateTimeOffset StartedAt { get; init; }
@@ -79,8 +76,7 @@ internal sealed partial record MemberReport
 }
 
 /// <summary>A decision to send no calls to a member for a while.</summary>
-[GenerateShape]
-internal sealed partial record Ejection
+internal sealed record Ejection
 {
     /// <summary>The id of the member that gets no calls.</summary>
     [Key(0)]
@@ -94,8 +90,7 @@ internal sealed partial record Ejection
 }
 
 /// <summary>A change to a member.</summary>
-[GenerateShape]
-internal sealed partial record MemberAction
+internal sealed record MemberAction
 {
     [Key(0)]
     public MemberActionKind Kind { get; init; }
