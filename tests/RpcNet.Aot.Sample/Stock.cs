@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
-using PolyType;
 
 namespace RpcNet.Aot.Sample;
 
@@ -16,8 +15,7 @@ public abstract record Counted([Range(1, 9)] int Quantity);
 
 public sealed record Line(int Quantity) : Counted(Quantity);
 
-[GenerateShape]
-public sealed partial record Cart(
+public sealed record Cart(
     [property: Required] string Name, ImmutableArray<Line> Lines, IReadOnlyDictionary<string, Line> Named, ReadOnlyMemory<Line> More, (int, Line) Pair);
 
 public sealed class OutOfStockException(string sku) : Exception($"No {sku}.")
@@ -36,7 +34,7 @@ internal sealed class Stock : IStock
     {
         check("declared error", await CallAsync("tea", 1, 1) is OutOfStockException { Sku: "tea", Message: "No tea." });
         check("declared error without a constructor", await CallAsync("tea", 7, 2) is BadLineException { Quantity: 7, Message: "Bad. (Parameter 'line')" });
-        var paths = string.Join(' ', (await CallAsync("", 0, 0) as RpcFaultException)?.ValidationErrors.Keys ?? []);
+        var paths = string.Join(' ', (await CallAsync(null!, 0, 0) as RpcFaultException)?.ValidationErrors.Keys ?? []);
         check($"validation ({paths})", paths == "cart.Name cart.Lines[0].Quantity cart.Named[a].Quantity cart.More[0].Quantity cart.Pair.Item2.Quantity copies");
 
         async Task<Exception?> CallAsync(string name, int quantity, int copies)

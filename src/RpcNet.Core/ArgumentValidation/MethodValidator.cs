@@ -9,8 +9,26 @@ internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] argumen
 {
     /// <summary>Returns a delegate that runs the handler only with valid arguments.</summary>
     public RpcFilterDelegate Guard(RpcFilterDelegate handler) => context =>
+        Validate(new(catalog, context.Services), context.Request) is { } fault ? ValueTask.FromException(fault) : handler(context);
+
+    /// <summary>Returns a marshaller that names the invalid members of a request that it can't read.</summary>
+    public RpcMarshaller<T> ForRequest<T>(RpcMarshaller<T> marshaller) => new ValidatingMarshaller<T>(
+        marshaller, (request, isPartial) => isPartial ? Validate(new(catalog, services: null) { IsPartial = true }, request) : null);
+
+    /// <summary>Returns a marshaller for one stream, which throws instead of returning an invalid item.</summary>
+    public RpcMarshaller<T> ForItems<T>(RpcMarshaller<T> marshaller, IServiceProvider? services)
     {
-        var (run, request) = (new ValidationRun(catalog, context.Services), context.Request);
+        var (run, index) = (new ValidationRun(catalog, services), 0L);
+        return items is null ? marshaller : new ValidatingMarshaller<T>(marshaller, (item, isPartial) =>
+        {
+            run.IsPartial = isPartial;
+            run.Validate(items, item, index++);
+            return run.CreateFault(mayHaveExecuted: true);
+        });
+    }
+
+    private RpcFaultException? Validate(ValidationRun run, object? request)
+    {
         for (var i = 0; i < arguments.Length; i++)
         {
             if (arguments[i] is { } rules)
@@ -19,20 +37,6 @@ internal sealed class MethodValidator(RuleCatalog catalog, ValueRules?[] argumen
             }
         }
 
-        return run.CreateFault(mayHaveExecuted: false) is { } fault ? ValueTask.FromException(fault) : handler(context);
-    };
-
-    /// <summary>Returns a stream that throws instead of returning an invalid item.</summary>
-    public IAsyncEnumerable<T> Guard<T>(IAsyncEnumerable<T> input, IServiceProvider? services) => items is null ? input : ValidateAsync(input, items, services);
-
-    private async IAsyncEnumerable<T> ValidateAsync<T>(
-        IAsyncEnumerable<T> input, ValueRules rules, IServiceProvider? services, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var (run, index) = (new ValidationRun(catalog, services), 0L);
-        await foreach (var item in input.WithCancellation(cancellationToken).ConfigureAwait(false))
-        {
-            run.Validate(rules, item, index++);
-            yield return run.CreateFault(mayHaveExecuted: true) is { } fault ? throw fault : item;
-        }
+        return run.CreateFault(mayHaveExecuted: false);
     }
 }

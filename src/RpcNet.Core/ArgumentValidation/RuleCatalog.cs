@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -42,12 +43,22 @@ internal sealed class RuleCatalog(IReadOnlyList<IRpcContract> contracts, bool is
         var service = EnsureKept(contracts.First(c => c.Methods.Contains(method)).ServiceType);
         var parameters = service.GetInterfaces().Prepend(service).SelectMany(static i => i.GetMethods())
             .FirstOrDefault(m => m is { IsAbstract: true, IsStatic: false } && ContractMethods.WireName(m) == method.Name)?.GetParameters() ?? throw Trimmed(service);
+        if (parameters.FirstOrDefault(HasRulesForBytes) is { } bytes)
+        {
+            throw new InvalidOperationException(
+                $"The attributes of '{bytes.Name}' in {method} can't be validated, because a Stream arrives while the handler runs. Check it in the handler.");
+        }
+
         var stream = parameters.FirstOrDefault(static p => p.ParameterType.IsGenericType && p.ParameterType.GetGenericTypeDefinition() == typeof(IAsyncEnumerable<>));
         var arguments = parameters.Where(p => p != stream && p.ParameterType != typeof(CancellationToken) && p.ParameterType != typeof(Stream))
             .Select(p => RulesOf(p, p.ParameterType)).ToArray();
         var items = stream is null ? null : RulesOf(stream, stream.ParameterType.GenericTypeArguments[0]);
         return items is null && arguments.All(static a => a is null) ? null : new(this, arguments, items);
     }
+
+    /// <remarks>A Stream that is declared without "?" is required anyway.</remarks>
+    private static bool HasRulesForBytes(ParameterInfo parameter) => parameter.ParameterType == typeof(Stream) && parameter.GetCustomAttributes<ValidationAttribute>()
+        .Any(rule => rule is not RequiredAttribute || new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.NotNull);
 
     private ValueRules? RulesOf(ParameterInfo parameter, Type type)
     {

@@ -20,6 +20,9 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     private readonly List<ValidationResult> _results = [];
     private readonly List<(string Path, string Message)> _errors = [];
 
+    /// <summary>Whether values may lack required members. The application's own rules don't run then: no filter has seen the call.</summary>
+    public bool IsPartial { get; set; }
+
     private bool IsFull => _errors.Count >= MaxErrors;
 
     /// <summary>Validates an argument, or the item of a stream with this index.</summary>
@@ -93,7 +96,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
             AddForObject(Check(rules.Own, value, CreateContext(rules.Own, value)));
         }
 
-        if (_errors.Count == before && value is IValidatableObject validatable)
+        if (_errors.Count == before && !IsPartial && value is IValidatableObject validatable)
         {
             AddForObject(validatable.Validate(CreateContext(rules.Own, value)) ?? []);
         }
@@ -156,7 +159,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         _results.Clear();
         try
         {
-            Validator.TryValidateValue(value, context, _results, rules.Attributes);
+            Validator.TryValidateValue(value, context, _results, IsPartial ? rules.Attributes.Where(IsBuiltIn) : rules.Attributes);
         }
         catch (Exception e) when (e is OverflowException or RegexMatchTimeoutException)
         {
@@ -167,6 +170,8 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
 
         return _results;
     }
+
+    private static bool IsBuiltIn(ValidationAttribute rule) => rule is not CustomValidationAttribute && TypeRules.IsOfTheFramework(rule.GetType());
 
     private ValidationContext CreateContext(ValueRules rules, object instance) => new(instance, rules.DisplayName, services, items: null);
 

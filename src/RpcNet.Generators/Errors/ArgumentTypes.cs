@@ -1,4 +1,5 @@
 using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Errors;
@@ -89,7 +90,8 @@ internal static class ArgumentTypes
             .Select(static m => m is IPropertySymbol { IsIndexer: false } property ? property.Type : (m as IFieldSymbol)?.Type);
         var derived = named.GetAttributes()
             .Where(static a => a.AttributeClass?.Name is "DerivedTypeShapeAttribute" or "KnownTypeAttribute" or "UnionAttribute" or "JsonDerivedTypeAttribute")
-            .SelectMany(static a => a.ConstructorArguments).Where(static a => a.Kind == TypedConstantKind.Type).Select(static a => a.Value as ITypeSymbol);
+            .SelectMany(static a => a.ConstructorArguments).Where(static a => a.Kind == TypedConstantKind.Type)
+            .Select(a => a.Value is INamedTypeSymbol declared ? Converters.Close(declared, named) : null);
         var interfaces = named.AllInterfaces.Where(static i => !IsOfTheFramework(i) && i.GetMembers().Any(static m => m is IPropertySymbol));
         return members.Concat(elements).Concat(derived).Concat(interfaces).Append(named.BaseType).OfType<ITypeSymbol>();
     }

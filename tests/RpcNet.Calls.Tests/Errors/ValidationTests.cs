@@ -1,15 +1,13 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.DependencyInjection;
-using PolyType;
+using RpcNet.Server;
 using RpcNet.Testing;
 
 namespace RpcNet.Calls.Tests.Errors;
 
-[GenerateShape]
-public sealed partial record Line([Range(1, 100)] int Quantity);
+public sealed record Line([Range(1, 100)] int Quantity, [Required] string Product = "tea");
 
-[GenerateShape]
-public sealed partial record Cart(List<Line> Lines, string Coupon = "") : IValidatableObject
+public sealed record Cart(List<Line> Lines, string Coupon = "") : IValidatableObject
 {
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
         Coupon == "" ? [] : [new(validationContext.GetRequiredService<IRpcContextAccessor>().Context!.Method.Name, [nameof(Coupon)])];
@@ -25,6 +23,15 @@ public interface ICarts
     Task<int> CountAsync([Range(1, 9)] IAsyncEnumerable<int> numbers, CancellationToken cancellationToken = default);
 
     IAsyncEnumerable<Line> EchoAsync(IAsyncEnumerable<Line> lines, [Range(1, 3)] int copies, CancellationToken cancellationToken = default);
+
+    [RpcError<FormatException>]
+    Task<Stream> ConvertAsync([Required] Stream file, [Range(1, 3)] int copies = 1, CancellationToken cancellationToken = default);
+}
+
+[RpcService("tests.calls.LimitedFiles")]
+public interface ILimitedFiles
+{
+    Task StoreAsync([MaxLength(10)] Stream file, CancellationToken cancellationToken = default);
 }
 
 public sealed class ValidationTests
@@ -63,6 +70,18 @@ public sealed class ValidationTests
     }
 
     [Fact]
+    public async Task RequiredMember_ThatTheSerializerRefusesAsNull_HasItsPathAmongTheOthers()
+    {
+        await using var host = await StartAsync();
+        var client = host.CreateClient<ICarts>();
+        List<Line> lines = [new(1), new(0, null!)];
+
+        await AssertInvalidAsync(() => client.PlaceAsync(new(lines), 0), "cart.Lines[1].Quantity", "cart.Lines[1].Product", "copies");
+        await AssertInvalidAsync(async () => await client.EchoAsync(lines.ToAsyncEnumerable(), 1).ToListAsync(), "lines[1].Quantity", "lines[1].Product");
+        Assert.Contains("can't be read", (await AssertInvalidAsync(() => client.PlaceAsync(new(null!, "free"), 1))).Message);
+    }
+
+    [Fact]
     public async Task ThousandsOfErrors_TheFirstOnesArrive()
     {
         await using var host = await StartAsync();
@@ -71,6 +90,17 @@ public sealed class ValidationTests
 
         Assert.InRange(fault.ValidationErrors.Count, 50, 200);
         Assert.Contains("at least 200 errors in all", fault.Message);
+    }
+
+    [Fact]
+    public async Task MethodWithAStream_HasValidationAndErrors_ButNoRulesForItsBytes()
+    {
+        await using var host = await StartAsync();
+        var limited = new RpcServiceMap().AddService<ILimitedFiles>(static _ => null!).AddValidation();
+
+        await AssertInvalidAsync(() => host.CreateClient<ICarts>().ConvertAsync(Stream.Null, 0), "copies");
+        await Assert.ThrowsAsync<FormatException>(() => host.CreateClient<ICarts>().ConvertAsync(Stream.Null));
+        Assert.Contains("'file'", Assert.Throws<InvalidOperationException>(() => new RpcServer(limited, new())).Message);
     }
 
     private static async Task<RpcFaultException> AssertInvalidAsync(Func<Task> call, params string[] paths)
@@ -103,5 +133,7 @@ public sealed class ValidationTests
         public async Task<int> CountAsync(IAsyncEnumerable<int> numbers, CancellationToken cancellationToken) => await numbers.CountAsync(cancellationToken);
 
         public IAsyncEnumerable<Line> EchoAsync(IAsyncEnumerable<Line> lines, int copies, CancellationToken cancellationToken) => lines;
+
+        public Task<Stream> ConvertAsync(Stream file, int copies, CancellationToken cancellationToken) => throw new FormatException();
     }
 }

@@ -50,6 +50,7 @@ public sealed class ErrorShapeTests
         ("E(Uri uri) : Exception(uri.Host) { public int Port { get; } = uri.Port; }", "new E(new Uri(\"http://a:1\"))", Warns.Never),
         ("E : Exception { E() : base(\"m\") { } public int A { get; private init; } public static E Of() => new() { A = 1 }; }", "E.Of()", Warns.Never),
         ("E : Exception { public required string A { get; init; } public string? B { get; set; } = \"b\"; }", "new E { A = \"a\", B = null }", Warns.Never),
+        ("E(List<E.Line> lines) : Exception { public record Line(int A); public IReadOnlyList<Line> Lines { get; } = lines; }", "new E([new(1)])", Warns.Never),
         ("E<T>(T key) : Exception { public T Key => key; }", "new E<int>(4)", Warns.Never),
         ("E(int a, DayOfWeek day = DayOfWeek.Friday, Guid g = default) : Exception($\"{day}\") { public int A => a; }", "new E(1, DayOfWeek.Monday)", Warns.Never),
         ("E(string sku) : Exception { public override string Message => $\"No {sku}\"; }", "new E(\"tea\")", Warns.IfForeign),

@@ -235,7 +235,8 @@ internal abstract partial class ServerCall(bool isInLane)
     {
         // Without a contract, one value can stand for all arguments.
         var hasParameters = Method.Descriptor.ArgumentForm != ArgumentForm.Unstated || typeof(TRequest) == typeof(RpcEmpty);
-        return ReadMessage(hasParameters ? marshaller.ForCaller(_requestFlags.ToArgumentForm()) : marshaller, _request, _requestFlags);
+        marshaller = hasParameters ? marshaller.ForCaller(_requestFlags.ToArgumentForm()) : marshaller;
+        return ReadMessage(Method.Validator?.ForRequest(marshaller) ?? marshaller, _request, _requestFlags);
     }
 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>

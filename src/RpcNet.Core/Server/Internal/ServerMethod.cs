@@ -43,11 +43,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     protected virtual RpcFilterDelegate Compose(RpcFilterDelegate filters) => filters;
 
     /// <summary>The messages that the client streams.</summary>
-    protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller)
-    {
-        var items = context.Call.ReadItems(marshaller);
-        return Validator?.Guard(items, context.Services) ?? items;
-    }
+    protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller) =>
+        context.Call.ReadItems(Validator?.ForItems(marshaller, context.Services) ?? marshaller);
 
     private ValueTask EnterHandlerAsync(RpcCallContext context)
     {
