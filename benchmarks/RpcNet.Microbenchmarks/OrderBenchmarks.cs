@@ -7,6 +7,13 @@ using RpcNet.Serialization;
 
 namespace RpcNet.Microbenchmarks;
 
+/// <summary>Gives the order its codec.</summary>
+[RpcService("benchmark.Orders")]
+public interface IOrders
+{
+    ValueTask PlaceAsync(Order order, CancellationToken cancellationToken = default);
+}
+
 /// <summary>Writes an order with 500 lines into a buffer that's reused, and reads it.</summary>
 public class OrderBenchmarks
 {
