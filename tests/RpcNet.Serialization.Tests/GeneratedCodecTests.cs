@@ -88,6 +88,21 @@ public sealed partial class GeneratedCodecTests
     }
 
     [Fact]
+    public void Keys_ForOneBucketOfACollectionThatIsFilled_AreRefused()
+    {
+        var buckets = new HashSet<int>().EnsureCapacity(2000);
+        Assert.Equal(2000, Read<Keys>(WithStep(1)).Filled.Count);
+        Assert.StartsWith("Too many keys", Assert.Throws<RpcSerializationException>(() => Read<Keys>(WithStep(buckets))).Message, StringComparison.Ordinal);
+
+        static byte[] WithStep(int step)
+        {
+            var keys = new Keys([], [], [], []);
+            keys.Filled.UnionWith(Enumerable.Range(0, 2000).Select(i => i * step));
+            return Write(keys);
+        }
+    }
+
+    [Fact]
     public void Keys_Received_AreComparedAsTheirTypeDoes()
     {
         var keys = Read<Keys>(Write(new Keys([], [], [new(5)], [(1.0m, 0.0, DateTimeOffset.UnixEpoch)])));
@@ -166,7 +181,10 @@ public sealed partial class GeneratedCodecTests
         public List<Member> Players { get; } = [];
     }
 
-    public sealed record Keys(HashSet<long> Numbers, HashSet<Id> Ids, HashSet<Magnitude> Own, HashSet<(decimal, double, DateTimeOffset)> Values);
+    public sealed record Keys(HashSet<long> Numbers, HashSet<Id> Ids, HashSet<Magnitude> Own, HashSet<(decimal, double, DateTimeOffset)> Values)
+    {
+        public ISet<int> Filled { get; } = new HashSet<int>();
+    }
 
     public readonly record struct Id(long Value);
 

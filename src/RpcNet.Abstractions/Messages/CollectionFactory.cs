@@ -44,11 +44,11 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
     public T Create(ReadOnlySpan<TItem> items, in CollectionConstructionOptions<TKey> options) =>
         Create(new MessageItems<TItem>(items), options.EqualityComparer ?? (object?)options.Comparer);
 
-    public void CheckCollisions(MessageItems<TItem> items, object? comparer)
+    public void CheckCollisions(MessageItems<TItem> items, object? comparer, int? buckets = null)
     {
         if (comparer is IEqualityComparer<TKey> hashed)
         {
-            KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, hashed);
+            KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, hashed, (uint?)buckets ?? uint.MaxValue);
         }
     }
 }

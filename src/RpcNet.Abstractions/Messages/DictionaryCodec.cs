@@ -29,7 +29,7 @@ internal sealed class DictionaryCodec<T, TKey, TValue, TComparer>(
 
     public override bool Fill(MessageItems<KeyValuePair<TKey, TValue>> items, T target)
     {
-        _factory.CheckCollisions(items, ComparerOf(target));
+        _factory.CheckCollisions(items, ComparerOf(target), (target as Dictionary<TKey, TValue>)?.EnsureCapacity(items.Count));
         return base.Fill(items, target);
     }
 

@@ -12,8 +12,8 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
 
     public int GetHashCode(T obj) => obj is null ? 0 : codec.Hash(obj);
 
-    /// <summary>No secret helps if a type's own GetHashCode is the same for many keys, so such a collection is refused.</summary>
-    public static void CheckCollisions<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, IEqualityComparer<T> comparer)
+    /// <summary>Refuses keys that collide where no secret helps: in a type's own GetHashCode, or in a collection that the application made.</summary>
+    public static void CheckCollisions<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, IEqualityComparer<T> comparer, uint buckets)
     {
         if (items.Length <= 2 * MaxCollisions || typeof(T) == typeof(string) || (comparer is KeyComparer<T> && (typeof(T).IsPrimitive || typeof(T) == typeof(Guid))))
         {
@@ -24,7 +24,7 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
         var hashes = buffer.AsSpan(0, items.Length);
         for (var i = 0; i < items.Length; i++)
         {
-            hashes[i] = keyOf(items[i]) is { } key ? comparer.GetHashCode(key) : 0;
+            hashes[i] = keyOf(items[i]) is { } key ? (int)((uint)comparer.GetHashCode(key) % buckets) : 0;
         }
 
         hashes.Sort();

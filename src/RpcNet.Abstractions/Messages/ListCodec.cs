@@ -67,7 +67,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
 
     public override bool Fill(MessageItems<TItem> items, T target)
     {
-        _factory.CheckCollisions(items, ComparerOf(target));
+        _factory.CheckCollisions(items, ComparerOf(target), (target as HashSet<TItem>)?.EnsureCapacity(items.Count));
         return base.Fill(items, target);
     }
 

@@ -58,7 +58,9 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         member.Getter = SlotOf(getter!);
         if (field is null)
         {
-            member.Fields.AddRange(Storage.Fields(owner.Symbol).Where(f => Uses(getter, f) && (Uses(setter, f) || (parameter is not null && f.IsReadOnly))));
+            // One number or string can't stand for several fields.
+            var used = Storage.Fields(owner.Symbol).Where(f => Uses(getter, f) && (Uses(setter, f) || (parameter is not null && f.IsReadOnly))).ToList();
+            member.Fields.AddRange(used.Count == 1 || property.Type.SpecialType == SpecialType.None ? used : []);
             if (parameter is not null && Storage.IsAutomatic(getter) && !FrameworkTypes.Contains(property.ContainingType) && IsComparable(member))
             {
                 member.Correction = HiddenBackingField(getter!);

@@ -18,6 +18,18 @@ internal static class StateCheck
             {
                 member.IsFilled = false;
             }
+
+            // Nothing else refers to the collection, so a new one does as well, and the first one may be shared.
+            foreach (var member in type.Members.Where(static m => m is { IsFilled: true, HasSetterBody: false, Type.Symbol.Name: "List" or "HashSet" or "Dictionary" }))
+            {
+                member.IsFilled = false;
+                type.ExceedsShape = true;
+            }
+        }
+
+        if (NamedInstance(type) is { } instance)
+        {
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"the receiver gets a copy, which doesn't equal '{instance.Name}', because the class has no Equals"));
         }
 
         if (type is { Constructor: null, Symbol.IsReferenceType: true, Losses.Count: 0 }
@@ -51,6 +63,15 @@ internal static class StateCheck
         type,
         Remaining(type).Where(static f => MessageAttributes.HiddenBy(Storage.Declaration(f)) != "IgnoreMember"),
         "MessagePack-CSharp can't set it. Give it a [Key] and a public setter or constructor parameter, or add [IgnoreMember] to leave it out");
+
+    /// <summary>Finds a value of a class that works like an enum: its few instances are compared by reference.</summary>
+    private static ISymbol? NamedInstance(MessageType type) =>
+        type.Symbol is INamedTypeSymbol { IsReferenceType: true } symbol
+        && symbol.InstanceConstructors.All(static c => c.DeclaredAccessibility != Accessibility.Public)
+        && !Storage.Hierarchy(symbol).SelectMany(static t => t.GetMembers("Equals")).Any(static m => m.IsOverride)
+            ? symbol.GetMembers().FirstOrDefault(m => m is IFieldSymbol or IPropertySymbol && m is { IsStatic: true, DeclaredAccessibility: Accessibility.Public }
+                && SymbolEqualityComparer.Default.Equals(Storage.TypeOf(m), symbol))
+            : null;
 
     private static IEnumerable<IFieldSymbol> Remaining(MessageType type)
     {

@@ -22,6 +22,7 @@ public sealed class DeclarationTests
         ("public abstract class X1 { public abstract int A { get; } public virtual int B { get; set; } } public class X : X1 { public override int A { get; } = Random.Shared.Next(); public override int B { get; set; } }", "new() { B = 2 }"),
         ("public class X1<T> where T : class, new() { public class X2<U> where U : unmanaged { public (T, U[]) A { get; init; } } } public record X(X1<List<int>>.X2<int> A);", "new(new() { A = ([1], [2]) })"),
         ("public class X { public X Next { get; private set; } public static X Two() => new() { Next = new() }; }", "X.Two()"),
+        ("public class X1 { static readonly List<int> None = []; public X1() { A = None; } public List<int> A { get; private set; } public static X1 Of(int a) => new() { A = [a] }; } public record X(X1 A, X1 B);", "new(X1.Of(1), X1.Of(2))"),
         ("public class X : List<X>;", "[[], [[]]]"),
         ("public class X : KeyedCollection<int, string> { protected override int GetKeyForItem(string item) => item.Length; }", "[\"a\", \"bb\"]"),
         ("public class X() : Dictionary<string, int>(StringComparer.OrdinalIgnoreCase);", "new() { [\"a\"] = 1 }"),
@@ -77,6 +78,7 @@ public sealed class DeclarationTests
     [InlineData("public class X { [NonSerialized] public int A; }", "RPCNET034", "X.A")]
     [InlineData("public class X { [field: NonSerialized] public int A { get; set; } }", "RPCNET034", "X.A")]
     [InlineData("public struct X(long ticks) { public long Get() => ticks; }", "RPCNET033", "X.ticks")]
+    [InlineData("public sealed class X { public static readonly X Open = new(1); private X(int id) => Id = id; public int Id { get; } }", "RPCNET035", "'Open'")]
     [InlineData("public class X : List<int> { public int Total { get; set; } }", "RPCNET033", "X.Total")]
     [InlineData("public class Y { public int A { get; set; } } public class X : Y { public new string? A { get; set; } }", "RPCNET033", "Y.A")]
     [InlineData("public class X { public List<Y> Lines { get; } = []; } public class Y { public X? Order { get; private set; } }", "RPCNET033", "Y.Order")]
