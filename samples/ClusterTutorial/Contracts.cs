@@ -1,4 +1,3 @@
-using PolyType;
 using RpcNet;
 
 namespace ClusterTutorial;
@@ -24,9 +23,7 @@ public interface IDirector
 }
 
 /// <summary>A processed task.</summary>
-[GenerateShape]
-public sealed partial record ComputeResult(string TaskId, byte[] Result, string WorkerLabel);
+public sealed record ComputeResult(string TaskId, byte[] Result, string WorkerLabel);
 
 /// <summary>A worker to call.</summary>
-[GenerateShape]
-public sealed partial record WorkerAssignment(string Label, string Address);
+public sealed record WorkerAssignment(string Label, string Address);

@@ -1,4 +1,3 @@
-using PolyType;
 using RpcNet;
 
 namespace ConcurrentCalls;
@@ -18,5 +17,4 @@ public interface IWork
 /// <summary>What the server has measured.</summary>
 /// <param name="MostCalls">The most calls of WorkAsync that ran at the same time.</param>
 /// <param name="Blocks">The blocks that ProduceAsync has produced.</param>
-[GenerateShape]
-public sealed partial record Load(int MostCalls, int Blocks);
+public sealed record Load(int MostCalls, int Blocks);

@@ -1,4 +1,3 @@
-using PolyType;
 using RpcNet;
 
 namespace Telemetry;
@@ -14,11 +13,8 @@ public interface ITelemetry
     IAsyncEnumerable<DeviceSummary> SummarizeAsync(CancellationToken cancellationToken = default);
 }
 
-[GenerateShape]
-public sealed partial record Reading(DateTimeOffset Time, double Celsius);
+public sealed record Reading(DateTimeOffset Time, double Celsius);
 
-[GenerateShape]
-public sealed partial record FanCommand(bool On);
+public sealed record FanCommand(bool On);
 
-[GenerateShape]
-public sealed partial record DeviceSummary(string Device, int Readings, double Lowest, double Highest, double Average);
+public sealed record DeviceSummary(string Device, int Readings, double Lowest, double Highest, double Average);

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using PolyType;
 using RpcNet;
 
 namespace Shop.Contracts;
@@ -16,8 +15,6 @@ public interface IInventory
     Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken = default);
 }
 
-[GenerateShape]
-public sealed partial record Product(string Name, int Stock);
+public sealed record Product(string Name, int Stock);
 
-[GenerateShape]
-public sealed partial record Reservation(Guid OrderId, string Product, [Range(1, 100)] int Quantity);
+public sealed record Reservation(Guid OrderId, string Product, [Range(1, 100)] int Quantity);

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using PolyType;
 using RpcNet;
 
 namespace Shop.Contracts;
@@ -15,8 +14,6 @@ public interface IOrders
     Task<Order> GetAsync(Guid id, CancellationToken cancellationToken = default);
 }
 
-[GenerateShape]
-public sealed partial record NewOrder([Required] string Customer, [Required] string Product, [Range(1, 100)] int Quantity);
+public sealed record NewOrder([Required] string Customer, [Required] string Product, [Range(1, 100)] int Quantity);
 
-[GenerateShape]
-public sealed partial record Order(Guid Id, string Customer, string Product, int Quantity);
+public sealed record Order(Guid Id, string Customer, string Product, int Quantity);

@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using PolyType;
 using RpcNet;
 
 namespace RpcNetCluster1;
@@ -15,8 +14,7 @@ public interface IWork
 }
 
 /// <summary>A square, and who computed it.</summary>
-[GenerateShape]
-public sealed partial record Square(int Value, string Worker);
+public sealed record Square(int Value, string Worker);
 
 /// <summary>A worker throws it, and the caller catches it. It's an answer, so the call isn't tried again.</summary>
 public sealed class TooLargeException(int limit) : Exception($"The largest number is {limit}.")

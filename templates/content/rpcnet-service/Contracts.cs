@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using PolyType;
 using RpcNet;
 
 namespace RpcNetService1;
@@ -15,8 +14,7 @@ public interface IGreeter
 }
 
 /// <summary>A greeting, and how many there were before it.</summary>
-[GenerateShape]
-public sealed partial record Greeting(string Text, int Before);
+public sealed record Greeting(string Text, int Before);
 
 /// <summary>The service throws it, and the caller catches it.</summary>
 public sealed class ReservedNameException(string name) : Exception($"The name '{name}' is reserved.")
