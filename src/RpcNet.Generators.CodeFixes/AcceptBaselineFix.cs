@@ -5,16 +5,15 @@ using Microsoft.CodeAnalysis.CodeActions;
 using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.Text;
 using RpcNet.Generators.Baseline;
-using RpcNet.Generators.Contracts;
 
 namespace RpcNet.Generators.CodeFixes;
 
-/// <summary>RPCNET020, 021, 022: writes the current contracts to the project's rpc.contract.json.</summary>
+/// <summary>RPCNET020, 021, 022, 025: writes the current contracts to the project's rpc.contract.json.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 public sealed class AcceptBaselineFix : CodeFixProvider
 {
     /// <inheritdoc/>
-    public override ImmutableArray<string> FixableDiagnosticIds => ["RPCNET020", "RPCNET021", "RPCNET022"];
+    public override ImmutableArray<string> FixableDiagnosticIds => ["RPCNET020", "RPCNET021", "RPCNET022", "RPCNET025"];
 
     /// <summary>Not needed: a single fix accepts all changes.</summary>
     public override FixAllProvider? GetFixAllProvider() => null;
@@ -23,13 +22,13 @@ public sealed class AcceptBaselineFix : CodeFixProvider
     public override Task RegisterCodeFixesAsync(CodeFixContext context)
     {
         var project = context.Document.Project;
-        var file = project.AdditionalDocuments.FirstOrDefault(d =>
-            Path.GetFileName(d.FilePath ?? d.Name).Equals(ContractBaseline.FileName, StringComparison.OrdinalIgnoreCase));
+        var path = BaselineFile.Find(project.AnalyzerOptions)?.Path;
+        var file = project.AdditionalDocuments.FirstOrDefault(d => (d.FilePath ?? d.Name) == path);
         if (file is not null)
         {
             context.RegisterCodeFix(
                 CodeAction.Create(
-                    "Accept the contract into " + ContractBaseline.FileName,
+                    "Accept the contract into " + Path.GetFileName(path),
                     token => AcceptAsync(project, file.Id, token),
                     nameof(AcceptBaselineFix)),
                 context.Diagnostics);
@@ -41,7 +40,7 @@ public sealed class AcceptBaselineFix : CodeFixProvider
     private static async Task<Solution> AcceptAsync(Project project, DocumentId file, CancellationToken cancellationToken)
     {
         var compilation = await project.GetCompilationAsync(cancellationToken).ConfigureAwait(false);
-        var baseline = ContractBaseline.Of(ContractParser.ParseAll(compilation!, cancellationToken));
+        var baseline = GeneratedBaseline.ReadOrBuild(compilation!, cancellationToken);
         return project.Solution.WithAdditionalDocumentText(file, SourceText.From(BaselineJson.Write(baseline)));
     }
 }

@@ -4,6 +4,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Text;
 using RpcNet.Generators.Analysis;
+using RpcNet.Generators.Baseline;
 using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Emit;
 using RpcNet.Generators.Messages;
@@ -55,12 +56,16 @@ public sealed class ContractGenerator : IIncrementalGenerator
 
         var writing = context.AnalyzerConfigOptionsProvider.Select(
             static (options, _) => BaselineCheck.IsWriting(options.GlobalOptions));
-        context.RegisterSourceOutput(contracts.Collect().Combine(writing), static (output, source) =>
+        var files = context.AdditionalTextsProvider.Combine(context.AnalyzerConfigOptionsProvider)
+            .Where(static file => BaselineFile.IsMarked(file.Left, file.Right)).Collect();
+        var needsBaseline = writing.Combine(files).Select(static (source, _) => source.Left || !source.Right.IsEmpty);
+        var baseline = needsBaseline.Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
+            source.Left ? GeneratedBaseline.Write(source.Right, cancellationToken) : null);
+        context.RegisterSourceOutput(baseline, static (output, text) =>
         {
-            var (contracts, writing) = source;
-            if (writing)
+            if (text is not null)
             {
-                output.AddSource("rpc.contract.g.cs", SourceText.From(BaselineWriter.Write(contracts), Encoding.UTF8));
+                output.AddSource(GeneratedBaseline.FileName, SourceText.From(text, Encoding.UTF8));
             }
         });
 

@@ -14,7 +14,8 @@ public sealed class ContractFileTests(Versions versions)
         "global using System; global using System.Collections.Generic; global using System.Threading; global using System.Threading.Tasks;";
 
     [Fact]
-    public async Task Contracts_Unchanged_HaveNoDiagnostic() => Assert.Empty(await AnalyzeAsync(static source => source));
+    public async Task Contracts_Unchanged_OnlyGetTheHintToUpgrade() => Assert.Equal(
+        [("RPCNET025", DiagnosticSeverity.Info)], (await AnalyzeAsync(static source => source)).Select(static d => (d.Id, d.Severity)).Distinct());
 
     [Theory]
     [InlineData("ClearAsync", "EmptyAsync", "RPCNET020")]

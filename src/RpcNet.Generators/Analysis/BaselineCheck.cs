@@ -14,18 +14,19 @@ internal sealed class BaselineCheck
     /// <summary>If this MSBuild property is true, the build writes the file instead of comparing it.</summary>
     public const string WriteProperty = "build_property.RpcNetWriteContract";
 
-    private readonly AdditionalText _file;
-    private readonly SourceText _text;
+    private readonly string _path;
+    private readonly SourceText? _text;
+    private readonly bool _isShared;
     private readonly ContractBaseline? _baseline;
     private readonly string? _error;
+    private ContractBaseline? _current;
 
-    private BaselineCheck(AdditionalText file, SourceText text)
+    private BaselineCheck(string path, SourceText? text, bool isShared)
     {
-        _file = file;
-        _text = text;
+        (_path, _text, _isShared) = (path, text, isShared);
         try
         {
-            _baseline = BaselineJson.Read(text.ToString());
+            _baseline = text is null ? null : BaselineReader.Read(text.ToString());
         }
         catch (FormatException e)
         {
@@ -33,93 +34,73 @@ internal sealed class BaselineCheck
         }
     }
 
+    private string FileName => Path.GetFileName(_path);
+
     /// <summary>Returns null if the project has no baseline, or if this build writes it.</summary>
-    public static BaselineCheck? Of(AnalyzerOptions options, CancellationToken cancellationToken)
-    {
-        var file = options.AdditionalFiles.FirstOrDefault(IsBaseline);
-        return file?.GetText(cancellationToken) is { } text
-            && !IsWriting(options.AnalyzerConfigOptionsProvider.GlobalOptions)
-            ? new BaselineCheck(file, text)
-            : null;
-    }
+    public static BaselineCheck? Of(AnalyzerOptions options, CancellationToken cancellationToken) =>
+        IsWriting(options.AnalyzerConfigOptionsProvider.GlobalOptions) ? null
+        : BaselineFile.FindMissing(options) is { } missing ? new(missing, text: null, isShared: false)
+        : BaselineFile.Find(options) is { } file ? new(file.Path, file.GetText(cancellationToken), BaselineFile.IsShared(options, file))
+        : null;
 
     public static bool IsWriting(AnalyzerConfigOptions options) =>
         options.TryGetValue(WriteProperty, out var value) && value.Equals("true", StringComparison.OrdinalIgnoreCase);
 
-    public static bool IsBaseline(AdditionalText file) =>
-        Path.GetFileName(file.Path).Equals(ContractBaseline.FileName, StringComparison.OrdinalIgnoreCase);
-
-    public void Check(ContractModel contract, INamedTypeSymbol symbol, Action<Diagnostic> report)
+    public void Check(ContractModel contract, SymbolAnalysisContext context)
     {
         if (_baseline is null)
         {
             return;
         }
 
-        var place = Symbols.LocationOf(symbol);
-        if (!_baseline.Services.TryGetValue(contract.ServiceName, out var before))
+        var place = Symbols.LocationOf(context.Symbol);
+        if (_baseline.HasOnlyNames)
         {
-            report(Diagnostic.Create(Rules.BaselineOutdated, place, contract.ServiceName));
-            return;
+            context.ReportDiagnostic(Diagnostic.Create(Rules.BaselineWithoutMessages, place, contract.ServiceName, FileName));
         }
 
-        var now = ContractBaseline.Methods(contract);
-        foreach (var old in before)
+        var now = _baseline.HasOnlyNames
+            ? BaselineBuilder.BuildNames(contract)
+            : LazyInitializer.EnsureInitialized(ref _current, () => GeneratedBaseline.ReadOrBuild(context.Compilation, context.CancellationToken))!;
+        foreach (var change in ServiceComparer.Compare(_baseline, now, contract.ServiceName))
         {
-            if (now.TryGetValue(old.Key, out var method))
+            var rule = change.Kind switch
             {
-                Compare($"{contract.ServiceName}/{old.Key}", old.Value, method, place, report);
-            }
-            else
-            {
-                report(Diagnostic.Create(
-                    Rules.BaselineMethodRemoved, place, $"{contract.ServiceName}/{old.Key}"));
-            }
-        }
-
-        foreach (var method in now.Keys.Where(m => !before.ContainsKey(m)))
-        {
-            report(Diagnostic.Create(Rules.BaselineOutdated, place, $"{contract.ServiceName}/{method}"));
+                ChangeKind.Safe => Rules.BaselineOutdated,
+                ChangeKind.MethodRemoved => Rules.BaselineMethodRemoved,
+                _ => Rules.BaselineChanged,
+            };
+            context.ReportDiagnostic(Diagnostic.Create(rule, place, change.Subject, FileName, change.Text));
         }
     }
 
-    public void CheckRemovedServices(IEnumerable<string> present, Action<Diagnostic> report)
+    /// <summary>Reports a missing or unreadable file, and its services that aren't <paramref name="present"/>.</summary>
+    public void CheckFile(IReadOnlyCollection<string> present, Action<Diagnostic> report)
     {
-        if (_error is not null)
+        // A property reaches projects that it isn't meant for.
+        if (present.Count == 0 && (_isShared || _text is null))
         {
-            report(Diagnostic.Create(Rules.BaselineUnreadable, Place(""), _error));
             return;
         }
 
-        foreach (var service in _baseline!.Services.Keys.Except(present, StringComparer.Ordinal))
+        if (_baseline is null)
         {
-            report(Diagnostic.Create(Rules.BaselineServiceRemoved, Place($"\"{service}\""), service));
-        }
-    }
-
-    private static void Compare(
-        string name, BaselineMethod before, BaselineMethod now, Location place, Action<Diagnostic> report)
-    {
-        Report("kind", before.Kind, now.Kind);
-        Report("arguments", List(before.Arguments), List(now.Arguments));
-        Report("input stream", before.Input ?? "none", now.Input ?? "none");
-        Report("result", before.Result ?? "none", now.Result ?? "none");
-
-        void Report(string what, string from, string to)
-        {
-            if (from != to)
-            {
-                report(Diagnostic.Create(Rules.BaselineChanged, place, name, what, from, to));
-            }
+            report(_text is null
+                ? Diagnostic.Create(Rules.BaselineMissing, Location.None, _path)
+                : Diagnostic.Create(Rules.BaselineUnreadable, Place(""), _error, FileName));
+            return;
         }
 
-        static string List(IEnumerable<string> types) => $"({string.Join(", ", types)})";
+        foreach (var service in _baseline.Services.Keys.Except(present, StringComparer.Ordinal))
+        {
+            report(Diagnostic.Create(Rules.BaselineServiceRemoved, Place($"\"{service}\""), service, FileName));
+        }
     }
 
     private Location Place(string text)
     {
-        var start = Math.Max(0, _text.ToString().IndexOf(text, StringComparison.Ordinal));
+        var start = Math.Max(0, _text!.ToString().IndexOf(text, StringComparison.Ordinal));
         var span = new TextSpan(start, text.Length);
-        return Location.Create(_file.Path, span, _text.Lines.GetLinePositionSpan(span));
+        return Location.Create(_path, span, _text.Lines.GetLinePositionSpan(span));
     }
 }

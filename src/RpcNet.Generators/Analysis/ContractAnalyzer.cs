@@ -47,6 +47,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.BaselineOutdated,
         Rules.BaselineUnreadable,
         Rules.BaselineServiceRemoved,
+        Rules.BaselineWithoutMessages,
+        Rules.BaselineMissing,
         Rules.LostMember,
         Rules.HiddenMember,
         Rules.NeedsConverter,
@@ -100,7 +102,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
 
             if (model is not null)
             {
-                _baseline?.Check(model, type, context.ReportDiagnostic);
+                _baseline?.Check(model, context);
             }
         }
 
@@ -126,7 +128,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
                 }
             }
 
-            _baseline?.CheckRemovedServices(_services.Select(s => s.Service), context.ReportDiagnostic);
+            _baseline?.CheckFile([.. _services.Select(s => s.Service)], context.ReportDiagnostic);
         }
 
         private void CheckForeignBase(SymbolAnalysisContext context, INamedTypeSymbol type)

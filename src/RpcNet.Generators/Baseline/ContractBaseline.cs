@@ -1,45 +1,22 @@
-using RpcNet.Generators.Contracts;
-using RpcNet.Generators.Roslyn;
-
 namespace RpcNet.Generators.Baseline;
 
-/// <summary>The services and methods that deployed callers rely on, by their wire names.</summary>
+/// <summary>The services, methods and messages that deployed peers rely on.</summary>
 internal sealed class ContractBaseline
 {
-    public const string FileName = "rpc.contract.json";
+    /// <summary>Whether it comes from a file of version 1, which has only the C# names of the methods' types.</summary>
+    public bool HasOnlyNames { get; init; }
 
+    /// <summary>Services and their methods, by their wire names.</summary>
     public SortedDictionary<string, SortedDictionary<string, BaselineMethod>> Services { get; } =
         new(StringComparer.Ordinal);
 
-    public static ContractBaseline Of(IEnumerable<ContractModel> contracts)
-    {
-        var baseline = new ContractBaseline();
-        foreach (var contract in contracts)
-        {
-            baseline.Services[contract.ServiceName] = Methods(contract);
-        }
+    /// <summary>All types but the scalars. A name only links a value to its type, and isn't compared.</summary>
+    public SortedDictionary<string, BaselineType> Types { get; } = new(StringComparer.Ordinal);
 
-        return baseline;
-    }
-
-    public static SortedDictionary<string, BaselineMethod> Methods(ContractModel contract)
-    {
-        var methods = new SortedDictionary<string, BaselineMethod>(StringComparer.Ordinal);
-        foreach (var method in contract.Methods)
-        {
-            methods[method.WireName] = BaselineMethod.Of(method);
-        }
-
-        return methods;
-    }
+    public BaselineType TypeOf(BaselineValue value) =>
+        Types.TryGetValue(value.Type, out var type) ? type : new(WireKind.Scalar) { Format = BaselineType.ScalarFormat(value.Type) };
 }
 
-/// <summary>A method in the baseline. Types have no nullable annotations and tuple names.</summary>
-internal sealed record BaselineMethod(string Kind, EquatableArray<string> Arguments, string? Input, string? Result)
-{
-    public static BaselineMethod Of(MethodModel method) => new(
-        method.Kind.ToString(),
-        new EquatableArray<string>(method.Arguments.Select(a => a.PayloadName)),
-        method.Stream?.PayloadName,
-        method.ResultName);
-}
+/// <summary>A method in the baseline.</summary>
+internal sealed record BaselineMethod(
+    string Kind, IReadOnlyList<BaselineValue> Arguments, BaselineValue? Input, BaselineValue? Result, IReadOnlyList<BaselineValue> Errors);

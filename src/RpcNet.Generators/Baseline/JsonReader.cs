@@ -3,19 +3,21 @@ using System.Text;
 
 namespace RpcNet.Generators.Baseline;
 
-/// <summary>
-/// Reads JSON (RFC 8259) into dictionaries, lists and strings. Numbers are returned as strings; true, false and null as null, because the
-/// baseline doesn't use them.
-/// </summary>
+/// <summary>Reads JSON (RFC 8259) into <see cref="JsonFields"/>, lists, strings and booleans. Numbers are returned as strings.</summary>
 internal sealed class JsonReader(string text)
 {
     private const int MaxDepth = 16;
     private int _position;
+    private int _line = 1;
+
+    /// <summary>The first name that an object has twice. JSON allows that, and the last value counts.</summary>
+    public FormatException? Duplicate { get; private set; }
 
     /// <exception cref="FormatException">The text isn't valid JSON.</exception>
     public object? ReadDocument()
     {
-        var value = ReadValue(0);
+        SkipWhiteSpace();
+        var value = _position < text.Length ? ReadValue(0) : throw new FormatException("the file is empty");
         SkipWhiteSpace();
         return _position == text.Length ? value : throw Error("the end of the file");
     }
@@ -37,9 +39,9 @@ internal sealed class JsonReader(string text)
         };
     }
 
-    private Dictionary<string, object?> ReadObject(int depth)
+    private JsonFields ReadObject(int depth)
     {
-        var members = new Dictionary<string, object?>(StringComparer.Ordinal);
+        var members = new JsonFields(_line);
         Expect('{');
         if (TryTake('}'))
         {
@@ -52,7 +54,8 @@ internal sealed class JsonReader(string text)
             var name = ReadString();
             SkipWhiteSpace();
             Expect(':');
-            members[name] = ReadValue(depth + 1);
+            Duplicate ??= members.Values.ContainsKey(name) ? new FormatException($"line {_line}: \"{name}\" appears twice") : null;
+            members.Values[name] = ReadValue(depth + 1);
         }
         while (TryTake(','));
         Expect('}');
@@ -111,7 +114,7 @@ internal sealed class JsonReader(string text)
         }
     }
 
-    private string? ReadWord()
+    private object? ReadWord()
     {
         var start = _position;
         while (_position < text.Length && (char.IsLetterOrDigit(text[_position]) || text[_position] is '-' or '+' or '.'))
@@ -120,7 +123,8 @@ internal sealed class JsonReader(string text)
         }
 
         var word = text.Substring(start, _position - start);
-        return word is "null" or "true" or "false" ? null
+        return word is "null" ? null
+            : word is "true" or "false" ? word == "true"
             : double.TryParse(word, NumberStyles.Float, CultureInfo.InvariantCulture, out _) ? word
             : throw Error("a value");
     }
@@ -153,13 +157,15 @@ internal sealed class JsonReader(string text)
     {
         while (_position < text.Length && text[_position] is ' ' or '\t' or '\r' or '\n' or '\uFEFF')
         {
-            _position++;
+            _line += text[_position++] == '\n' ? 1 : 0;
         }
     }
 
     private FormatException Error(string expected)
     {
-        var line = text.Take(_position).Count(c => c == '\n') + 1;
-        return new FormatException($"line {line}: expected {expected}");
+        var problem = _position == text.Length ? "the file ends too early"
+            : text.Substring(_position, Math.Min(7, text.Length - _position)) is "<<<<<<<" or "=======" or ">>>>>>>" or "|||||||" ? "a merge conflict isn't resolved"
+            : $"expected {expected}";
+        return new FormatException($"line {_line}: {problem}");
     }
 }

@@ -127,32 +127,45 @@ internal static class Rules
         "RPCNET020",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: method removed",
-        "The method '{0}' is in rpc.contract.json but no longer in the contract. Deployed callers will get Unimplemented.");
+        "The method '{0}' is in {1} but no longer in the contract. Deployed callers will get Unimplemented.");
 
     public static readonly DiagnosticDescriptor BaselineChanged = Create(
         "RPCNET021",
         DiagnosticSeverity.Error,
-        "Contract change breaks callers: signature changed",
-        "'{0}' changed its {1} from {2} to {3} since rpc.contract.json was written. Calls from deployed callers will fail.");
+        "Contract change breaks callers: signature or message changed",
+        "'{0}' isn't compatible with {1}: {2}");
 
     public static readonly DiagnosticDescriptor BaselineOutdated = Create(
         "RPCNET022",
         DiagnosticSeverity.Info,
         "Contract isn't in the baseline",
-        "'{0}' isn't in rpc.contract.json, so later breaking changes to it won't be reported");
+        "{1} is outdated for '{0}': {2}. Update the file, so that later changes are compared with this one.");
 
     public static readonly DiagnosticDescriptor BaselineUnreadable = Create(
         "RPCNET023",
         DiagnosticSeverity.Error,
         "Contract baseline can't be read",
-        "rpc.contract.json can't be read: {0}",
+        "{1} can't be read: {0}",
         WellKnownDiagnosticTags.CompilationEnd);
 
     public static readonly DiagnosticDescriptor BaselineServiceRemoved = Create(
         "RPCNET024",
         DiagnosticSeverity.Error,
         "Contract change breaks callers: service removed",
-        "The service '{0}' is in rpc.contract.json but no longer in the project. Deployed callers will get Unimplemented.",
+        "The service '{0}' is in {1} but no longer in the project. Deployed callers will get Unimplemented.",
+        WellKnownDiagnosticTags.CompilationEnd);
+
+    public static readonly DiagnosticDescriptor BaselineWithoutMessages = Create(
+        "RPCNET025",
+        DiagnosticSeverity.Info,
+        "Contract baseline doesn't cover messages",
+        "{1} has version 1, so the messages of '{0}' aren't compared. To upgrade it, run 'dotnet build -p:RpcNetWriteContract=true'.");
+
+    public static readonly DiagnosticDescriptor BaselineMissing = Create(
+        "RPCNET026",
+        DiagnosticSeverity.Warning,
+        "Contract baseline is missing",
+        "'{0}' wasn't found, so the contracts aren't compared. Correct RpcNetContractFile, or create the file with 'dotnet build -p:RpcNetWriteContract=true'.",
         WellKnownDiagnosticTags.CompilationEnd);
 
     public static readonly DiagnosticDescriptor UnknownDerivedType = Create(

@@ -1,7 +1,8 @@
-using RpcNet.Generators.Baseline;
+using Microsoft.CodeAnalysis;
 
 namespace RpcNet.Generators.Tests.Analysis;
 
+/// <summary>Files of version 1.</summary>
 public sealed class BaselineTests
 {
     private const string Contract =
@@ -30,6 +31,8 @@ public sealed class BaselineTests
         { "ValueTask<int>", "ValueTask", "RPCNET021" },
         { "int a, string? b", "string? b, int a", "RPCNET021" },
         { "int a, string? b", "int a, string? b, int c", "RPCNET021" },
+        { "string? b, CancellationToken t", "string? b, int c = 1, CancellationToken t = default", "RPCNET022" },
+        { "int a, string? b", "int a", "RPCNET021" },
         { "int[]", "List<int>", "RPCNET021" },
         { "IAsyncEnumerable<string> B", "Task<string> B", "RPCNET021" },
         { "\"s\"", "\"s2\"", "RPCNET022,RPCNET024" },
@@ -37,8 +40,11 @@ public sealed class BaselineTests
     };
 
     [Fact]
-    public async Task Baseline_OfUnchangedContract_IsSilent() =>
-        Assert.Empty(await AnalyzerHarness.AnalyzeAsync(Contract, Written));
+    public async Task Baseline_OfUnchangedContract_OnlySuggestsTheUpgrade()
+    {
+        var diagnostic = Assert.Single(await AnalyzerHarness.AnalyzeAsync(Contract, Written));
+        Assert.Equal(("RPCNET025", DiagnosticSeverity.Info), (diagnostic.Id, diagnostic.Severity));
+    }
 
     [Theory]
     [MemberData(nameof(Changes))]
@@ -47,7 +53,7 @@ public sealed class BaselineTests
         var changed = Contract.Replace(from, to, StringComparison.Ordinal)
             + " interface IMore { Task C(CancellationToken t); }";
         var diagnostics = await AnalyzerHarness.AnalyzeAsync(changed, Written);
-        Assert.Equal(expected, string.Join(",", diagnostics.Select(d => d.Id).Distinct().Order(StringComparer.Ordinal)));
+        Assert.Equal(expected, string.Join(",", diagnostics.Select(d => d.Id).Except(["RPCNET025"]).Order(StringComparer.Ordinal)));
     }
 
     [Fact]
@@ -71,11 +77,6 @@ public sealed class BaselineTests
     }
 
     [Fact]
-    public void Json_WrittenAndRead_IsTheSame()
-    {
-        var baseline = BaselineJson.Read(Written);
-        Assert.Equal(Written, BaselineJson.Write(baseline), ignoreLineEndingDifferences: true);
-        baseline.Services["odd\"\\\u0001"] = [];
-        Assert.Equal(["odd\"\\\u0001", "s"], BaselineJson.Read(BaselineJson.Write(baseline)).Services.Keys);
-    }
+    public async Task Baseline_WithDuplicateKey_UsesTheLast() => Assert.Equal("RPCNET025", Assert.Single(await AnalyzerHarness.AnalyzeAsync(
+        Contract, Written.Replace("\"s\": {", "\"s\": {}, \"s\": {", StringComparison.Ordinal))).Id);
 }

@@ -71,22 +71,31 @@ public sealed class CodeFixTests
             Usings + "class C\n{\n    void A() { }\n}", await FixAsync(new MisplacedRpcMethodFix(), "RPCNET012", Before));
     }
 
-    [Fact]
-    public async Task Baseline_Accepted_IsTheContract()
+    [Theory]
+    [InlineData("RPCNET020")]
+    [InlineData("RPCNET025")]
+    public async Task Baseline_Accepted_IsTheContract(string id)
     {
         var project = Project(Contract("Task<int> A(int a);"), """{ "version": 1, "services": { "old": {}, "s": { "B": """
             + """{ "kind": "Unary", "arguments": [], "input": null, "result": null } } } }""");
-        var solution = await ApplyAsync(await ActionsAsync(new AcceptBaselineFix(), "RPCNET020", project));
+        var solution = await ApplyAsync(await ActionsAsync(new AcceptBaselineFix(), id, project));
         var text = await solution.GetProject(project.Id)!.AdditionalDocuments.Single().GetTextAsync();
         Assert.Equal(
             """
             {
-              "version": 1,
+              "version": 2,
               "services": {
                 "s": {
-                  "A": { "kind": "Unary", "arguments": ["int"], "input": null, "result": "int" }
+                  "A": {
+                    "kind": "Unary",
+                    "arguments": [
+                      { "name": "a", "type": "int" }
+                    ],
+                    "result": { "type": "int" }
+                  }
                 }
-              }
+              },
+              "types": {}
             }
 
             """,

@@ -1,0 +1,68 @@
+using System.Diagnostics;
+
+namespace RpcNet.Generators.Tests.Baseline;
+
+/// <summary>Runs dotnet build with the package's targets, on an application that references a project with a contract.</summary>
+public sealed class BuildTargetsTests : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("rpcnet C# ").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Theory]
+    [InlineData("", "", "Contracts/rpc.contract.json")]
+    [InlineData("..\\api\\Bob's (v1).txt", "", "api/Bob's (v1).txt")]
+    [InlineData("", "orders.contract.json", "Contracts/orders.contract.json")]
+    [InlineData("other.json", "ROOT/orders.json", "orders.json")]
+    public async Task File_Named_IsWrittenAndCompared(string inProject, string onCommandLine, string path)
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs four builds: RPCNET_TESTS=all.");
+        string[] named = onCommandLine.Length == 0 ? [] : ["-p:RpcNetContractFile=" + onCommandLine.Replace("ROOT", _root, StringComparison.Ordinal)];
+        WriteProject("Contracts", $"<PropertyGroup><RpcNetContractFile>{inProject}</RpcNetContractFile></PropertyGroup>");
+        WriteProject("App", "<ItemGroup><ProjectReference Include=\"../Contracts/Contracts.csproj\" /></ItemGroup>");
+        WriteContract("int");
+
+        Assert.Matches(inProject.Length + onCommandLine.Length == 0 ? "^$" : "^.*warning RPCNET026.*Contracts.csproj]$", await BuildAsync(named));
+        Assert.Equal("", await BuildAsync([.. named, "-p:RpcNetWriteContract=true"]));
+        Assert.Equal([Path.GetFullPath(path, _root)], Directory.GetFiles(_root, Path.GetFileName(path), SearchOption.AllDirectories));
+        Assert.Equal("", await BuildAsync(named));
+
+        WriteContract("long");
+        Assert.Contains($"error RPCNET021: 's/A' isn't compatible with {Path.GetFileName(path)}: 'order.Id' changed", await BuildAsync(named), StringComparison.Ordinal);
+    }
+
+    private void WriteContract(string type) => File.WriteAllText(Path.Combine(_root, "Contracts", "Contract.cs"), $$"""
+        [RpcNet.RpcService("s")] public interface IService { System.Threading.Tasks.Task A(Order order); }
+        public record Order([property: PolyType.PropertyShape(Name = "größe;'%41' $(a) @(b) \"c\\d\" #endif")] {{type}} Id, (int X, int? Y)[] Points);
+        """);
+
+    private void WriteProject(string name, string content)
+    {
+        var (targets, binaries) = (Path.Combine(GeneratorHarness.Metadata("Repository"), "src/RpcNet.Abstractions/buildTransitive"), AppContext.BaseDirectory);
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_root, name)).FullName, name + ".csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <Import Project="{targets}/*.props" />
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework><NuGetAudit>false</NuGetAudit></PropertyGroup>
+              <ItemGroup>
+                <Reference Include="{binaries}RpcNet.Abstractions.dll;{binaries}PolyType.dll;{binaries}Nerdbank.MessagePack.dll" />
+                <Analyzer Include="{binaries}RpcNet.Generators.dll" />
+              </ItemGroup>
+              {content}
+              <Import Project="{targets}/*.targets" />
+            </Project>
+            """);
+    }
+
+    /// <summary>Returns the warnings and errors.</summary>
+    private async Task<string> BuildAsync(string[] arguments)
+    {
+        using var build = Process.Start(new ProcessStartInfo("dotnet", ["build", "App", "-v:q", "-m:1", "-tl:off", .. arguments])
+        {
+            WorkingDirectory = _root,
+            RedirectStandardOutput = true,
+        })!;
+        var output = await build.StandardOutput.ReadToEndAsync();
+        await build.WaitForExitAsync();
+        return string.Join('\n', output.Split('\n', StringSplitOptions.TrimEntries).Where(static l => l.Contains(": ", StringComparison.Ordinal)).Distinct());
+    }
+}
