@@ -67,8 +67,8 @@ catch (RpcFaultException e)
 }
 
 var describe = new RpcUnaryMethod<string, List<string>>("rpcnet.Describe", "Methods", RpcMarshaller.Value<string>(), RpcMarshaller.Value<List<string>>());
-Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 5);
-Check($"filter ({filtered} calls)", filtered == 6); // It does not see the call to a built-in service.
+Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 6);
+Check($"filter ({filtered} calls)", filtered == 7); // It does not see the call to a built-in service.
 await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
 Check("drain", await server.DrainAsync("done", TimeSpan.FromSeconds(5)));
 Console.WriteLine("aot: all passed");
