@@ -8,9 +8,7 @@ namespace RpcNet.Generators.Emit;
 /// <summary>Writes the file with a codec for every message type of a project.</summary>
 internal sealed class CodecWriter
 {
-    public const string Runtime = Names.Rpc + "Messages.";
-
-    private const string Codecs = Runtime + "MessageCodecs.";
+    private const string Codecs = "MessageCodecs.";
     private const string Generic = "global::System.Collections.Generic.";
 
     private readonly CodeWriter _code = Names.StartFile();
@@ -42,7 +40,7 @@ internal sealed class CodecWriter
     public string ItemOf(MessageType collection) =>
         collection.Key is null ? TypeOf(collection.Element!) : $"{Generic}KeyValuePair<{TypeOf(collection.Key)}, {TypeOf(collection.Element!)}>";
 
-    public string CollectionCodecOf(MessageType type) => $"{Runtime}CollectionCodec<{TypeOf(type)}, {ItemOf(type)}>";
+    public string CollectionCodecOf(MessageType type) => $"CollectionCodec<{TypeOf(type)}, {ItemOf(type)}>";
 
     public string CreateCollection(MessageType type, string comparer)
     {
@@ -61,17 +59,18 @@ internal sealed class CodecWriter
     private string WriteFile()
     {
         _code.Line("#nullable disable");
+        _code.Line("namespace RpcNet.Messages;");
+        _code.Line();
         _code.Line(Names.GeneratedCode);
         _code.Open("file static class RpcMessageCodecs");
         WriteRegistration();
         foreach (var type in _types)
         {
-            var declared = type.Collection is { IsMutable: true } or { Comparison: not KeyComparison.None } ? CollectionCodecOf(type) : $"{Runtime}MessageCodec<{TypeOf(type)}>";
+            var declared = type.Collection is { IsMutable: true } or { Comparison: not KeyComparison.None } ? CollectionCodecOf(type) : $"MessageCodec<{TypeOf(type)}>";
             _code.Line();
             _code.Line(GeneratedTypes.Mark(type));
             _code.Line($"private static {declared} _{CodecOf(type)};");
-            _code.Line($"private static {declared} {CodecOf(type)} => _{CodecOf(type)} ?? Create{CodecOf(type)}();");
-            _code.Line($"private static {declared} Create{CodecOf(type)}() => _{CodecOf(type)} = {Create(type)};");
+            _code.Line($"private static {declared} {CodecOf(type)} => _{CodecOf(type)} ??= {Create(type)};");
             if (type is { Kind: MessageKind.Object, Symbol.IsAbstract: false })
             {
                 new ObjectWriter(_code, this, _accessors, type).Write(_model.Types, isKey: _keys.Contains(type));
@@ -90,7 +89,7 @@ internal sealed class CodecWriter
         _code.Line(Names.ModuleInitializer);
         _code.Line($"internal static void Register() => {Codecs}Register(Find);");
         _code.Line();
-        _code.Open($"private static {Runtime}MessageCodec Find(global::System.Type type)");
+        _code.Open("private static MessageCodec Find(global::System.Type type)");
         foreach (var type in _types.Where(t => _model.Find(t.Name) == t && !IsLeftToMessagePackCSharp(t)))
         {
             _code.Line($"if (type == typeof({TypeOf(type)})) return {(exceeding.Contains(type) ? $"{Codecs}ExceedingShape({CodecOf(type)})" : CodecOf(type))};");
@@ -136,7 +135,7 @@ internal sealed class CodecWriter
         var own = type.Symbol.IsAbstract ? "null" : $"new {CodecOf(type)}Codec()";
         var cases = type.Cases.Where(c => c.Type != type || !type.Symbol.IsAbstract)
             .Select(c => FormattableString.Invariant($".Add({(c.Type == type ? own : CodecOf(c.Type))}, {Names.Literal(c.Name)}, {c.Tag ?? -1})"));
-        var codec = type.Cases.Count == 0 ? own : $"new {Runtime}UnionCodec<{TypeOf(type)}>({own}){string.Concat(cases)}";
+        var codec = type.Cases.Count == 0 ? own : $"new UnionCodec<{TypeOf(type)}>({own}){string.Concat(cases)}";
         var needsLibrary = type.Members.Any(static m => ObjectParser.IsUnusedData(m.Symbol))
             || type.Symbol.AllInterfaces.Any(static i => Symbols.Is(i, MessageAttributes.Nerdbank, "IMessagePackSerializationCallbacks"));
         return needsLibrary ? $"{Codecs}ByLibrary({codec})" : codec;

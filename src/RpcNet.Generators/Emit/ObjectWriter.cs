@@ -8,8 +8,6 @@ namespace RpcNet.Generators.Emit;
 /// <summary>Writes the codec of one class, struct or tuple.</summary>
 internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, AccessorWriter accessors, MessageType type)
 {
-    private const string Runtime = CodecWriter.Runtime;
-
     private readonly string _name = codecs.TypeOf(type);
     private readonly List<MessageMember> _members = [.. type.Members.OrderBy(static m => m is { Getter: null, Key: null })];
 
@@ -18,7 +16,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
     public void Write(TypeTable types, bool isKey)
     {
         var layout = _members.Select(m => FormattableString.Invariant($"({Names.Literal(m.Name)}, {m.Key ?? -1}, {Traits(m)})"));
-        code.Open($"private sealed class {codecs.CodecOf(type)}Codec() : {Runtime}ObjectCodec<{_name}>({string.Join(", ", layout)})");
+        code.Open($"private sealed class {codecs.CodecOf(type)}Codec() : ObjectCodec<{_name}>({string.Join(", ", layout)})");
         foreach (var i in Indexes.Where(HasComparer))
         {
             var collection = _members[i].ReadType;
@@ -38,7 +36,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
 
     private void WriteWriter()
     {
-        code.Open($"protected override void WriteMembers(ref {Runtime}MessageWriter writer, ref {Runtime}MemberCursor members, {_name} value)");
+        code.Open($"protected override void WriteMembers(ref MessageWriter writer, ref MemberCursor members, {_name} value)");
         foreach (var member in _members.Where(static m => m.Getter is not null || m.Key is not null))
         {
             var write = member.Getter is null ? ""
@@ -52,10 +50,10 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
 
     private void WriteReader(TypeTable types)
     {
-        code.Open($"protected override {_name} ReadMembers(ref {Runtime}MessageReader reader, ref {Runtime}MemberCursor members)");
+        code.Open($"protected override {_name} ReadMembers(ref MessageReader reader, ref MemberCursor members)");
         foreach (var i in Indexes)
         {
-            code.Line($"{(TakesItems(i) ? $"{Runtime}MessageItems<{codecs.ItemOf(_members[i].ReadType)}>" : ReadType(i))} m{i} = {Default(_members[i].Parameter)};");
+            code.Line($"{(TakesItems(i) ? $"MessageItems<{codecs.ItemOf(_members[i].ReadType)}>" : ReadType(i))} m{i} = {Default(_members[i].Parameter)};");
         }
 
         code.Open("while (true)");
@@ -99,7 +97,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         }
 
         code.Close();
-        code.Open($"public override void Describe({Runtime}ObjectShape<{_name}> shape)");
+        code.Open($"public override void Describe(ObjectShape<{_name}> shape)");
         foreach (var i in Indexes)
         {
             var attributes = string.Concat(Attributes(i).Select(static a => ", new global::" + a));
@@ -241,6 +239,6 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
                 && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,
         ];
-        return string.Join(" | ", traits.OfType<string>().DefaultIfEmpty("None").Select(static t => $"{Runtime}MemberTraits.{t}"));
+        return string.Join(" | ", traits.OfType<string>().DefaultIfEmpty("None").Select(static t => $"MemberTraits.{t}"));
     }
 }
