@@ -34,9 +34,18 @@ public interface IRpcSerializer
 /// <summary>A value can't be serialized, or a payload can't be read.</summary>
 public sealed class RpcSerializationException : Exception
 {
+    internal const string CyclePrefix = "The value has a cycle: ";
+
     /// <summary>Creates the exception.</summary>
     public RpcSerializationException(string message, Exception? innerException = null)
         : base(message, innerException)
     {
     }
+
+    /// <summary>Whether the message only names types and members of a cycle, so that a caller may see it.</summary>
+    internal bool IsCycle => Message.StartsWith(CyclePrefix, StringComparison.Ordinal);
+
+    /// <summary>The message of a call's fault, which begins with the cause.</summary>
+    internal static string Explain(Exception cause, string consequence) =>
+        cause.Message is [var first, .. var rest] ? $"{char.ToUpperInvariant(first)}{rest.TrimEnd('.')}. {consequence}." : consequence + ".";
 }

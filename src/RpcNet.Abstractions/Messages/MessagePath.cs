@@ -44,7 +44,7 @@ internal struct MessagePath
         {
             if (steps[i].Owner is { } owner && steps.FindIndex(s => ReferenceEquals(s.Owner, owner)) is var first && first < i)
             {
-                return new($"The value has a cycle: {Format(type, steps[..i])} is {Format(type, steps[..first])} again. "
+                return new($"{RpcSerializationException.CyclePrefix}{Format(type, steps[..i])} is {Format(type, steps[..first])} again. "
                     + "Add [IgnoreDataMember] to the member that refers back.", error);
             }
         }

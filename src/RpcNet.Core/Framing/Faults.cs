@@ -89,7 +89,7 @@ internal static class Faults
     /// <summary>The request can't be serialized, so it wasn't sent.</summary>
     public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => e is RpcFaultException fault
         ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException) { MayHaveExecuted = false, Origin = FaultOrigin.Local }
-        : new RpcFaultException(RpcStatusCode.InvalidArgument, $"The arguments of {method.FullName} can't be serialized: {e.Message}", innerException: e)
+        : new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {method.FullName} can't be serialized"), innerException: e)
         {
             MayHaveExecuted = false,
             Origin = FaultOrigin.Local,

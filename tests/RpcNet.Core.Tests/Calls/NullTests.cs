@@ -52,8 +52,8 @@ public sealed class NullTests
 
     /// <summary>A caller without the check, such as another language, a filter or an earlier version.</summary>
     [Theory]
-    [InlineData("Greet", new byte[] { 0xC0 }, "the argument 'name' is null")]
-    [InlineData("Join", new byte[] { 0x92, 0xC0, 0xC0 }, "the argument 'first' is null")]
+    [InlineData("Greet", new byte[] { 0xC0 }, "The argument 'name' is null")]
+    [InlineData("Join", new byte[] { 0x92, 0xC0, 0xC0 }, "The argument 'first' is null")]
     public async Task Argument_NullOnTheWire_IsInvalidArgumentAndNotHandled(string name, byte[] payload, string reason)
     {
         await using var fixture = await StartAsync();
@@ -72,7 +72,7 @@ public sealed class NullTests
         var fault = await Eventually.Fault(fixture.Channel.CreateClient<INames>().CountAsync(new[] { "a", null! }.ToAsyncEnumerable()));
         Assert.Equal(RpcStatusCode.InvalidArgument, fault.Status);
         Assert.Contains("tests.v1.Names/Count", fault.Message);
-        Assert.Contains("an item of 'names' is null", fault.Message);
+        Assert.StartsWith("An item of 'names' is null", fault.Message);
     }
 
     [Fact]
@@ -83,13 +83,13 @@ public sealed class NullTests
         var fault = await Eventually.Fault(client.GreetAsync("nobody"));
         Assert.Equal(RpcStatusCode.Internal, fault.Status);
         Assert.Contains("tests.v1.Names/Greet", fault.Message);
-        Assert.Contains("the result is null", fault.Message);
+        Assert.StartsWith("The result is null", fault.Message);
         Assert.Single(_log.Entries, static e => e.EventId == 1101 && e.Text.Contains("tests.v1.Names/Greet", StringComparison.Ordinal));
 
         fault = await Assert.ThrowsAsync<RpcFaultException>(() => Eventually.All(client.ListAsync(null)));
         Assert.Equal(RpcStatusCode.Internal, fault.Status);
         Assert.Contains("tests.v1.Names/List", fault.Message);
-        Assert.Contains("an item of the result is null", fault.Message);
+        Assert.StartsWith("An item of the result is null", fault.Message);
         Assert.Single(_log.Entries, static e => e.EventId == 1101 && e.Text.Contains("tests.v1.Names/List", StringComparison.Ordinal));
     }
 
@@ -102,7 +102,7 @@ public sealed class NullTests
         var fault = await Eventually.Fault(fixture.Channel.CreateClient<INames>().GreetAsync("nobody"));
         Assert.Equal(RpcStatusCode.Internal, fault.Status);
         Assert.Contains("The response of tests.v1.Names/Greet", fault.Message);
-        Assert.Contains("the result is null", fault.Message);
+        Assert.StartsWith("The result is null", fault.Message);
     }
 
     [Fact]

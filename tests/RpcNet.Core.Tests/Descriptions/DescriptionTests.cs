@@ -66,6 +66,15 @@ public sealed class DescriptionTests : IAsyncLifetime
         """.ReplaceLineEndings(""));
 
     [Fact]
+    public async Task PrivateStateAndJson_KeepTheirValues() => await AssertEchoAsync(
+        "EchoLedger", """{"Balance":1.50,"Notes":["a"],"Extra":[1.10,null,123456789012345678901234567890],"Settings":{"a":2.0},"Parent":null}""");
+
+    [Fact]
+    public async Task Result_WithACycle_NamesItToTheCaller() => Assert.StartsWith(
+        "The value has a cycle: Ledger.Parent.Parent is Ledger again.",
+        (await Assert.ThrowsAsync<RpcFaultException>(async () => await CallAsync("EchoLedger", """{"Parent":{}}"""))).Message);
+
+    [Fact]
     public async Task OptionalProperties_CanBeLeftOut()
     {
         Assert.Equal(
@@ -204,6 +213,12 @@ public sealed class DescriptionTests : IAsyncLifetime
     private sealed class Described : IDescribed
     {
         public static Simple? Last { get; private set; }
+
+        public ValueTask<Ledger> EchoLedgerAsync(Ledger ledger, CancellationToken cancellationToken)
+        {
+            ledger.Parent?.Parent = ledger;
+            return new(ledger);
+        }
 
         public ValueTask<Simple> EchoSimpleAsync(Simple simple, CancellationToken cancellationToken) => new(Last = simple);
 

@@ -19,8 +19,7 @@ public enum Rights : byte
     Write = 2,
 }
 
-[GenerateShape]
-public sealed partial record Simple(
+public sealed record Simple(
     bool Bool,
     sbyte SByte,
     byte Byte,
@@ -52,8 +51,7 @@ public sealed partial record Simple(
     Rights Rights);
 
 /// <summary>Everything that holds something else. A record compares collections by reference, so tests compare the JSON.</summary>
-[GenerateShape]
-public sealed partial class Nested
+public sealed class Nested
 {
     public int? Number { get; set; }
 
@@ -106,6 +104,8 @@ public sealed record Group(List<Figure> Figures) : Figure;
 [RpcService("tests.v1.Described")]
 public interface IDescribed
 {
+    ValueTask<Ledger> EchoLedgerAsync(Ledger ledger, CancellationToken cancellationToken = default);
+
     [RpcMethod(Idempotent = true, TimeoutMilliseconds = 5000)]
     ValueTask<Simple> EchoSimpleAsync(Simple simple, CancellationToken cancellationToken = default);
 
@@ -120,4 +120,19 @@ public interface IDescribed
     ValueTask<int> SumAsync(IAsyncEnumerable<int> numbers, CancellationToken cancellationToken = default);
 
     IAsyncEnumerable<Item> DiscountAsync(decimal factor, IAsyncEnumerable<Item> items, CancellationToken cancellationToken = default);
+}
+
+public sealed class Ledger
+{
+    private readonly List<string> _notes = [];
+
+    public decimal Balance { get; private set; }
+
+    public IReadOnlyList<string> Notes => _notes;
+
+    public System.Text.Json.JsonElement Extra { get; set; }
+
+    public System.Text.Json.Nodes.JsonObject? Settings { get; set; }
+
+    public Ledger? Parent { get; set; }
 }

@@ -259,10 +259,10 @@ internal abstract partial class ServerCall(bool isInLane)
                 return fault;
             case OperationCanceledException when CancellationToken.IsCancellationRequested:
                 return DeadlineFault() ?? new RpcFaultException(RpcStatusCode.Cancelled, $"{method} was cancelled.");
-            case RpcSerializationException:
+            case RpcSerializationException failure:
                 LogHandlerFailed(Connection.Logger, method, e);
-                return new RpcFaultException(
-                    RpcStatusCode.Internal, details ? $"The result of {method} can't be serialized: {e.Message}" : $"The result of {method} can't be serialized.");
+                var summary = $"The result of {method} can't be serialized";
+                return new RpcFaultException(RpcStatusCode.Internal, details || failure.IsCycle ? RpcSerializationException.Explain(e, summary) : summary + ".");
             default:
                 LogHandlerFailed(Connection.Logger, method, e);
                 return new RpcFaultException(
@@ -343,7 +343,7 @@ internal abstract partial class ServerCall(bool isInLane)
         catch (RpcSerializationException e)
         {
             throw new RpcFaultException(
-                RpcStatusCode.InvalidArgument, $"The arguments of {Method.Descriptor.FullName} can't be read: {e.Message}", innerException: e);
+                RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {Method.Descriptor.FullName} can't be read"), innerException: e);
         }
     }
 

@@ -31,7 +31,7 @@ internal static class ResponseReader
         catch (RpcSerializationException e)
         {
             throw new RpcFaultException(
-                RpcStatusCode.Internal, $"The response of {method.FullName} cannot be read: {e.Message}", innerException: e);
+                RpcStatusCode.Internal, RpcSerializationException.Explain(e, $"The response of {method.FullName} cannot be read"), innerException: e);
         }
     }
 }

@@ -321,7 +321,7 @@ internal sealed class StreamCall : IAsyncDisposable
         catch (Exception e)
         {
             _failure = e is RpcSerializationException
-                ? new RpcFaultException(RpcStatusCode.InvalidArgument, $"An item of {_method.FullName} cannot be written: {e.Message}", innerException: e)
+                ? new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"An item of {_method.FullName} cannot be written"), innerException: e)
                 : e;
             _stream.AbortWrite(RpcErrorCode.Cancelled);
             await _lifetime.CancelAsync().ConfigureAwait(false);
