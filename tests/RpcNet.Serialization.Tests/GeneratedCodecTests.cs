@@ -14,7 +14,7 @@ public sealed partial class GeneratedCodecTests
     [RpcService("codecs")]
     public interface ICodecs
     {
-        Task SendAsync(Cart cart, Squad squad, Keys keys, Wallet wallet, Numbered numbered, Email email, int[,] grid, CancellationToken cancellationToken);
+        Task SendAsync(Cart cart, Squad squad, Keys keys, Wallet wallet, Numbered numbered, Email email, Shelf shelf, int[,] grid, CancellationToken cancellationToken);
     }
 
     [Theory]
@@ -134,7 +134,17 @@ public sealed partial class GeneratedCodecTests
     {
         var email = Read<Email>(Pack("""{"Address":" a@b ","Priority":99}"""));
         Assert.Equal(("a@b", 5), (email.Address, email.Priority));
-        Assert.Equal("No @ (reading Email).", Assert.Throws<RpcSerializationException>(() => Read<Email>(Pack("""{"Address":"a"}"""))).Message);
+        Assert.Equal("No @ (reading Email, in its constructor).", Assert.Throws<RpcSerializationException>(() => Read<Email>(Pack("""{"Address":"a"}"""))).Message);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void View_ThatTheConstructorMakes_FollowsItsCollection(bool isGenerated)
+    {
+        var shelf = Read<Shelf>(Write(new Shelf { Lines = { new("a") } }), isGenerated ? Default : new MessagePackRpcSerializer(Library));
+        shelf.Lines.Add(new("b"));
+        Assert.Equal([new("a"), new("b")], shelf.View);
     }
 
     [Fact]
@@ -202,7 +212,7 @@ public sealed partial class GeneratedCodecTests
 
         public JsonElement Extra { get; set; } = JsonElement.Parse("[1.10]");
 
-        public string Owner { get; set; } = "";
+        public string? Owner { get; set; }
 
         public static Wallet Of(string owner, decimal balance) => new() { Owner = owner, Balance = balance };
     }
@@ -217,6 +227,15 @@ public sealed partial class GeneratedCodecTests
 
         [Key(1)]
         public int Last { get; set; }
+    }
+
+    public sealed class Shelf
+    {
+        public Shelf() => View = Lines.AsReadOnly();
+
+        public IReadOnlyList<Line> View { get; }
+
+        public List<Line> Lines { get; } = [];
     }
 
     public sealed class Email(string address)

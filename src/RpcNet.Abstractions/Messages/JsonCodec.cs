@@ -77,7 +77,7 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
         public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
         {
             var buffer = new ArrayBufferWriter<byte>();
-            var inner = new MessageWriter(buffer, library: null);
+            var inner = new MessageWriter(buffer);
             Instance.Write(ref inner, value!);
             inner.Flush();
             writer.WriteRaw(buffer.WrittenSpan);
@@ -85,7 +85,7 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
 
         public override T? Read(ref MessagePackReader reader, SerializationContext context)
         {
-            var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray(), library: null);
+            var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray());
             return Instance.Read(ref inner);
         }
     }

@@ -10,10 +10,11 @@ public ref struct MemberCursor
 {
     internal readonly MemberLayout Layout;
 
-    /// <summary>The member that's being written or read; -1 outside of one.</summary>
+    /// <summary>The member that's being written or read; negative outside of one.</summary>
     internal int Position = -1;
 
     private const int Bits = 64;
+    private const int End = -2;
 
     private readonly int _count;
     private readonly bool _isArray;
@@ -31,10 +32,12 @@ public ref struct MemberCursor
         _isArray = isArray;
     }
 
+    internal readonly bool IsConstructing => Position == End;
+
     internal readonly string? Name => Position < 0 ? null : Layout.Members[Position].Name;
 
     /// <summary>Moves the reader to the value of the next member that this side knows.</summary>
-    /// <returns>The member's index; -1 at the end, when all required members have been read.</returns>
+    /// <returns>The member's index; negative at the end, when all required members have been read.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Next(scoped ref MessageReader reader)
     {
@@ -59,7 +62,7 @@ public ref struct MemberCursor
             }
             else if (next == _count)
             {
-                return Position = -1;
+                return Position = End;
             }
         }
 
@@ -100,7 +103,7 @@ public ref struct MemberCursor
             }
         }
 
-        return Position = -1;
+        return Position = End;
     }
 
     private void Mark()

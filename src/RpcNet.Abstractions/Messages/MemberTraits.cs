@@ -25,9 +25,12 @@ public enum MemberTraits
     /// <summary>It's only read. Such members come last, unless they have keys.</summary>
     NotWritten = 16,
 
-    /// <summary>Its setter may change other members, so it runs before they are set.</summary>
+    /// <summary>It has a public setter in a type whose setters may affect each other. It's set first, and again if it has changed.</summary>
     SetFirst = 32,
 
     /// <summary>Nil means that it's missing, because a peer that doesn't send it leaves a gap in the array.</summary>
     NilIsMissing = 64,
+
+    /// <summary>It may be a view of other members, so it's set after them.</summary>
+    SetLast = 128,
 }

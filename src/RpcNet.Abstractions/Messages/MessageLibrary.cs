@@ -3,11 +3,24 @@ using Nerdbank.MessagePack;
 namespace RpcNet.Messages;
 
 /// <summary>Lets codecs call the converters of Nerdbank.MessagePack in the middle of a message.</summary>
-internal sealed class MessageLibrary(MessagePackSerializer serializer)
+internal static class MessageLibrary
 {
-    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves all later calls.</summary>
-    public SerializationContext Start()
+    /// <summary>The options that generated code follows.</summary>
+    public static MessagePackSerializer CreateDefault() => new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc);
+
+    /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need.</summary>
+    public static MessagePackSerializer Extend(MessagePackSerializer serializer) => serializer with
     {
+        ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
+        ComparerProvider = serializer.ComparerProvider is SecureComparerProvider ? CodecComparers.Instance : serializer.ComparerProvider,
+    };
+
+    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves all later calls.</summary>
+    public static SerializationContext Context { get; } = Start();
+
+    private static SerializationContext Start()
+    {
+        var serializer = Extend(CreateDefault());
         var probe = new Probe();
         serializer.Serialize(probe, MessageShapes.WithConverter<Probe>(typeof(Probe)));
         return probe.Context;

@@ -30,6 +30,13 @@ internal struct MessagePath
         return false;
     }
 
+    /// <inheritdoc cref="AddMember"/>
+    public bool AddConstructor()
+    {
+        (_steps ??= []).Add((", in its constructor", null));
+        return false;
+    }
+
     /// <summary>Makes one line that begins with the cause.</summary>
     public readonly RpcSerializationException Explain(Exception error, Type type, string action)
     {

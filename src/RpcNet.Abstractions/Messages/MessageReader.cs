@@ -17,14 +17,11 @@ public ref struct MessageReader
     private readonly ReadOnlySpan<byte> _bytes;
     private int _position;
 
-    internal MessageReader(ReadOnlyMemory<byte> payload, MessageLibrary? library)
+    internal MessageReader(ReadOnlyMemory<byte> payload)
     {
         _payload = payload;
         _bytes = payload.Span;
-        Library = library!;
     }
-
-    internal MessageLibrary Library { get; }
 
     internal int Depth { get; private set; }
 

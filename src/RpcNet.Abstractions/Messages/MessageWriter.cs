@@ -20,13 +20,10 @@ public ref struct MessageWriter
     private Span<byte> _buffer;
     private int _position;
 
-    internal MessageWriter(IBufferWriter<byte> output, MessageLibrary? library)
+    internal MessageWriter(IBufferWriter<byte> output)
     {
         _output = output;
-        Library = library!;
     }
-
-    internal MessageLibrary Library { get; }
 
     internal int Depth { get; private set; }
 

@@ -1,5 +1,8 @@
+using System.Buffers;
 using System.Collections;
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Nerdbank.MessagePack;
 using PolyType;
 
@@ -56,7 +59,7 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             reader.Leave();
             return value;
         }
-        catch (Exception) when (reader.Path.AddMember(members.Name))
+        catch (Exception) when (members.IsConstructing ? reader.Path.AddConstructor() : reader.Path.AddMember(members.Name))
         {
             throw;
         }
@@ -80,6 +83,32 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
     /// <summary>Whether two values are equal, or have equal items.</summary>
     protected static bool Same<TMember>(TMember first, TMember second) =>
         EqualityComparer<TMember>.Default.Equals(first, second) || (!typeof(TMember).IsValueType && first is IEnumerable a && second is IEnumerable b && a.Cast<object>().SequenceEqual(b.Cast<object>()));
+
+    /// <summary>Whether what the constructor has made is written just like what was received.</summary>
+    protected static bool SameOnTheWire<TMember>(MessageCodec<TMember> codec, TMember made, TMember received)
+    {
+        try
+        {
+            return made is not null && Bytes(made).SequenceEqual(Bytes(received));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return false;
+        }
+
+        ReadOnlySpan<byte> Bytes(TMember member)
+        {
+            var buffer = new ArrayBufferWriter<byte>();
+            var writer = new MessageWriter(buffer);
+            codec.Write(ref writer, member);
+            writer.Flush();
+            return buffer.WrittenSpan;
+        }
+    }
+
+    /// <summary>Whether all bits are zero. Equals wouldn't tell 0.00 from 0.</summary>
+    protected static bool IsDefault<TMember>(TMember member) =>
+        !MemoryMarshal.CreateReadOnlySpan(ref Unsafe.As<TMember, byte>(ref member), Unsafe.SizeOf<TMember>()).ContainsAnyExcept((byte)0);
 
     /// <summary>Whether the constructor changes a member that has passed it before.</summary>
     protected bool ConstructorChanges(T value, int index)

@@ -90,7 +90,7 @@ public sealed class ObjectShape<T>
     private SourceGenConstructorShape<T, LargeArgumentState<object?[]>> CreateConstructor()
     {
         var members = _layout.Members;
-        if (members.All(static m => (m.Traits & (MemberTraits.Parameter | MemberTraits.Required | MemberTraits.RefusesNull | MemberTraits.SetFirst)) == 0))
+        if (members.All(static m => (m.Traits & (MemberTraits.Parameter | MemberTraits.Required | MemberTraits.RefusesNull | MemberTraits.SetFirst | MemberTraits.SetLast)) == 0))
         {
             return new() { DeclaringType = Shape, IsPublic = true, DefaultConstructor = () => _codec.Create([]) };
         }
@@ -101,7 +101,8 @@ public sealed class ObjectShape<T>
             required[i] = members[i].Traits.HasFlag(MemberTraits.Required);
         }
 
-        int[] order = [.. Enumerable.Range(0, members.Length).OrderByDescending(i => members[i].Traits.HasFlag(MemberTraits.SetFirst))];
+        int[] first = [.. Enumerable.Range(0, members.Length).Where(i => members[i].Traits.HasFlag(MemberTraits.SetFirst))];
+        int[] order = [.. first, .. first, .. Enumerable.Range(0, members.Length).Except(first).OrderBy(i => members[i].Traits.HasFlag(MemberTraits.SetLast))];
         return new()
         {
             DeclaringType = Shape,
@@ -111,9 +112,10 @@ public sealed class ObjectShape<T>
             ParameterizedConstructor = (ref state) =>
             {
                 var value = _codec.Create(state.Arguments);
-                foreach (var index in order)
+                for (var step = 0; step < order.Length; step++)
                 {
-                    if (state.IsArgumentSet(index))
+                    var (index, isRepeated) = (order[step], step >= first.Length && step < 2 * first.Length);
+                    if (state.IsArgumentSet(index) && !(isRepeated && (!_properties[index].HasGetter || Equals(_codec.GetMember(value, index), state.Arguments[index]))))
                     {
                         _codec.SetMember(ref value, index, state.Arguments[index]);
                     }

@@ -10,22 +10,18 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
 {
     private readonly MessagePackSerializer _serializer;
 
-    /// <summary>Null with other options, which generated code doesn't know.</summary>
-    private readonly MessageLibrary? _library;
+    /// <summary>False with other options, which generated code doesn't know.</summary>
+    private readonly bool _usesCodecs;
 
     /// <summary>Creates a serializer with other options, such as custom converters. Nerdbank.MessagePack then writes all messages, which is slower.</summary>
     public MessagePackRpcSerializer(MessagePackSerializer serializer)
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        _serializer = serializer with
-        {
-            ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
-            ComparerProvider = serializer.ComparerProvider is SecureComparerProvider ? CodecComparers.Instance : serializer.ComparerProvider,
-        };
+        _serializer = MessageLibrary.Extend(serializer);
     }
 
     private MessagePackRpcSerializer()
-        : this(new MessagePackSerializer().WithAssumedDateTimeKind(DateTimeKind.Utc)) => _library = new MessageLibrary(_serializer);
+        : this(MessageLibrary.CreateDefault()) => _usesCodecs = true;
 
     /// <summary>The serializer that uses the generated code of contracts. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
     public static MessagePackRpcSerializer Default { get; } = new();
@@ -39,14 +35,14 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {
-        var codec = _library is null ? null : MessageRegistry.Find<T>();
+        var codec = _usesCodecs ? MessageRegistry.Find<T>() : null;
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             other.Serialize(writer, value);
             return;
         }
 
-        var message = new MessageWriter(writer, _library);
+        var message = new MessageWriter(writer);
         try
         {
             if (codec is null)
@@ -68,13 +64,13 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public T Deserialize<T>(ref ReadOnlyMemory<byte> payload)
     {
-        var codec = _library is null ? null : MessageRegistry.Find<T>();
+        var codec = _usesCodecs ? MessageRegistry.Find<T>() : null;
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             return other.Deserialize<T>(ref payload);
         }
 
-        var message = new MessageReader(payload, _library);
+        var message = new MessageReader(payload);
         try
         {
             var value = codec is null ? ReadByShape<T>(ref message) : codec.Read(ref message);

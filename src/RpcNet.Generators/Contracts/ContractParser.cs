@@ -94,7 +94,7 @@ internal sealed partial class ContractParser
             new EquatableArray<MethodModel>(methods),
             new EquatableArray<string>(_foreignShapes))
         {
-            ArgumentTypes = _report is null ? ArgumentTypes.Of(_contract, _compilation) : default,
+            ArgumentTypes = _report is null && _payloads is null ? ArgumentTypes.Of(_contract, _compilation) : default,
         };
     }
 

@@ -11,18 +11,21 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
     private readonly string _name = codecs.TypeOf(type);
     private readonly List<MessageMember> _members = [.. type.Members.OrderBy(static m => m is { Getter: null, Key: null })];
 
+    private ObjectRestorer Restorer => field ??= new(codecs, accessors, type, _members);
+
     private IEnumerable<int> Indexes => Enumerable.Range(0, _members.Count);
 
     public void Write(TypeTable types, bool isKey)
     {
         var layout = _members.Select(m => FormattableString.Invariant($"({Names.Literal(m.Name)}, {m.Key ?? -1}, {Traits(m)})"));
         code.Open($"private sealed class {codecs.CodecOf(type)}Codec() : ObjectCodec<{_name}>({string.Join(", ", layout)})");
-        foreach (var i in Indexes.Where(HasComparer))
+        foreach (var i in Indexes.Where(Restorer.HasComparer))
         {
             var collection = _members[i].ReadType;
             code.Line($"private static readonly {codecs.CollectionCodecOf(collection)} Member{i} = {codecs.CreateCollection(collection, Comparer(_members[i].Comparer!))};");
         }
 
+        Restorer.WriteGetters(code);
         WriteWriter();
         WriteReader(types);
         WriteShape(types);
@@ -40,8 +43,8 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         foreach (var member in _members.Where(static m => m.Getter is not null || m.Key is not null))
         {
             var write = member.Getter is null ? ""
-                : IsDirect(member.Type) ? $" writer.Write({accessors.Get(member.Getter)});"
-                : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {accessors.Get(member.Getter)});";
+                : IsDirect(member.Type) ? $" writer.Write({Restorer.Get(member)});"
+                : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {Restorer.Get(member)});";
             code.Line("writer.Next(ref members);" + write);
         }
 
@@ -53,14 +56,14 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         code.Open($"protected override {_name} ReadMembers(ref MessageReader reader, ref MemberCursor members)");
         foreach (var i in Indexes)
         {
-            code.Line($"{(TakesItems(i) ? $"MessageItems<{codecs.ItemOf(_members[i].ReadType)}>" : ReadType(i))} m{i} = {Default(_members[i].Parameter)};");
+            code.Line($"{(Restorer.TakesItems(i) ? $"MessageItems<{codecs.ItemOf(_members[i].ReadType)}>" : Restorer.ReadType(i))} m{i} = {ObjectRestorer.Default(_members[i].Parameter)};");
         }
 
         code.Open("while (true)");
         code.Open("switch (members.Next(ref reader))");
         foreach (var i in Indexes)
         {
-            var read = IsDirect(_members[i].ReadType) ? $"reader.Read{_members[i].ReadType.Symbol.Name}()" : $"{Reader(i)}.{(TakesItems(i) ? "ReadItems" : "Read")}(ref reader)";
+            var read = IsDirect(_members[i].ReadType) ? $"reader.Read{_members[i].ReadType.Symbol.Name}()" : $"{Restorer.Reader(i)}.{(Restorer.TakesItems(i) ? "ReadItems" : "Read")}(ref reader)";
             code.Line($"case {i}: m{i} = {read}; continue;");
         }
 
@@ -68,32 +71,28 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         code.Close();
         code.Line("break;");
         code.Close();
-        code.Line($"var value = {Construct(types, static i => $"m{i}")};");
-        foreach (var i in Indexes.Where(IsAssigned).OrderByDescending(i => _members[i].HasSetterBody).ThenByDescending(i => _members[i].IsFilled))
-        {
-            code.Line($"if (members.Has({i})) {Assign(i, $"m{i}")}");
-        }
-
+        code.Line($"var value = {Restorer.Construct(types, static i => $"m{i}")};");
+        Restorer.WriteAssignments(code);
         code.Line("return value;");
         code.Close();
     }
 
     private void WriteShape(TypeTable types)
     {
-        code.Line($"public override {_name} Create(object[] members) => {Construct(types, i => $"({ReadType(i)})members[{i}]")};");
+        code.Line($"public override {_name} Create(object[] members) => {Restorer.Construct(types, i => $"({Restorer.ReadType(i)})members[{i}]")};");
         code.Open($"public override object GetMember({_name} value, int index)");
         foreach (var i in Indexes.Where(i => _members[i].Getter is not null))
         {
-            code.Line($"if (index == {i}) return {accessors.Get(_members[i].Getter!)};");
+            code.Line($"if (index == {i}) return {Restorer.Get(_members[i])};");
         }
 
         code.Line("return null;");
         code.Close();
         code.Open($"public override void SetMember(ref {_name} value, int index, object member)");
-        foreach (var i in Indexes.Where(IsAssigned))
+        foreach (var i in Indexes.Where(Restorer.IsAssigned))
         {
-            var member = $"({ReadType(i)})member";
-            code.Line($"if (index == {i}) {Assign(i, TakesItems(i) ? $"{Reader(i)}.ItemsOf({member})" : member)}");
+            var member = $"({Restorer.ReadType(i)})member";
+            code.Line($"if (index == {i}) {Restorer.Assign(i, Restorer.TakesItems(i) ? $"{Restorer.Reader(i)}.ItemsOf({member})" : member)}");
         }
 
         code.Close();
@@ -101,8 +100,8 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         foreach (var i in Indexes)
         {
             var attributes = string.Concat(Attributes(i).Select(static a => ", new global::" + a));
-            code.Line($"shape.Add<{codecs.TypeOf(_members[i].Type)}, {ReadType(i)}>("
-                + $"{codecs.CodecOf(_members[i].Type)}, {codecs.CodecOf(_members[i].ReadType)}, {Default(_members[i].Parameter)}{attributes});");
+            code.Line($"shape.Add<{codecs.TypeOf(_members[i].Type)}, {Restorer.ReadType(i)}>("
+                + $"{codecs.CodecOf(_members[i].Type)}, {codecs.CodecOf(_members[i].ReadType)}, {ObjectRestorer.Default(_members[i].Parameter)}{attributes});");
         }
 
         code.Close();
@@ -111,7 +110,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
     private void WriteHash()
     {
         var parts = _members.Where(m => m.Getter is not null && (m.Symbol is not IPropertySymbol p || Storage.IsAutomatic(p.GetMethod) || FrameworkTypes.Contains(type.Symbol)))
-            .Select(m => $"{codecs.CodecOf(m.Type)}.Hash({accessors.Get(m.Getter!)})")
+            .Select(m => $"{codecs.CodecOf(m.Type)}.Hash({Restorer.Get(m)})")
             .ToList();
         if (parts.Count == _members.Count)
         {
@@ -125,69 +124,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         || ((type.Symbol.IsValueType || type.Symbol.IsRecord) && Storage.Hierarchy(type.Symbol).Where(static t => t.SpecialType == SpecialType.None)
             .SelectMany(static t => t.GetMembers()).Where(static m => m.Name.EndsWith("Equals", StringComparison.Ordinal)).All(MessageAttributes.IsCompilerGenerated));
 
-    private string Construct(TypeTable types, Func<int, string> member)
-    {
-        if (type.IsTuple)
-        {
-            return Tuple((INamedTypeSymbol)type.Symbol, 0);
-        }
-
-        if (type.Constructor is not { } constructor)
-        {
-            return type.Symbol.IsValueType ? $"default({_name})" : $"({_name})global::System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(typeof({_name}))";
-        }
-
-        // The casts choose the overload.
-        var arguments = constructor.Parameters.Select(p => $"({p.Type.ToDisplayString(Symbols.Runtime)})("
-            + (_members.FindIndex(m => SymbolEqualityComparer.Default.Equals(m.Parameter, p)) is >= 0 and var i ? member(i) : Default(p)) + ")");
-        var isDirect = types.CanUse(constructor) && constructor.Parameters.All(static p => p.RefKind == RefKind.None)
-            && !Storage.Members(constructor.ContainingType).Any(Storage.IsRequired);
-        return $"{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
-
-        string Tuple(INamedTypeSymbol tuple, int first) => $"new {tuple.ToDisplayString(Symbols.Runtime)}("
-            + string.Join(", ", tuple.TypeArguments.Select((_, i) => i == 7 && ObjectParser.Rest(tuple) is { } rest ? Tuple(rest, first + i) : member(first + i))) + ")";
-    }
-
-    private string Assign(int index, string value)
-    {
-        var member = _members[index];
-        if (!TakesItems(index))
-        {
-            return member.Correction is null ? accessors.Set(member.Setter!, value) + ";" : AssignAndCorrect(index, value);
-        }
-
-        var arguments = $"({value}, {accessors.Get(member.Getter!)})";
-        var replace = member.Setter is null ? null : accessors.Set(member.Setter, $"{Reader(index)}.Create{arguments}") + ";";
-        return !member.IsFilled ? replace! : replace is null ? $"{Reader(index)}.Fill{arguments};" : $"{{ if (!{Reader(index)}.Fill{arguments}) {replace} }}";
-    }
-
-    /// <summary>Code that normalizes, such as Trim, leaves its own result alone and is respected. Code that changes it again is bypassed.</summary>
-    private string AssignAndCorrect(int index, string value)
-    {
-        var member = _members[index];
-        var current = accessors.Get(member.Getter!);
-        var correct = $"if ((object){value} is {Symbols.WithoutNullable(member.Fields.FirstOrDefault()?.Type ?? member.Type.Symbol).ToDisplayString(Symbols.Runtime)} sent) {accessors.Set(member.Correction!, "sent")};";
-        var same = $"Same<{ReadType(index)}>";
-        return member.Setter is not { } setter
-            ? $"{{ if (!{same}({current}, {value}) && ConstructorChanges(value, {index})) {correct} }}"
-            : $"{{ {accessors.Set(setter, value)}; var once = {current}; if (!{same}(once, {value})) {{ {accessors.Set(setter, "once")}; if (!{same}(once, {current})) {correct} }} }}";
-    }
-
-    private bool IsAssigned(int index) => _members[index] is { Setter: not null } or { Correction: not null } or { IsFilled: true };
-
-    /// <summary>Whether the collection is made after the object, because the initial value or its comparer is needed.</summary>
-    private bool TakesItems(int index) => _members[index] is { IsFilled: true }
-        or { Parameter: null, Setter: not null, Getter: not null, IsStored: true, Type.Collection.Comparison: not KeyComparison.None };
-
-    private bool HasComparer(int index) => _members[index] is { Comparer: not null, ReadType.Collection.Comparison: not KeyComparison.None };
-
-    private string Reader(int index) => HasComparer(index) ? $"Member{index}" : codecs.CodecOf(_members[index].ReadType);
-
-    private string ReadType(int index) => codecs.TypeOf(_members[index].ReadType);
-
     private static bool IsDirect(MessageType member) => member is { Kind: MessageKind.Scalar, Name: "string" or "int" or "long" or "double" or "bool" };
-
-    private static string Default(IParameterSymbol? parameter) => (parameter is null ? null : DefaultValue.Of(parameter)) ?? "default";
 
     private static string Comparer(AttributeData attribute)
     {
@@ -207,7 +144,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             yield return $"Nerdbank.MessagePack.MessagePackConverterAttribute(typeof({converter.ToDisplayString(Symbols.Runtime)}))";
         }
 
-        if (HasComparer(index))
+        if (Restorer.HasComparer(index))
         {
             var property = member.Comparer.Argument(1) is string name ? ", " + Names.Literal(name) : "";
             yield return $"Nerdbank.MessagePack.UseComparerAttribute(typeof({((ITypeSymbol)member.Comparer.Argument(0)!).ToDisplayString(Symbols.Runtime)}){property})";
@@ -231,11 +168,12 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         string?[] traits =
         [
             member.IsRequired ? "Required" : null,
-            member.RefusesNull ? "RefusesNull" : null,
+            member.RefusesNull && !Restorer.AcceptsDefault ? "RefusesNull" : null,
             isNotNullable ? "NotNullable" : null,
             member.Parameter is not null || type.IsTuple ? "Parameter" : null,
             member.Getter is null ? "NotWritten" : null,
-            member.HasSetterBody ? "SetFirst" : null,
+            Restorer.IsSetFirst(member) ? "SetFirst" : null,
+            member.MayBeView ? "SetLast" : null,
             member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
                 && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,
         ];

@@ -37,6 +37,12 @@ internal static class Bodies
     /// <summary>Whether the member starts with an object that other instances may have too.</summary>
     public static bool StartsShared(ISymbol member) => Initializer(member) is IdentifierNameSyntax or MemberAccessExpressionSyntax;
 
+    public static bool MayHaveComparer(MessageMember member) =>
+        member.Fields.Prepend(member.Symbol).Select(Initializer).All(static i => i is not (CollectionExpressionSyntax or BaseObjectCreationExpressionSyntax { ArgumentList.Arguments.Count: 0 }));
+
+    /// <summary>Whether the declaration of a member has a name or operator.</summary>
+    public static bool Declares(ISymbol member, string token) => Syntax(member) is not TypeDeclarationSyntax and var node && Mentions(node, token);
+
     public static bool Mentions(SyntaxNode? node, string name) => node?.DescendantTokens().Any(t => t.ValueText == name) == true;
 
     /// <summary>The name of the field that a getter returns.</summary>
@@ -91,6 +97,8 @@ internal static class Bodies
         IdentifierNameSyntax identifier => identifier.Identifier.ValueText,
         FieldExpressionSyntax => "field",
         MemberAccessExpressionSyntax { Expression: ThisExpressionSyntax } access => Viewed(access.Name),
+        ConditionalExpressionSyntax { WhenFalse: ThrowExpressionSyntax } guarded => Viewed(guarded.WhenTrue),
+        ConditionalExpressionSyntax { WhenTrue: ThrowExpressionSyntax } guarded => Viewed(guarded.WhenFalse),
         ParenthesizedExpressionSyntax inner => Viewed(inner.Expression),
         PostfixUnaryExpressionSyntax { OperatorToken.Text: "!" } inner => Viewed(inner.Operand),
         BinaryExpressionSyntax { OperatorToken.Text: "??" } fallback => Viewed(fallback.Left),

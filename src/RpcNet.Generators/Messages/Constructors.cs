@@ -22,6 +22,26 @@ internal sealed class Constructors(Compilation compilation, INamedTypeSymbol typ
         .ThenBy(static c => c.Parameters.Length)
         .FirstOrDefault();
 
+    /// <summary>
+    /// Whether the chosen constructor can't make every state of the object, so that its checks could refuse a valid one. That's so for an entity
+    /// that changes and has a constructor for its database, and for a result with one constructor for each outcome.
+    /// </summary>
+    /// <param name="chosen">The result of <see cref="Choose"/>.</param>
+    /// <param name="instead">The constructor without parameters; null for none.</param>
+    public bool MakesOnlySomeStates(IMethodSymbol chosen, out IMethodSymbol? instead)
+    {
+        instead = type.InstanceConstructors.FirstOrDefault(c => c.Parameters.Length == 0 && !(type.IsValueType && c.IsImplicitlyDeclared));
+        var taken = chosen.Parameters.Select(MemberOf).OfType<ISymbol>().ToList();
+        return taken.Count > 0 && !IsMarked(chosen) && !FrameworkTypes.Contains(type)
+            && !chosen.GetAttributes().Any(static a => a.AttributeClass?.Name == "JsonConstructorAttribute")
+            && ((instead is not null && taken.Any(CanChange)) || type.InstanceConstructors.Any(IsAlternative));
+
+        bool IsAlternative(IMethodSymbol other) => other.Parameters.Select(MemberOf).OfType<ISymbol>().ToList() is var others
+            && others.Except(taken, SymbolEqualityComparer.Default).Any(IsReadOnly) && taken.Except(others, SymbolEqualityComparer.Default).Any();
+
+        static bool CanChange(ISymbol member) => (member as IFieldSymbol ?? Storage.Exposed((IPropertySymbol)member)) is { IsReadOnly: false };
+    }
+
     public static bool IsMarked(ISymbol constructor) => MessageAttributes.Find(constructor, "PolyType", "ConstructorShape") is not null;
 
     /// <summary>The member whose value a parameter takes.</summary>

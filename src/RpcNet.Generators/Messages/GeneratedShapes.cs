@@ -71,16 +71,20 @@ internal sealed class GeneratedShapes
                 Add(argument);
             }
 
-            if (named.Locations.Any(l => l.IsInSource))
+            if (!FrameworkTypes.Contains(named))
             {
                 AddMembers(named);
+                foreach (var derived in named.GetAttributes().Select(static a => a.Argument(0)).OfType<ITypeSymbol>())
+                {
+                    Add(derived);
+                }
             }
         }
     }
 
     private void AddMembers(INamedTypeSymbol type)
     {
-        for (var t = type; t is not null && t.Locations.Any(l => l.IsInSource); t = t.BaseType)
+        for (var t = type; t is not null && !FrameworkTypes.Contains(t); t = t.BaseType)
         {
             foreach (var member in t.GetMembers().Where(m => !m.IsStatic && m.DeclaredAccessibility == Accessibility.Public))
             {

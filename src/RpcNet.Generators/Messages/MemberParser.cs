@@ -28,6 +28,7 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
 
         member.Setter = field.IsReadOnly ? SlotOf(field) : member.Getter;
         member.IsFilled = field.IsReadOnly && CanFill(field);
+        member.MayBeView = field.IsReadOnly && MayBeView(field);
         member.ExceedsShape = field.IsReadOnly && !IsMutableCollection(field.Type);
         return member;
     }
@@ -60,7 +61,7 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         {
             // One number or string can't stand for several fields.
             var used = Storage.Fields(owner.Symbol).Where(f => Uses(getter, f) && (Uses(setter, f) || (parameter is not null && f.IsReadOnly))).ToList();
-            member.Fields.AddRange(used.Count == 1 || property.Type.SpecialType == SpecialType.None ? used : []);
+            member.Fields.AddRange(used.Count == 1 || property.Type.SpecialType == SpecialType.None ? used.Where(f => !HasOtherUsers(f, property)) : []);
             if (parameter is not null && Storage.IsAutomatic(getter) && !FrameworkTypes.Contains(property.ContainingType) && IsComparable(member))
             {
                 member.Correction = HiddenBackingField(getter!);
@@ -69,8 +70,28 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
             return member;
         }
 
+        if (field.Type.OriginalDefinition.SpecialType == SpecialType.System_Nullable_T && property.Type.OriginalDefinition.SpecialType != SpecialType.System_Nullable_T)
+        {
+            // The property can't say that the field has no value.
+            return member;
+        }
+
         member.Fields.Add(field);
-        var effect = parameter is null ? Effect.Stores : Bodies.OfConstructor(parameter, property, field);
+        if (!Storage.IsAutomatic(getter) && SymbolEqualityComparer.Default.Equals(field.Type, property.Type))
+        {
+            if (Bodies.Mentions(Bodies.Of(getter), "throw"))
+            {
+                (member.Getter, member.IsStored, owner.ExceedsShape) = (SlotOf(field), true, true);
+            }
+            else if (Bodies.Of(getter) is null || Bodies.Mentions(Bodies.Of(getter), "("))
+            {
+                member.Fallback = SlotOf(field);
+            }
+        }
+
+        var effect = parameter is not null ? Bodies.OfConstructor(parameter, property, field)
+            : member is { ExceedsShape: true, HasSetterBody: true } ? Effect.Unknown
+            : Effect.Stores;
         Correct(member, field, effect == Effect.Stores && setter is not null && !Storage.IsAutomatic(setter) ? Bodies.OfSetter(setter, Storage.NameOf(field)) : effect);
         return member;
 
@@ -91,6 +112,7 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
             member.Getter = SlotOf(getter);
             member.Setter = field is null ? HiddenBackingField(getter) : SlotOf(field);
             member.IsFilled = CanFill(property);
+            member.MayBeView = MayBeView(property);
         }
         else if (field is not null && Shows(property, field))
         {
@@ -169,6 +191,17 @@ internal sealed class MemberParser(TypeTable types, MessageType owner)
         member.Comparer = comparer.Argument(0) is ITypeSymbol source && types.CanName(source) || comparer.Argument(0) is ITypeSymbol { IsStatic: true } ? comparer : null;
         return member;
     }
+
+    /// <summary>Whether members that don't travel use a field, which may then hold more than the property shows.</summary>
+    private static bool HasOtherUsers(IFieldSymbol field, IPropertySymbol property) =>
+        !(field.IsReadOnly && field.Type.SpecialType != SpecialType.None) && field.ContainingType.GetMembers().Any(m => m.Name != property.Name
+            && m is IMethodSymbol { MethodKind: MethodKind.Ordinary, IsOverride: false } or IPropertySymbol { SetMethod: not { DeclaredAccessibility: Accessibility.Public } }
+            && Bodies.Declares(m, Storage.NameOf(field)));
+
+    private static bool MayBeView(ISymbol member) =>
+        Storage.TypeOf(member) is { IsReferenceType: true, SpecialType: not SpecialType.System_String } type
+        && !IsMutableCollection(type) && member is not IPropertySymbol { SetMethod: not null }
+        && Bodies.Initializer(member) is var initial && (initial is null || Bodies.StartsShared(member));
 
     private static bool IsComparable(MessageMember member) =>
         member.Type == member.ReadType && (member.Type.Symbol.IsValueType || FrameworkTypes.Contains(member.Type.Symbol));

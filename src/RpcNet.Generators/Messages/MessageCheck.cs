@@ -8,7 +8,6 @@ namespace RpcNet.Generators.Messages;
 /// <summary>Reports what the model says can't travel, or doesn't arrive as it was sent. Safe for concurrent use.</summary>
 internal sealed class MessageCheck(Compilation compilation, MessageModel model)
 {
-    private readonly Lazy<GeneratedShapes> _shapes = new(() => GeneratedShapes.Of(compilation.Assembly));
     private readonly DerivedTypeCheck _derived = new(model.Types.Compilation);
     private readonly GeneratedTypes _generated = new(compilation);
     private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
@@ -29,14 +28,22 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         {
             CheckPart(parts[i], payload, report);
 
-            // A type without parts is checked for each member, so that each gets its diagnostic.
-            parts.AddRange(Next(parts[i]).Where(p => p.Type is not { Kind: MessageKind.Scalar, Losses.Count: 0, ExceedsShape: false } && seen.Add(p.Type.Parts.Any() ? p with { Member = null } : p)));
+            // A type that can't travel is checked for each member, so that each gets its diagnostic.
+            parts.AddRange(Next(parts[i]).Where(p => p.Type is not { Kind: MessageKind.Scalar, Losses.Count: 0, ExceedsShape: false } && seen.Add(p.Type.Parts.Any() && !NeedsConverter(p.Type) ? p with { Member = null } : p)));
         }
     }
 
+    private static bool NeedsConverter(MessageType type) => type.Losses.Any(static l => l.Rule.Id == Rules.NeedsConverter.Id);
+
     private static IEnumerable<Part> Next(Part part)
     {
+        // A converter would replace the parts, but not the application's types in a wrapper.
         var type = part.Type;
+        if (NeedsConverter(type) && type is { Kind: MessageKind.Object, Symbol: INamedTypeSymbol { IsValueType: true, Arity: 0 } })
+        {
+            return [];
+        }
+
         var inner = part with { IsCase = false, InMessagePackCSharp = part.InMessagePackCSharp || type.Kind == MessageKind.Attributed };
         var isOwn = !FrameworkTypes.Contains(type.Symbol);
         return new[] { type.Key, type.Element }.OfType<MessageType>().Select(t => inner with { Type = t, IsStrict = part.IsStrict && !isOwn })
@@ -97,9 +104,10 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
 
         void Warn(MessageLoss loss)
         {
-            if (_reported.TryAdd($"{loss.Symbol.OriginalDefinition} {loss.Explanation}", true))
+            var place = Editable(loss.Symbol) ?? Editable(subject) ?? payload.Place;
+            if (_reported.TryAdd($"{place} {loss.Symbol.OriginalDefinition} {loss.Explanation}", true))
             {
-                report(Diagnostic.Create(loss.Rule, Editable(loss.Symbol) ?? Editable(subject) ?? payload.Place, loss.Subject, loss.Explanation));
+                report(Diagnostic.Create(loss.Rule, place, loss.Subject, loss.Explanation));
             }
         }
 
@@ -125,7 +133,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     private void CheckShape(Part part, Payload payload, Action<Diagnostic> report)
     {
         var type = part.Type.Symbol;
-        if (part.InMessagePackCSharp || _shapes.Value.Contains(type) || (type is INamedTypeSymbol named && ShapeSource.IsShapeable(named)))
+        if (part.InMessagePackCSharp || model.Types.HasShape(type))
         {
             return;
         }

@@ -41,6 +41,12 @@ internal sealed class MessageMember(ISymbol symbol, string name, MessageType typ
     /// <summary>The field that gets the value if the constructor or setter turns out to change it each time.</summary>
     public Slot? Correction { get; set; }
 
+    /// <summary>The getter may throw while this field is empty, as that of a failed result does. Then the default value is sent.</summary>
+    public Slot? Fallback { get; set; }
+
+    /// <summary>Whether the constructor may derive it from other members. Then it stays if it's equal to what was sent.</summary>
+    public bool MayBeView { get; set; }
+
     /// <summary>The [UseComparer] of a collection.</summary>
     public AttributeData? Comparer { get; set; }
 

@@ -21,7 +21,8 @@ internal sealed class MessageModel
             parser.Parse(_types.All[i]);
         }
 
-        foreach (var type in _types.All.Where(static t => t.Kind == MessageKind.Object))
+        // Inner types come first, so that of two references to each other, the one back to the parent is left out.
+        foreach (var type in _types.All.Where(static t => t.Kind == MessageKind.Object).Reverse())
         {
             Finish(type);
         }
@@ -56,38 +57,12 @@ internal sealed class MessageModel
         foreach (var member in type.Members.ToList())
         {
             member.IsFilled &= member.Type.Collection is not null;
-            type.ExceedsShape |= member is { Setter: not null, Type.Collection.Comparison: not KeyComparison.None } && MayHaveComparer(member);
-            if (member.ExceedsShape && Obstacle(type, member) is { } obstacle)
+            type.ExceedsShape |= member is { Setter: not null, Type.Collection.Comparison: not KeyComparison.None } && Bodies.MayHaveComparer(member);
+            if (member.ExceedsShape && Obstacles.Find(type, member) is { } obstacle)
             {
                 type.Members.Remove(member);
                 type.Losses.Add(MessageLoss.OfMember(member.Symbol, obstacle));
             }
         }
-    }
-
-    private static bool MayHaveComparer(MessageMember member) => Bodies.Initializer(member.Symbol)?.ToString() is not ("[]" or "new()");
-
-    /// <summary>Why sending a member without a public setter could fail calls that work without it.</summary>
-    private static string? Obstacle(MessageType owner, MessageMember member)
-    {
-        var held = MessageType.Reach([member.Type], static t => t.Parts.Except(t.Members.Where(static m => m.ExceedsShape).Select(static m => m.Type))
-            .Concat(t.Members.Where(static m => !m.ExceedsShape).Select(static m => m.Type)));
-        if (held.Find(static t => t is { Kind: MessageKind.Opaque, NeedsShape: false }) is { } opaque)
-        {
-            return $"'{opaque.Name}' can't be sent, because {opaque.UnsupportedReason ?? opaque.Losses.FirstOrDefault()?.Explanation}. "
-                + "Change the type, add a converter, or add [IgnoreDataMember] to leave the member out";
-        }
-
-        return IsReference(member) && MessageAttributes.Policy(member.Symbol) is null
-            && MessageType.Reach([member.Type], static t => t.Cases.Select(static c => c.Type)).Any(t => MessageType.Reach(OwnedMembers(t), Owned).Contains(owner))
-            ? "it may refer back to the object that holds this one, and a cycle can't be sent. " + MessageLoss.Decide
-            : null;
-
-        static bool IsReference(MessageMember member) => member is { ExceedsShape: true, Type: { Kind: MessageKind.Object, Symbol.IsReferenceType: true } };
-
-        static IEnumerable<MessageType> OwnedMembers(MessageType type) => type.Members.Where(static m => !IsReference(m)).Select(static m => m.Type);
-
-        static IEnumerable<MessageType> Owned(MessageType type) =>
-            type.Kind == MessageKind.Object ? OwnedMembers(type).Concat(type.Cases.Select(static c => c.Type)) : type.Parts;
     }
 }

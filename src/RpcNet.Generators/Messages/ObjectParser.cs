@@ -41,7 +41,26 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
             .ToList();
         var constructors = new Constructors(
             types.Compilation, _symbol, candidates.FindAll(static m => m is not IPropertySymbol p || MemberParser.IsOpen(Storage.Getter(p), p)));
-        type.Constructor = constructors.Choose();
+        var chosen = constructors.Choose();
+        Parse(candidates, constructors, chosen);
+
+        // Release 0.2 runs the chosen constructor for a type with a shape, and programs may rely on its checks.
+        if (chosen is not null && constructors.MakesOnlySomeStates(chosen, out var instead) && !types.HasShape(_symbol))
+        {
+            var (members, losses) = (type.Members.Count, type.Losses.Count);
+            Parse(candidates, constructors, instead);
+            if (type.Members.Count < members || type.Losses.Count > losses)
+            {
+                Parse(candidates, constructors, chosen);
+            }
+        }
+    }
+
+    private void Parse(List<ISymbol> candidates, Constructors constructors, IMethodSymbol? constructor)
+    {
+        type.Members.Clear();
+        type.Losses.Clear();
+        type.Constructor = constructor;
         var parameters = (type.Constructor?.Parameters ?? []).ToLookup(constructors.MemberOf, SymbolEqualityComparer.Default);
         var parser = new MemberParser(types, type);
         type.Members.AddRange(candidates.Select(m => parser.Parse(m, parameters[m].FirstOrDefault())).OfType<MessageMember>());
@@ -88,6 +107,7 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
                 ISymbol?[] marked = [member.Parameter, member.Symbol, Storage.Setter(member.Symbol as IPropertySymbol)?.Parameters.Last()];
                 member.RefusesNull = Symbols.IsNonNullable(declared) && declared.TypeKind != TypeKind.TypeParameter
                     && Storage.TypeOf(member.Symbol.OriginalDefinition).NullableAnnotation != NullableAnnotation.Annotated
+                    && member.Fields.All(f => f.Type.NullableAnnotation != NullableAnnotation.Annotated || member.Parameter is null)
                     && marked.All(static s => MessageAttributes.Find(s, Analysis, "AllowNull") is null);
             }
         }

@@ -19,11 +19,22 @@ internal static class StateCheck
                 member.IsFilled = false;
             }
 
+            var hasViews = type.Members.Any(static m => m.MayBeView);
+
             // Nothing else refers to the collection, so a new one does as well, and the first one may be shared.
-            foreach (var member in type.Members.Where(static m => m is { IsFilled: true, HasSetterBody: false, Type.Symbol.Name: "List" or "HashSet" or "Dictionary" }))
+            foreach (var member in type.Members.Where(m => !hasViews && m is { IsFilled: true, HasSetterBody: false, Type.Symbol.Name: "List" or "HashSet" or "Dictionary" }))
             {
                 member.IsFilled = false;
                 type.ExceedsShape = true;
+            }
+        }
+
+        foreach (var callback in Storage.Hierarchy(type.Symbol).SelectMany(static t => t.GetMembers()).OfType<IMethodSymbol>()
+            .Where(static m => MessageAttributes.Find(m, MessageAttributes.DataContracts, "OnDeserialized") is not null))
+        {
+            if (!type.Symbol.AllInterfaces.Any(static i => i.Name == "IMessagePackSerializationCallbacks"))
+            {
+                type.Losses.Add(MessageLoss.OfMember(type.Symbol, $"'{callback.Name}' isn't called. Call it from IMessagePackSerializationCallbacks.OnAfterDeserialize"));
             }
         }
 
@@ -32,11 +43,10 @@ internal static class StateCheck
             type.Losses.Add(MessageLoss.OfType(type.Symbol, $"the receiver gets a copy, which doesn't equal '{instance.Name}', because the class has no Equals"));
         }
 
-        if (type is { Constructor: null, Symbol.IsReferenceType: true, Losses.Count: 0 }
-            && rest.Any(static f => !IsEvent(f) && (f.IsReadOnly && f.Name[0] != '<' || Bodies.Initializer(Storage.Declaration(f)) is not null)))
+        if (type is { Constructor: null, Symbol.IsReferenceType: true, Losses.Count: 0 } && NeedsInitializers(type, rest))
         {
             type.Losses.Add(MessageLoss.OfMember(
-                type.Symbol, "no constructor fits its members, so those that don't travel aren't initialized. Add a constructor without parameters, which may be private"));
+                type.Symbol, "no constructor fits its members, so its initializers don't run. Add a constructor without parameters, which may be private"));
         }
     }
 
@@ -89,11 +99,12 @@ internal static class StateCheck
 
     private static void Report(MessageType type, IEnumerable<IFieldSymbol> fields, string explanation)
     {
-        var lost = fields.Where(f => !IsEvent(f) && !IsLock(f) && !IsLeftOut(type, f)).ToList();
+        var lost = fields.Where(f => !IsEvent(f) && !IsLock(f) && !IsBookkeeping(type, f) && !IsLeftOut(type, f)).ToList();
         type.Losses.AddRange(lost.Where(static f => Storage.HasSource(f.ContainingType)).Select(f => MessageLoss.OfMember(Storage.Declaration(f), explanation)));
         if (lost.FindAll(static f => !Storage.HasSource(f.ContainingType)) is { Count: > 0 } foreign)
         {
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))} "
+                + "(if the type is yours, name such a field like its property, or mark it [IgnoreDataMember])"));
         }
     }
 
@@ -117,7 +128,7 @@ internal static class StateCheck
 
         bool MayUsePrivateState(ISymbol member) => !member.IsStatic && !member.IsAbstract && !MessageAttributes.IsCompilerGenerated(member) && member switch
         {
-            IPropertySymbol => !MessageAttributes.IsLeftOut(member) && !type.Members.Any(m => m.Symbol.Name == member.Name && m.Getter is not null),
+            IPropertySymbol => !MessageAttributes.IsLeftOut(member) && !type.Members.Any(m => m.Symbol.Name == member.Name && m is { Getter: not null, IsStored: true }),
             IMethodSymbol method => method is { MethodKind: MethodKind.Ordinary, IsOverride: false, Name: not ("Equals" or "Validate" or "CompareTo") },
             _ => false,
         };
@@ -131,6 +142,21 @@ internal static class StateCheck
                 (MessageAttributes.IsLeftOut(p) || MessageAttributes.HiddenBy(p) == "IgnoreMember") && SymbolEqualityComparer.Default.Equals(Storage.Exposed(p), field)));
 
     private static bool IsEvent(IFieldSymbol field) => field.ContainingType.GetMembers(field.Name).Any(static m => m is IEventSymbol);
+
+    /// <summary>A cached hash code, the counters of a collection, or what a protobuf parser has skipped.</summary>
+    private static bool IsBookkeeping(MessageType type, IFieldSymbol field) =>
+        Symbols.Is(field.Type, "Google.Protobuf", "UnknownFieldSet")
+        || (field is { DeclaredAccessibility: Accessibility.Private, CanBeReferencedByName: true }
+            && Symbols.WithoutNullable(field.Type).SpecialType == SpecialType.System_Int32
+            && (field.Name.EndsWith("hashCode", StringComparison.OrdinalIgnoreCase) || (type.Collection is not null && Storage.Bare(field.Name) == "count")));
+
+    /// <summary>Whether an object needs its initializers, which run only with a constructor.</summary>
+    private static bool NeedsInitializers(MessageType type, List<IFieldSymbol> rest) =>
+        rest.Any(static f => !IsEvent(f) && (f.IsReadOnly || !Storage.HasSource(f.ContainingType) || Bodies.Initializer(Storage.Declaration(f)) is not null))
+        || Storage.Hierarchy(type.Symbol).SelectMany(static t => t.GetMembers()).Any(static m =>
+            m is IEventSymbol { IsStatic: false } e && (Symbols.IsNonNullable(e.Type) || Bodies.Initializer(e) is not null))
+        || type.Members.Any(static m => m.Comparer is null && CollectionForm.Of(m.Type.Symbol) is { Comparison: not KeyComparison.None } form && Bodies.MayHaveComparer(m)
+            && ((form.Key ?? form.Element).SpecialType == SpecialType.System_String || Bodies.Initializer(m.Symbol) is not null));
 
     private static bool IsLock(IFieldSymbol field) => Symbols.Is(field.Type, "System.Threading", "Lock")
         || (field is { IsReadOnly: true, Type.SpecialType: SpecialType.System_Object } && Bodies.Initializer(field)?.ToString() is "new()" or "new object()");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Roslyn;
 
@@ -8,6 +9,7 @@ internal sealed class TypeTable(Compilation compilation)
 {
     private readonly Dictionary<ISymbol, MessageType> _bySymbol = new(SymbolEqualityComparer.Default);
     private readonly Dictionary<string, MessageType> _byName = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<IAssemblySymbol, GeneratedShapes> _shapes = new(SymbolEqualityComparer.Default);
 
     public Compilation Compilation => compilation;
 
@@ -36,6 +38,10 @@ internal sealed class TypeTable(Compilation compilation)
 
         return type;
     }
+
+    /// <summary>Whether PolyType generates a shape for the type, here or in the type's own assembly.</summary>
+    public bool HasShape(ITypeSymbol type) =>
+        new[] { compilation.Assembly, type.ContainingAssembly }.Any(a => a is not null && _shapes.GetOrAdd(a, GeneratedShapes.Of).Contains(type));
 
     public bool CanUse(ISymbol symbol) =>
         compilation.IsSymbolAccessibleWithin(symbol, compilation.Assembly) && MessageAttributes.Find(symbol, "System", "Obsolete").Argument(1) is not true;

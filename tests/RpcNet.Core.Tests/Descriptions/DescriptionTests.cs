@@ -67,7 +67,7 @@ public sealed class DescriptionTests : IAsyncLifetime
 
     [Fact]
     public async Task PrivateStateAndJson_KeepTheirValues() => await AssertEchoAsync(
-        "EchoLedger", """{"Balance":1.50,"Notes":["a"],"Extra":[1.10,null,123456789012345678901234567890],"Settings":{"a":2.0},"Parent":null}""");
+        "EchoLedger", """{"Balance":1.50,"Notes":["a"],"Extra":[1.10,null,123456789012345678901234567890],"Settings":{"a":2.0},"Parent":null,"Name":"n"}""");
 
     [Fact]
     public async Task Result_WithACycle_NamesItToTheCaller() => Assert.StartsWith(

@@ -122,7 +122,9 @@ public interface IDescribed
     IAsyncEnumerable<Item> DiscountAsync(decimal factor, IAsyncEnumerable<Item> items, CancellationToken cancellationToken = default);
 }
 
-public sealed class Ledger
+/// <summary>Its shape would lose members, and its initializer must not raise NBMsgPack110.</summary>
+[GenerateShape]
+public sealed partial class Ledger
 {
     private readonly List<string> _notes = [];
 
@@ -135,4 +137,6 @@ public sealed class Ledger
     public System.Text.Json.Nodes.JsonObject? Settings { get; set; }
 
     public Ledger? Parent { get; set; }
+
+    public string Name { get; set; } = "";
 }

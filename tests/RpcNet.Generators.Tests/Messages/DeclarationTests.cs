@@ -23,6 +23,14 @@ public sealed class DeclarationTests
         ("public class X1<T> where T : class, new() { public class X2<U> where U : unmanaged { public (T, U[]) A { get; init; } } } public record X(X1<List<int>>.X2<int> A);", "new(new() { A = ([1], [2]) })"),
         ("public class X { public X Next { get; private set; } public static X Two() => new() { Next = new() }; }", "X.Two()"),
         ("public class X1 { static readonly List<int> None = []; public X1() { A = None; } public List<int> A { get; private set; } public static X1 Of(int a) => new() { A = [a] }; } public record X(X1 A, X1 B);", "new(X1.Of(1), X1.Of(2))"),
+        ("public class X1<T> { readonly T _value; public X1(T value, bool ok) { _value = value; Ok = ok; } public bool Ok { get; } public T Value => Ok ? _value : throw new Exception(); } public record X(X1<string> A, X1<int> B);", "new(new(null, false), new(2, true))"),
+        ("public class X1 { public X1(int value) { Value = value > 0 ? value : throw new Exception(); } public X1(string error) { Error = error.Trim(); } public int Value { get; } public string Error { get; } } public record X(X1 A, X1 B);", "new(new(1), new(\"e\"))"),
+        ("public class X { private X() { } public X(int left) { Left = left > 0 ? left : throw new Exception(); } public int Left { get; private set; } public X Take() { Left--; return this; } }", "new X(1).Take()"),
+        ("public class X { int _stars; public int Stars { get => _stars; private set => _stars = value > 0 ? value : throw new Exception(); } }", "new()"),
+        ("public readonly struct X { public X(string code) { Code = code.Trim(); } public string Code { get; } }", "default"),
+        ("public class X { public int Value { get; set => field = Math.Min(value, Max); } public int Max { get; set; } = 10; }", "new() { Max = 100, Value = 50 }"),
+        ("public class X { public string City { get; set => field = value; } public string Country { get; set { field = value; City = null; } } }", "new() { Country = \"a\", City = \"b\" }"),
+        ("public class X(string first, string last) { public string Name { get; } = first + last; }", "new(\"a\", \"b\")"),
         ("public class X : List<X>;", "[[], [[]]]"),
         ("public class X : KeyedCollection<int, string> { protected override int GetKeyForItem(string item) => item.Length; }", "[\"a\", \"bb\"]"),
         ("public class X() : Dictionary<string, int>(StringComparer.OrdinalIgnoreCase);", "new() { [\"a\"] = 1 }"),
@@ -79,6 +87,13 @@ public sealed class DeclarationTests
     [InlineData("public class X { [field: NonSerialized] public int A { get; set; } }", "RPCNET034", "X.A")]
     [InlineData("public struct X(long ticks) { public long Get() => ticks; }", "RPCNET033", "X.ticks")]
     [InlineData("public sealed class X { public static readonly X Open = new(1); private X(int id) => Id = id; public int Id { get; } }", "RPCNET035", "'Open'")]
+    [InlineData("public class X { int _bits; public bool A { get => (_bits & 1) != 0; set => _bits |= value ? 1 : 0; } public void Mark() => _bits |= 2; }", "RPCNET033", "X._bits")]
+    [InlineData("public class X { int? _n; public int N { get => _n ?? 0; set => _n = value; } }", "RPCNET033", "X._n")]
+    [InlineData("public class X { public X() { Y.Changed += () => { }; } public Y Y { get; } = new(); } public class Y { public event Action? Changed; }", "RPCNET033", "subscribe")]
+    [InlineData("public class X { List<Y> _all = []; public IReadOnlyList<Y> All => _all; } public class Y { public X? Owner { get; set; } }", "RPCNET033", "'Owner'")]
+    [InlineData("public class X { public Y? Part { get; } } public class Y { public X? Whole { get; } }", "RPCNET033", "Y.Whole")]
+    [InlineData("public class X(int other) { public HashSet<string> A { get; } = new(other, StringComparer.OrdinalIgnoreCase); }", "RPCNET033", "initializers")]
+    [InlineData("public class X { [System.Runtime.Serialization.OnDeserialized] void Done() { } }", "RPCNET033", "'Done'")]
     [InlineData("public class X : List<int> { public int Total { get; set; } }", "RPCNET033", "X.Total")]
     [InlineData("public class Y { public int A { get; set; } } public class X : Y { public new string? A { get; set; } }", "RPCNET033", "Y.A")]
     [InlineData("public class X { public List<Y> Lines { get; } = []; } public class Y { public X? Order { get; private set; } }", "RPCNET033", "Y.Order")]

@@ -55,7 +55,7 @@ internal sealed record MemberForm(Promise Promise, string Declaration, string Ch
         new(Promise.Arrives, "public IReadOnlyDictionary<string, $T> $M { get; } = new Dictionary<string, $T>(StringComparer.OrdinalIgnoreCase) { [\"a\"] = $V };"),
         new(Promise.Arrives, "public SortedSet<int> $M { get; init; } = new(Comparer<int>.Create((a, b) => b.CompareTo(a)));", "$M.UnionWith([1, 2, r.Next()]);"),
         new(Promise.Arrives, "public int V$M { get; private set; } public $T $M { get; set { field = value; V$M++; } }", "$M = $V; $M = $V;"),
-        new(Promise.Arrives, "public $T Other$M { get; }", Constructor: "Other$M = $m;"),
+        new(Promise.None, "public $T Other$M { get; }", Constructor: "Other$M = $m;"),
         new(Promise.ArrivesFromSource, "private $T _$m; public $T $M => _$m;", "_$m = $V;"),
         new(Promise.ArrivesFromSource, "private $T x$m; public $T $M { get => x$m; private set => x$m = value; }", "$M = $V;"),
         new(Promise.ArrivesFromSource, "private long x$m; public long $M { get => x$m - 273; set => x$m = value + 273; }", "$M = r.Next();"),

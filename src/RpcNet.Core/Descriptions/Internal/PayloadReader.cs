@@ -259,7 +259,7 @@ internal sealed class PayloadReader(Utf8JsonWriter json, ReadOnlyMemory<byte> pa
 
     private void ReadJson()
     {
-        var reader = new MessageReader(_payload, library: null);
+        var reader = new MessageReader(_payload);
         try
         {
             JsonFormat.Read(ref reader, json);

@@ -340,7 +340,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
             return;
         }
 
-        var writer = new MessageWriter(payload, library: null);
+        var writer = new MessageWriter(payload);
         try
         {
             JsonFormat.Write(ref writer, json);

@@ -2,9 +2,8 @@ using System.Buffers;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
-using RpcNet.Framing;
 
-namespace RpcNet.Serialization;
+namespace RpcNet.Messages;
 
 /// <summary>Uses another library's serializer for members and elements whose types have the library's attributes.</summary>
 internal sealed class AttributedTypeConverters : IMessagePackConverterFactory, ITypeShapeFunc
@@ -21,7 +20,7 @@ internal sealed class AttributedTypeConverters : IMessagePackConverterFactory, I
     {
         public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
         {
-            using var buffer = new PooledBufferWriter();
+            var buffer = new ArrayBufferWriter<byte>();
             serializer.Serialize(buffer, value);
             writer.WriteRaw(buffer.WrittenSpan);
         }

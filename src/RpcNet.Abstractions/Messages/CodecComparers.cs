@@ -1,8 +1,7 @@
 using Nerdbank.MessagePack;
 using PolyType;
-using RpcNet.Messages;
 
-namespace RpcNet.Serialization;
+namespace RpcNet.Messages;
 
 /// <summary>Lets the shapes of generated codecs choose their own keyed comparers, which respect the key's Equals.</summary>
 internal sealed class CodecComparers : IComparerProvider
