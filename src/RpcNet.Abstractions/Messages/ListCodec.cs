@@ -63,7 +63,22 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         _ => Copy(((IEnumerable<TItem>)value).GetEnumerator(), 0),
     };
 
-    public override T Create(MessageItems<TItem> items, T initial) => _factory.Create(items, ComparerOf(initial));
+    public override T Create(MessageItems<TItem> items, T initial)
+    {
+        // An ICollection<T> that starts as a set stays one, unless the sender has put a list with duplicates there.
+        if (_isList && !items.IsNull && initial is HashSet<TItem> { Comparer: var initialComparer })
+        {
+            var set = new HashSet<TItem>(items.Count, ReferenceEquals(initialComparer, EqualityComparer<TItem>.Default) ? new KeyComparer<TItem>(Item) : initialComparer);
+            _factory.CheckCollisions(items, set.Comparer);
+            if (items.Into(set).Count == items.Count)
+            {
+                items.Release();
+                return (T)(object)set;
+            }
+        }
+
+        return _factory.Create(items, ComparerOf(initial));
+    }
 
     public override bool Fill(MessageItems<TItem> items, T target)
     {

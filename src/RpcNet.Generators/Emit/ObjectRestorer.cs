@@ -103,7 +103,7 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
 
     /// <summary>Whether the collection is made after the object, because the initial value or its comparer is needed.</summary>
     public bool TakesItems(int index) => members[index] is { IsFilled: true }
-        or { Parameter: null, Setter: not null, Getter: not null, IsStored: true, Type.Collection.Comparison: not KeyComparison.None };
+        or { Parameter: null, Setter: not null, Getter: not null, IsStored: true, Type: { Collection.Comparison: not KeyComparison.None } or { Collection.IsMutable: true, Symbol.Name: "ICollection" } };
 
     public bool HasComparer(int index) => members[index] is { Comparer: not null, ReadType.Collection.Comparison: not KeyComparison.None };
 

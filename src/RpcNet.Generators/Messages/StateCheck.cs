@@ -43,7 +43,8 @@ internal static class StateCheck
             type.Losses.Add(MessageLoss.OfType(type.Symbol, $"the receiver gets a copy, which doesn't equal '{instance.Name}', because the class has no Equals"));
         }
 
-        if (type is { Constructor: null, Symbol.IsReferenceType: true, Losses.Count: 0 } && NeedsInitializers(type, rest))
+        if (type is { Constructor: null, Symbol: INamedTypeSymbol { IsReferenceType: true } or INamedTypeSymbol { InstanceConstructors.Length: > 1 }, Losses.Count: 0 }
+            && NeedsInitializers(type, rest))
         {
             type.Losses.Add(MessageLoss.OfMember(
                 type.Symbol, "no constructor fits its members, so its initializers don't run. Add a constructor without parameters, which may be private"));
@@ -155,8 +156,10 @@ internal static class StateCheck
         rest.Any(static f => !IsEvent(f) && (f.IsReadOnly || !Storage.HasSource(f.ContainingType) || Bodies.Initializer(Storage.Declaration(f)) is not null))
         || Storage.Hierarchy(type.Symbol).SelectMany(static t => t.GetMembers()).Any(static m =>
             m is IEventSymbol { IsStatic: false } e && (Symbols.IsNonNullable(e.Type) || Bodies.Initializer(e) is not null))
-        || type.Members.Any(static m => m.Comparer is null && CollectionForm.Of(m.Type.Symbol) is { Comparison: not KeyComparison.None } form && Bodies.MayHaveComparer(m)
-            && ((form.Key ?? form.Element).SpecialType == SpecialType.System_String || Bodies.Initializer(m.Symbol) is not null));
+        || type.Members.Any(static m => m.Comparer is null && CollectionForm.Of(m.Type.Symbol) is { } form && (form.Comparison != KeyComparison.None || m.Type.Symbol.Name == "ICollection")
+            && Bodies.MayHaveComparer(m)
+            && ((form.Key ?? form.Element).SpecialType == SpecialType.System_String || form.Comparison == KeyComparison.Sorted
+                || Bodies.Initializer(m.Symbol) is not null));
 
     private static bool IsLock(IFieldSymbol field) => Symbols.Is(field.Type, "System.Threading", "Lock")
         || (field is { IsReadOnly: true, Type.SpecialType: SpecialType.System_Object } && Bodies.Initializer(field)?.ToString() is "new()" or "new object()");

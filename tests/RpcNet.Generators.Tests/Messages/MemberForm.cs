@@ -53,6 +53,7 @@ internal sealed record MemberForm(Promise Promise, string Declaration, string Ch
         new(Promise.Arrives, "private List<$T> _$m; public List<$T> $M => _$m ??= [];", "$M.Add($V);"),
         new(Promise.Arrives, "public Dictionary<string, $T> $M { get; set; } = new(StringComparer.OrdinalIgnoreCase);", "$M[\"a\"] = $V;"),
         new(Promise.Arrives, "public IReadOnlyDictionary<string, $T> $M { get; } = new Dictionary<string, $T>(StringComparer.OrdinalIgnoreCase) { [\"a\"] = $V };"),
+        new(Promise.Arrives, "public ICollection<string> $M { get; set; } = new HashSet<string>(StringComparer.OrdinalIgnoreCase);", "$M.Add(\"a\"); $M = r.Next(2) == 0 ? $M : [\"b\", \"B\"];"),
         new(Promise.Arrives, "public SortedSet<int> $M { get; init; } = new(Comparer<int>.Create((a, b) => b.CompareTo(a)));", "$M.UnionWith([1, 2, r.Next()]);"),
         new(Promise.Arrives, "public int V$M { get; private set; } public $T $M { get; set { field = value; V$M++; } }", "$M = $V; $M = $V;"),
         new(Promise.None, "public $T Other$M { get; }", Constructor: "Other$M = $m;"),
