@@ -9,6 +9,7 @@ namespace RpcNet.Serialization.Tests;
 public sealed partial class GeneratedCodecTests
 {
     private static readonly MessagePackSerializer Library = new();
+    private static readonly IRpcSerializer ByLibrary = new MessagePackRpcSerializer(Library);
     private static readonly IRpcSerializer Default = MessagePackRpcSerializer.Default;
 
     [RpcService("codecs")]
@@ -27,12 +28,27 @@ public sealed partial class GeneratedCodecTests
     public void Payload_Invalid_IsRefusedInOneLine(string json, string expected)
     {
         Assert.Equal(expected, Assert.Throws<RpcSerializationException>(() => Read<Cart>(Pack(json))).Message);
-        Assert.Throws<RpcSerializationException>(() => Read<Cart>(Pack(json), new MessagePackRpcSerializer(Library)));
+        Assert.Throws<RpcSerializationException>(() => Read<Cart>(Pack(json), ByLibrary));
     }
 
     [Fact]
     public void Members_ReorderedMissingOrUnknown_AreRead() => Assert.Equal(
         [new Line("a", 2), new Line("b", 7)], Read<Cart>(Pack("""{"New":[{}],"Lines":[{"Count":2,"Items":0,"Item":"a"},{"Item":"b"}]}""")).Lines);
+
+    [Fact]
+    public void String_OfAnyLengthWithAnyCharacterAnywhere_HasTheLibrarysBytes()
+    {
+        var texts =
+            from length in Enumerable.Range(0, 35)
+            from place in Enumerable.Range(0, length + 1)
+            from other in new[] { "", "\0", "\u007f", "\u0080", "\u0141", "😀" }
+            select "abcdefghijklmnopqrstuvwxyz0123456789"[..length].Insert(place, other);
+        Assert.All(texts, text =>
+        {
+            Assert.Equal(Write(text, ByLibrary), Write(text));
+            Assert.Equal(text, Read<string>(Write(text)));
+        });
+    }
 
     [Fact]
     public void Payload_CutAnywhere_IsRefused()
@@ -69,7 +85,7 @@ public sealed partial class GeneratedCodecTests
     [InlineData(false)]
     public void Value_TooDeep_IsRefusedInOneLine(bool isGenerated)
     {
-        var serializer = isGenerated ? Default : new MessagePackRpcSerializer(Library);
+        var serializer = isGenerated ? Default : ByLibrary;
         var squad = Enumerable.Range(0, 20).Aggregate(new Squad(), (inner, _) => new Squad { Players = { new Member(inner) } });
         byte[] deeper = [0x81, 0xa7, .. "Players"u8, 0x91, 0x81, 0xa5, .. "Squad"u8, .. Write(squad, serializer)];
         Action[] actions = [() => Write(new Squad { Players = { new Member(squad) } }, serializer), () => Read<Squad>(deeper, serializer)];
@@ -142,7 +158,7 @@ public sealed partial class GeneratedCodecTests
     [InlineData(false)]
     public void View_ThatTheConstructorMakes_FollowsItsCollection(bool isGenerated)
     {
-        var shelf = Read<Shelf>(Write(new Shelf { Lines = { new("a") } }), isGenerated ? Default : new MessagePackRpcSerializer(Library));
+        var shelf = Read<Shelf>(Write(new Shelf { Lines = { new("a") } }), isGenerated ? Default : ByLibrary);
         shelf.Lines.Add(new("b"));
         Assert.Equal([new("a"), new("b")], shelf.View);
     }

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Nerdbank.MessagePack;
 
 namespace RpcNet.Messages;
@@ -75,16 +74,7 @@ public ref struct MessageReader
     }
 
     /// <summary>Reads a value.</summary>
-    public string? ReadString()
-    {
-        if (TryReadNil())
-        {
-            return null;
-        }
-
-        var bytes = ReadUtf8();
-        return bytes.Length <= 64 && Ascii.IsValid(bytes) ? Encoding.Latin1.GetString(bytes) : Encoding.UTF8.GetString(bytes);
-    }
+    public string? ReadString() => TryReadNil() ? null : ShortAscii.Decode(ReadUtf8());
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long ReadInteger(long least, long most) => ReadInt64() is var value && value >= least && value <= most ? value : throw OutOfRange(value, least, most);

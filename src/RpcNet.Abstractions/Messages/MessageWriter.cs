@@ -89,7 +89,8 @@ public ref struct MessageWriter
             MessagePackPrimitives.TryWriteStringHeader(span, (uint)value.Length, out header);
         }
 
-        if (Ascii.FromUtf16(value, span[header..], out var length) != OperationStatus.Done)
+        var length = value.Length;
+        if (!ShortAscii.TryEncode(value, span[header..]))
         {
             length = Encoding.UTF8.GetByteCount(value);
             span = Reserve(MaxHeader + length);
