@@ -131,35 +131,37 @@ report() {
 }
 
 # Some projects mostly wait, for other programs and for timeouts: they run beside the others. Those that start a cluster of processes run last, one at a
-# time. Projects that only compute use the time that those leave, at the lowest priority.
+# time. Projects that only compute, and the linter, use the time that those leave, at the lowest priority.
 waiting=() others=() alone=() computing=()
 for folder in tests/*.Tests; do
   name=$(basename "$folder")
   wanted "$name" || continue
   case $name in
-    *.Aspire.* | *.Transports.*) waiting+=("$name") ;;
+    *.Aspire.* | *.Interop.* | *.Transports.*) waiting+=("$name") ;;
     *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) alone+=("$name") ;;
-    *.Architecture.* | *.Generators.* | *.Serialization.*) computing+=("$name") ;;
+    *.Architecture.* | *.Generators.* | *.Serialization.* | *.Testing.*) computing+=("$name") ;;
     *) others+=("$name") ;;
   esac
 done
-
-if wanted lint; then
-  ./eng/lint.sh </dev/null >"$logs/lint.log" 2>&1 &
-  if wait $!; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
-  tail -n 60 "$logs/lint.log"
-fi
 
 for name in ${waiting[*]-}; do run "$name"; done &
 lane=$!
 for name in ${others[*]-}; do finish "$name"; done
 wait $lane
 for name in ${waiting[*]-}; do report "$name"; done
-for name in ${computing[*]-}; do run "$name" 19; done &
+{
+  for name in ${computing[*]-}; do run "$name" 19; done
+  ! wanted lint || nice -n 19 ./eng/lint.sh </dev/null >"$logs/lint.log" 2>&1
+} &
 lane=$!
 for name in ${alone[*]-}; do finish "$name"; done
 wait $lane
+linted=$?
 for name in ${computing[*]-}; do report "$name"; done
+if wanted lint; then
+  if ((linted == 0)); then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+  tail -n 60 "$logs/lint.log"
+fi
 
 if ((passed + failed == 0)); then
   echo "run-tests: no test project matches ${projects[*]:-}"
