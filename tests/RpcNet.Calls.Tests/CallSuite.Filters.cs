@@ -116,6 +116,6 @@ public abstract partial class CallSuite
                 "tests.calls.Exchange/Read Unary idempotent",
                 "tests.calls.Exchange/Upload ClientStreaming",
             ],
-            await channel.InvokeUnaryAsync(methods, "tests.", options: null, default));
+            await channel.InvokeUnaryAsync(methods, "tests.calls.Exchange", options: null, default));
     }
 }
