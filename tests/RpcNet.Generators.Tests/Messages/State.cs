@@ -28,7 +28,7 @@ internal static class State
     private static string Items(IEnumerable items)
     {
         var type = items.GetType();
-        var isUnordered = !type.IsArray && new[] { "Frozen", "ImmutableHashSet", "ImmutableDictionary", "ConcurrentDictionary", "ConcurrentBag" }.Any(type.Name.Contains);
+        var isUnordered = !type.IsArray && new[] { "Frozen", "ImmutableHashSet", "ImmutableDictionary", "ConcurrentDictionary", "ConcurrentBag" }.Any((type.Namespace + type.Name).Contains);
         var all = items.Cast<object>().Select(Of);
         var ignoresCase = type.GetProperty("Comparer")?.GetValue(items) is IEqualityComparer<string> comparer && comparer.Equals("a", "A");
         return $"{(ignoresCase ? "ignoring case " : "")}[{string.Join(", ", isUnordered ? all.Order(StringComparer.Ordinal) : all)}]";

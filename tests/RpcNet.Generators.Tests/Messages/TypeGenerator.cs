@@ -10,7 +10,7 @@ internal sealed class TypeGenerator(int seed, Promise weakest)
         #pragma warning disable
         using System; using System.Collections.Concurrent; using System.Collections.Frozen; using System.Collections.Generic;
         using System.Collections.Immutable; using System.Collections.ObjectModel; using System.Linq; using System.Numerics;
-        using System.Text.Json; using System.Text.Json.Nodes; using System.Threading.Tasks; using PolyType; using RpcNet;
+        using System.Text.Json; using System.Text.Json.Nodes; using System.Threading.Tasks; using PolyType; using RpcNet; using IntGrid = int[,];
 
         """;
 

@@ -45,7 +45,7 @@ internal static class TypeSamples
         new("float[]", "Any.Bytes(r, 40).Select(b => b / 3f).ToArray()"),
         new("ReadOnlyMemory<double>", "Any.Bytes(r, 40).Select(b => b / 3d).ToArray()"),
         new("int[]", "Any.Bytes(r, 5000).Select(b => b * 999).ToArray()"),
-        new("int[,]", "new[,] { { r.Next(), 1, 2 }, { 3, r.Next(), 4 } }"),
+        new("IntGrid", "new[,] { { r.Next(), 1, 2 }, { 3, r.Next(), 4 } }"),
         new("Complex", "new Complex(r.Next(), r.Next())"),
         new("Vector3", "new Vector3(r.Next(), r.Next(), r.Next())"),
         new("Quaternion", "new Quaternion(r.Next(), r.Next(), r.Next(), 2)"),
