@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text.Json;
 using Nerdbank.MessagePack;
 using PolyType;
@@ -148,8 +149,10 @@ public sealed partial class GeneratedCodecTests
     [Fact]
     public void ConstructorAndSetter_ThatCheckOrNormalize_Run()
     {
-        var email = Read<Email>(Pack("""{"Address":" a@b ","Priority":99}"""));
+        var email = Read<Email>(Pack("""{"Address":" a@b ","Priority":99,"Labels":[3,1,1]}"""));
         Assert.Equal(("a@b", 5), (email.Address, email.Priority));
+        Assert.Equal([3, 1], email.Labels.ToArray());
+        Assert.True(Read<Email>(Write(new Email("a@b"))).Labels.IsEmpty);
         Assert.Equal("No @ (reading Email, in its constructor).", Assert.Throws<RpcSerializationException>(() => Read<Email>(Pack("""{"Address":"a"}"""))).Message);
     }
 
@@ -259,5 +262,7 @@ public sealed partial class GeneratedCodecTests
         public string Address { get; } = address.Contains('@') ? address.Trim() : throw new ArgumentException("No @");
 
         public int Priority { get; set => field = Math.Min(value, 5); }
+
+        public ImmutableArray<int> Labels { get; set => field = value.IsDefault ? [] : [.. value.Distinct()]; }
     }
 }

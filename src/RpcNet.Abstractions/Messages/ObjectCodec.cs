@@ -82,7 +82,8 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
 
     /// <summary>Whether two values are equal, or have equal items.</summary>
     protected static bool Same<TMember>(TMember first, TMember second) =>
-        EqualityComparer<TMember>.Default.Equals(first, second) || (!typeof(TMember).IsValueType && first is IEnumerable a && second is IEnumerable b && a.Cast<object>().SequenceEqual(b.Cast<object>()));
+        EqualityComparer<TMember>.Default.Equals(first, second)
+        || (!IsDefault(first) && !IsDefault(second) && first is IEnumerable a && second is IEnumerable b && a.Cast<object>().SequenceEqual(b.Cast<object>()));
 
     /// <summary>Whether what the constructor has made is written just like what was received.</summary>
     protected static bool SameOnTheWire<TMember>(MessageCodec<TMember> codec, TMember made, TMember received)
