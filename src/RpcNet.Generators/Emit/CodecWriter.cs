@@ -143,7 +143,8 @@ internal sealed class CodecWriter
 
     private static bool IsVector(MessageType type) =>
         type.Symbol is IArrayTypeSymbol or { Name: "Memory" or "ReadOnlyMemory" } && FrameworkTypes.Contains(type.Symbol)
-        && type.Element!.Symbol.SpecialType is SpecialType.System_Single or SpecialType.System_Double or SpecialType.System_Boolean;
+        && type.Element!.Symbol.SpecialType is SpecialType.System_Single or SpecialType.System_Double or SpecialType.System_Boolean
+            or (>= SpecialType.System_SByte and <= SpecialType.System_UInt64);
 
     private static string EnumNames(MessageType type) => string.Join(", ", type.Symbol.GetMembers().OfType<IFieldSymbol>().Where(static f => f.HasConstantValue).Select(static f =>
     {

@@ -13,8 +13,6 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
     private readonly bool _hasMessagePack = Symbols.HasMessagePackCSharp(compilation);
 
-    public MessageModel Model => model;
-
     public void Check(Payload payload, Action<Diagnostic> report)
     {
         if (model.Find(payload.Type.ToDisplayString(Symbols.Readable)) is not { } root)
