@@ -7,6 +7,7 @@ using RpcNet.AI.Chat;
 using RpcNet.AI.Embeddings;
 using RpcNet.AI.Models;
 using RpcNet.Batching;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -33,7 +34,7 @@ public static class RpcNetAIBuilderExtensions
         var options = new ChatModelOptions();
         configure?.Invoke(options);
         options.Validate();
-        builder.Services.AddSingleton(p => new ChatModel(name, create(p), options, p.GetRequiredService<ILogger<ChatModel>>()));
+        builder.Services.AddSingleton(p => new ChatModel(name, create(p), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>())));
         Add<IChatService, ChatService, ChatModel>(builder, name, options.MaxConcurrency);
         return builder;
     }
@@ -62,7 +63,7 @@ public static class RpcNetAIBuilderExtensions
         var options = new RpcBatchOptions { Name = name, MaxQueue = 10_000 };
         configure?.Invoke(options);
         builder.Services.AddSingleton(p => new EmbeddingModel(
-            name, create(p), options, p.GetRequiredService<ILogger<EmbeddingModel>>(), p.GetRequiredService<TimeProvider>()));
+            name, create(p), options, SafeLogger.Create<EmbeddingModel>(p.GetRequiredService<ILoggerFactory>()), p.GetRequiredService<TimeProvider>()));
         Add<IEmbeddingService, EmbeddingService, EmbeddingModel>(builder, name, capacity: null);
         return builder;
     }

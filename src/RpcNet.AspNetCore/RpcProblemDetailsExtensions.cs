@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.AspNetCore.Problems;
+using RpcNet.Diagnostics;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -16,6 +17,6 @@ public static class RpcProblemDetailsExtensions
     public static IApplicationBuilder UseRpcProblemDetails(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
-        return app.Use(next => new ProblemMiddleware(next, app.ApplicationServices.GetRequiredService<ILogger<ProblemMiddleware>>()).InvokeAsync);
+        return app.Use(next => new ProblemMiddleware(next, SafeLogger.Create<ProblemMiddleware>(app.ApplicationServices.GetRequiredService<ILoggerFactory>())).InvokeAsync);
     }
 }

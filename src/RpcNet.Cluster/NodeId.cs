@@ -87,7 +87,7 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
         { IsEmpty: true } => "A node id must not be empty.",
         { Length: > MaxLength } => $"A node id has at most {MaxLength} characters; this one has {value.Length}.",
         _ when value.ContainsAnyExceptInRange('!', '~') =>
-            $"A node id holds printable ASCII without spaces; '{value}' does not.",
+            $"A node id holds printable ASCII without spaces; '{RpcText.ToPrintable(value.ToString())}' does not.",
         _ => null,
     };
 }

@@ -23,6 +23,5 @@ internal static class ErrorText
         : type.Name;
 
     /// <summary>A cause can quote the payload, such as a duplicate key.</summary>
-    private static string Shorten(string text) =>
-        string.Concat(text.Take(MaxCauseLength).Select(static c => char.IsControl(c) ? ' ' : c)).TrimEnd('.') + (text.Length > MaxCauseLength ? "…" : "");
+    private static string Shorten(string text) => RpcText.ToPrintable(text.ReplaceLineEndings(" ").TrimEnd('.'), MaxCauseLength);
 }

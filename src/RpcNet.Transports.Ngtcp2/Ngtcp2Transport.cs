@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Diagnostics;
 using RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -44,7 +44,7 @@ public sealed class Ngtcp2Transport : ITransport
     {
         _options = options ?? new Ngtcp2TransportOptions();
         _options.Validate();
-        _logger = (loggerFactory ?? NullLoggerFactory.Instance).CreateLogger<Ngtcp2Transport>();
+        _logger = SafeLogger.Create<Ngtcp2Transport>(loggerFactory);
         _timeProvider = timeProvider ?? TimeProvider.System;
         _secret = _options.SecretKey.IsEmpty ? RandomNumberGenerator.GetBytes(32) : _options.SecretKey.ToArray();
         ReadOnlyMemory<byte> tickets = RandomNumberGenerator.GetBytes(32);

@@ -6,7 +6,7 @@ using RpcNet.AI.Models;
 namespace RpcNet.AI.Chat;
 
 /// <summary>A chat model that this process serves.</summary>
-internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger<ChatModel> logger) : IServedModel, IDisposable
+internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger logger) : IServedModel, IDisposable
 {
     private readonly ModelSlots _slots = new(name, options.MaxConcurrency, options.MaxWaiting);
 

@@ -16,7 +16,7 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
     private readonly RpcBatcher<(string Text, string? Options), Embedding<float>> _batcher;
 
     public EmbeddingModel(
-        string name, IEmbeddingGenerator<string, Embedding<float>> generator, RpcBatchOptions options, ILogger<EmbeddingModel> logger, TimeProvider time)
+        string name, IEmbeddingGenerator<string, Embedding<float>> generator, RpcBatchOptions options, ILogger logger, TimeProvider time)
     {
         Name = name;
         _generator = generator;

@@ -57,7 +57,7 @@ internal struct MessagePath
         }
 
         var text = cause.Message.ReplaceLineEndings(" ").TrimEnd('.', ' ');
-        return new($"{(text.Length > MaxCauseLength ? text[..MaxCauseLength] + "…" : text)} ({action} {Format(type, steps)}).", error);
+        return new($"{RpcText.ToPrintable(text, MaxCauseLength)} ({action} {Format(type, steps)}).", error);
     }
 
     /// <summary>Nerdbank.MessagePack wraps an exception once for each level, and has the level's name only in the message.</summary>

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
+using RpcNet.Diagnostics;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
@@ -54,7 +55,7 @@ internal sealed class DirectorResolver : IRpcResolver
         _transport = transport;
         _configure = configure;
         _loggers = loggers ?? NullLoggerFactory.Instance;
-        _logger = _loggers.CreateLogger<DirectorResolver>();
+        _logger = SafeLogger.Create<DirectorResolver>(_loggers);
         _time = time ?? TimeProvider.System;
     }
 

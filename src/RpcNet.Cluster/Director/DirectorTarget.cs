@@ -34,7 +34,7 @@ public static class DirectorTarget
         var addresses = directors.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (addresses.Length == 0 || Array.Find(addresses, static a => !HostPort.TryParse(a, out _)) is { } malformed)
         {
-            throw new FormatException($"'{directors}' isn't a list of directors: it must be of the form \"host:port\" or \"host:port,host:port\".");
+            throw new FormatException($"'{RpcText.ToPrintable(directors)}' isn't a list of directors: it must be of the form \"host:port\" or \"host:port,host:port\".");
         }
 
         var expression = TagExpression.Parse(tags).ToString();

@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Cluster.Membership;
 using RpcNet.Cluster.Swim;
+using RpcNet.Diagnostics;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -73,7 +73,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         _settings = options.CreateProtocolSettings();
         _time = timeProvider ?? TimeProvider.System;
         _random = random ?? new Random(Guid.NewGuid().GetHashCode());
-        _logger = (loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("RpcNet.Cluster");
+        _logger = SafeLogger.Create(loggerFactory, "RpcNet.Cluster");
         _id = new NodeId(options.NodeId ?? string.Create(CultureInfo.InvariantCulture, $"node-{_random.NextInt64():x}"));
         _hub = new EventHub(EventBufferSize, _time);
 
@@ -291,7 +291,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         {
             if (!HostPort.TryParse(seed, out _))
             {
-                throw new FormatException($"The seed '{seed}' is not of the form \"host:port\".");
+                throw new FormatException($"The seed '{RpcText.ToPrintable(seed)}' is not of the form \"host:port\".");
             }
 
             _seeds.Add(seed);

@@ -4,7 +4,7 @@ namespace RpcNet.Cluster;
 public sealed class TagExpressionException : FormatException
 {
     internal TagExpressionException(string expression, int index, string complaint)
-        : base($"The tag expression '{expression}' is invalid at position {index + 1}: {complaint}")
+        : base($"The tag expression '{RpcText.ToPrintable(expression)}' is invalid at position {index + 1}: {complaint}")
     {
         Expression = expression;
         Position = index + 1;

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Cluster.Registry;
+using RpcNet.Diagnostics;
 using RpcNet.Lifetime;
 using RpcNet.Transports;
 
@@ -79,7 +79,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         var time = timeProvider ?? TimeProvider.System;
         var random = new RandomSource((ulong?)seed ?? (ulong)time.GetTimestamp());
         _membership = membership;
-        _logger = (loggerFactory ?? NullLoggerFactory.Instance).CreateLogger<WorkerRegistry>();
+        _logger = SafeLogger.Create<WorkerRegistry>(loggerFactory);
         _watchKey = random.Next();
         Endpoints = new EndpointPool(
             "the cluster", balancing, time, random, _logger, resolved => new Worker(this, resolved), () => membership.Local.GetTag("zone"));
@@ -258,7 +258,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         return RpcChannel.CreateSubchannels(
             transport,
             options,
-            (loggerFactory ?? NullLoggerFactory.Instance).CreateLogger<RpcChannel>(),
+            SafeLogger.Create<RpcChannel>(loggerFactory),
             time,
             new Random(seed ?? unchecked((int)time.GetTimestamp())));
     }

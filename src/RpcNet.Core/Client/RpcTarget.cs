@@ -70,7 +70,7 @@ public sealed class RpcTarget
     /// <exception cref="FormatException">The string isn't of the form "host:port".</exception>
     public static RpcTarget Parse(string address) => HostPort.TryParse(address, out var endPoint)
         ? new RpcTarget(address, endPoint)
-        : throw new FormatException($"The target '{address}' isn't of the form \"host:port\", such as \"orders.example:61000\" or \"[::1]:61000\".");
+        : throw new FormatException($"The target '{RpcText.ToPrintable(address)}' isn't of the form \"host:port\", such as \"orders.example:61000\" or \"[::1]:61000\".");
 
     /// <inheritdoc/>
     public override string ToString() => Name;

@@ -166,7 +166,7 @@ internal static partial class RpcTelemetry
 
             if (error is not null)
             {
-                activity.SetStatus(ActivityStatusCode.Error, error.Message);
+                activity.SetStatus(ActivityStatusCode.Error, RpcText.ToPrintable(error.Message));
             }
         }
 

@@ -4,14 +4,20 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace RpcNet.Diagnostics;
 
-/// <summary>Prevents that a failing logger, for example because of a full disk, ends calls or connections.</summary>
+/// <summary>
+/// The logger of all libraries. It makes values, scopes and exceptions printable, since they can have a peer's text. It also keeps a failing
+/// logger, for example on a full disk, from ending calls or connections.
+/// </summary>
 internal sealed class SafeLogger(ILogger logger) : ILogger
 {
     public static ILogger Create<T>(ILoggerFactory? loggerFactory) =>
         loggerFactory is null ? NullLogger.Instance : new SafeLogger(loggerFactory.CreateLogger<T>());
 
+    public static ILogger Create(ILoggerFactory? loggerFactory, string category) =>
+        loggerFactory is null ? NullLogger.Instance : new SafeLogger(loggerFactory.CreateLogger(category));
+
     public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => logger.BeginScope(state);
+        where TState : notnull => PrintableLogState.Replace(state) is { } printable ? logger.BeginScope(printable) : logger.BeginScope(state);
 
     public bool IsEnabled(LogLevel logLevel)
     {
@@ -30,7 +36,15 @@ internal sealed class SafeLogger(ILogger logger) : ILogger
     {
         try
         {
-            logger.Log(logLevel, eventId, state, exception, formatter);
+            exception = PrintableException.Of(exception);
+            if (PrintableLogState.Replace(state) is { } printable)
+            {
+                logger.Log(logLevel, eventId, printable, exception, static (values, _) => values.ToString()!);
+            }
+            else
+            {
+                logger.Log(logLevel, eventId, state, exception, formatter);
+            }
         }
         catch (Exception e)
         {

@@ -110,8 +110,7 @@ public sealed class RpcServiceMap
     /// <summary>Explains to the caller and in the log why a method can't be called.</summary>
     internal string DescribeMissing(string name)
     {
-        // The name comes from a client, so it must not put control characters into the log.
-        name = string.Concat(name.Select(static c => char.IsControl(c) ? '?' : c));
+        name = RpcText.ToPrintable(name);
         var slash = name.LastIndexOf('/');
         var service = slash < 0 ? name : name[..slash];
         return _methods.Values.Any(m => m.Descriptor.ServiceName == service)

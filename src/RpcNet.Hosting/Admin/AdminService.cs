@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 using RpcNet.Server;
 
 namespace RpcNet.Hosting.Admin;
@@ -19,7 +20,7 @@ internal sealed class AdminService(
     private static readonly TimeSpan ActionTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
 
-    private readonly ILogger _logger = loggers.CreateLogger(AdminLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, AdminLog.Category);
     private CancellationToken _drainStarted;
 
     /// <summary>Ends the watchers' streams when the server drains.</summary>

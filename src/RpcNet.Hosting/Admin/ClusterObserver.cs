@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -18,7 +19,7 @@ internal sealed class ClusterObserver(
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
-    private readonly ILogger _logger = loggers.CreateLogger(AdminLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, AdminLog.Category);
     private readonly SemaphoreSlim _changing = new(1, 1);
     private CancellationTokenSource? _stop;
     private Task _running = Task.CompletedTask;

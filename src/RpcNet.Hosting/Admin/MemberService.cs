@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -15,7 +16,7 @@ internal sealed class MemberService(
     private static readonly string? ApplicationVersion = VersionOf(Assembly.GetEntryAssembly());
     private static readonly string? OwnVersion = VersionOf(typeof(MemberService).Assembly);
 
-    private readonly ILogger _logger = loggers.CreateLogger(AdminLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, AdminLog.Category);
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
 
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)

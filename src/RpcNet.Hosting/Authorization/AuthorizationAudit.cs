@@ -16,7 +16,7 @@ internal sealed class AuthorizationAudit(ILoggerFactory loggers, TimeProvider ti
     private const int MaxLimiters = 1000;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly ILogger _logger = loggers.CreateLogger(AuthorizationLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, AuthorizationLog.Category);
     private readonly LogLimiter _anonymousConnections = new(time, Interval);
     private readonly LogLimiter _strangers = new(time, Interval);
     private readonly ConcurrentDictionary<(string User, string Method), LogLimiter> _known = new();

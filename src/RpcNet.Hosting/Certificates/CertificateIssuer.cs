@@ -78,5 +78,8 @@ internal static class CertificateIssuer
 /// <param name="Key">The private key in PEM.</param>
 internal sealed record IssuedCertificate(X509Certificate2 Certificate, string Key) : IDisposable
 {
+    /// <summary>Leaves out the key.</summary>
+    public override string ToString() => Certificate.Subject;
+
     public void Dispose() => Certificate.Dispose();
 }

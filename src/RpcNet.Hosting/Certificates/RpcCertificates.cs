@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Transports;
 
@@ -36,7 +37,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         _sources = CertificateSources.From(settings.Options, settings.Clients);
         _environment = environment;
         _time = time;
-        _logger = loggers.CreateLogger(HostingLog.Category);
+        _logger = SafeLogger.Create(loggers, HostingLog.Category);
         ValidateServer = context => Judge(Current.Roots, context);
         ValidateClient = context => JudgeClient(Current.ClientRoots, context, $"{Key}:TrustedCaPath");
         ValidateMember = context => Judge(context, out _);

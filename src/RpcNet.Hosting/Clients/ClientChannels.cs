@@ -52,7 +52,7 @@ internal sealed class ClientChannels(
         ArgumentNullException.ThrowIfNull(target);
         if (!TargetText.TryParse(target, Schemes(), out _, out var complaint))
         {
-            throw new ArgumentException($"The target '{target}' {complaint}.", nameof(target));
+            throw new ArgumentException($"The target '{RpcText.ToPrintable(target)}' {complaint}.", nameof(target));
         }
 
         var options = new RpcClientOptions();

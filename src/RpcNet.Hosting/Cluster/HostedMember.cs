@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Hosting.Cluster;
@@ -20,7 +21,7 @@ internal sealed class HostedMember(
     /// <summary>How long the registry waits for a seed. Shorter than a call waits for its first list, so that a lone member can call itself.</summary>
     private static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(4);
 
-    private readonly ILogger _logger = loggers.CreateLogger(HostingLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
 

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Server;
 using RpcNet.Transports;
@@ -29,7 +30,7 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
     {
         _node = node;
         _certificates = certificates;
-        _logger = loggers.CreateLogger(HostingLog.Category);
+        _logger = SafeLogger.Create(loggers, HostingLog.Category);
         if (certificates is RpcCertificates own)
         {
             own.RevocationChanged += () => node.CloseConnectionsAsync(connection => IsRevoked(own, connection));

@@ -11,7 +11,7 @@ internal sealed class ClusterHealthCheck(IClusterMembership membership, ClusterS
     {
         var members = membership.Members.Length;
         return Task.FromResult(
-            membership.Exclusion is { } reason ? new HealthCheckResult(context.Registration.FailureStatus, $"excluded from the cluster: {reason}")
+            membership.Exclusion is { } reason ? new HealthCheckResult(context.Registration.FailureStatus, $"excluded from the cluster: {RpcText.ToPrintable(reason)}")
             : !status.Joined ? new HealthCheckResult(context.Registration.FailureStatus, "no seed has answered yet")
             : membership.HasQuorum ? HealthCheckResult.Healthy($"{members} members")
             : HealthCheckResult.Degraded($"{members} members, which are no quorum"));

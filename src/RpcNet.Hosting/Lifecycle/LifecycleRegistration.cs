@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Clients;
@@ -58,7 +59,7 @@ internal static class LifecycleRegistration
             host,
             p.GetRequiredService<IHostApplicationLifetime>(),
             p.GetRequiredService<IOptions<HostOptions>>().Value,
-            loggers.CreateLogger(HostingLog.Category));
+            SafeLogger.Create(loggers, HostingLog.Category));
     }
 
     private static HostedServer CreateServer(IServiceProvider p, string? name)

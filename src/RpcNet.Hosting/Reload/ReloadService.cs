@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using RpcNet.Cluster;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
 
@@ -16,7 +17,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
 {
     private const string Tags = $"{nameof(RpcNetOptions.Cluster)}:{nameof(ClusterOptions.Tags)}:";
 
-    private readonly ILogger _logger = loggers.CreateLogger(HostingLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
     private readonly SemaphoreSlim _changed = new(0);
     private readonly CancellationTokenSource _stop = new();
     private readonly List<IDisposable> _subscriptions = [];

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Transports;
@@ -21,7 +22,7 @@ internal sealed class HostedServer(
 {
     private const string DrainReason = "the server is shutting down";
 
-    private readonly ILogger _logger = loggers.CreateLogger(HostingLog.Category);
+    private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
     private RpcListener? _listener;
     private Task _watching = Task.CompletedTask;
     private volatile bool _stopping;

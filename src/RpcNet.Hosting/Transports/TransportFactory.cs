@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 
@@ -60,7 +61,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
 
         if (preferred.Engine == RpcTransportEngine.Tcp)
         {
-            HostingLog.TcpInsteadOfQuic(loggers.CreateLogger(HostingLog.Category), Describe(reasons));
+            HostingLog.TcpInsteadOfQuic(SafeLogger.Create(loggers, HostingLog.Category), Describe(reasons));
             return preferred.Create();
         }
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Diagnostics;
 using RpcNet.Testing.VirtualTime;
 
 namespace RpcNet.Testing.InMemory;
@@ -44,7 +44,7 @@ public sealed partial class InMemoryNetwork
     {
         _random = new Random(seed);
         Time = time ?? ProcessTime.Shared;
-        Logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<InMemoryNetwork>();
+        Logger = SafeLogger.Create<InMemoryNetwork>(loggers);
     }
 
     /// <summary>The conditions of every link that has none of its own. A change applies from the next message on.</summary>

@@ -34,7 +34,7 @@ public sealed class EventIdsTests
 
         """;
 
-    private static readonly Assembly[] Libraries =
+    internal static readonly Assembly[] Libraries =
     [
         typeof(RpcNet.Server.RpcServer).Assembly, typeof(RpcNet.Cluster.ClusterNode).Assembly, typeof(RpcNet.Transports.Ngtcp2.Ngtcp2Transport).Assembly,
         typeof(RpcNetOptions).Assembly, typeof(RpcNet.AI.ChatModelOptions).Assembly, typeof(RpcNet.Testing.RpcTestHost).Assembly,

@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Diagnostics;
 using RpcNet.Transports.QuicAndTcp;
 
 namespace RpcNet.Transports;
@@ -32,7 +32,7 @@ public sealed class QuicAndTcpTransport : ITransport
         ArgumentNullException.ThrowIfNull(quic);
         ArgumentNullException.ThrowIfNull(tcp);
         (_quic, _tcp, _time) = (quic, tcp, time ?? TimeProvider.System);
-        _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<QuicAndTcpTransport>();
+        _logger = SafeLogger.Create<QuicAndTcpTransport>(loggers);
         _withoutQuic = new ServersWithoutQuic(_time, Memory);
     }
 

@@ -6,7 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Diagnostics;
 using RpcNet.Transports.SystemNetQuic;
 
 namespace RpcNet.Transports;
@@ -30,7 +30,7 @@ public sealed class SystemNetQuicTransport : ITransport
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes.</param>
     public SystemNetQuicTransport(ILoggerFactory? loggers = null) =>
-        _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<SystemNetQuicTransport>();
+        _logger = SafeLogger.Create<SystemNetQuicTransport>(loggers);
 
     /// <summary>Whether this machine has msquic and TLS 1.3.</summary>
     [SupportedOSPlatformGuard("linux")]

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Diagnostics;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports;
@@ -34,7 +34,7 @@ public sealed class TcpTransport : ITransport
     /// <param name="time">The clock for timeouts and keep-alives; null uses the system clock.</param>
     public TcpTransport(ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
-        _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<TcpTransport>();
+        _logger = SafeLogger.Create<TcpTransport>(loggers);
         _time = time ?? TimeProvider.System;
         _handshake = new TcpHandshake(_logger, _time);
     }

@@ -1,0 +1,93 @@
+using System.Text.RegularExpressions;
+
+namespace RpcNet;
+
+/// <summary>Recognizes keys, tokens and passwords by their form, so that no output repeats one that was pasted into the wrong place.</summary>
+internal static partial class Secrets
+{
+    public const string Hidden = "[hidden]";
+
+    /// <summary>A line break as it arrives from a file, a shell or a JSON string.</summary>
+    private const string Break = @"(?>(?:\s|\\{1,2}[nr])+)";
+    private const string Line = "(?>[A-Za-z0-9+/]{32,})";
+    private const string ShortLine = "(?>[A-Za-z0-9+/]{1,31})";
+    private const string Lines = $"{Line}(?:(?:{Break}{Line})+(?:{Break}{ShortLine})?|{Break}{ShortLine}(?==))?={{0,2}}";
+
+    /// <summary>"-----BEGIN" in Base64 at each of the three alignments, and the start of an OpenSSH key.</summary>
+    private static readonly string[] EncodedMarkers = ["LS0tLS1CRUdJT", "0tLS0tQkVHSU", "tLS0tLUJFR0lO", "b3BlbnNzaC1rZXk"];
+
+    [GeneratedRegex($@"-----BEGIN[A-Z0-9 ]{{1,40}}-----(?:(?>(?:[A-Za-z0-9+/=\s\\:,]+|-(?!-))*)-----END[A-Z0-9 ]{{1,40}}-----|{Break}?{Lines})")]
+    private static partial Regex Pem { get; }
+
+    [GeneratedRegex(Lines)]
+    private static partial Regex Base64 { get; }
+
+    [GeneratedRegex(Break)]
+    private static partial Regex LineBreak { get; }
+
+    [GeneratedRegex(@"(?<![A-Za-z0-9_-])eyJ(?>[A-Za-z0-9_-]{12,})\.[A-Za-z0-9_.-]{15,}[A-Za-z0-9_-]")]
+    private static partial Regex WebToken { get; }
+
+    /// <summary>Digits after the colon are a port if a path or a query follows.</summary>
+    [GeneratedRegex(@"(://[^\s/:\[]{0,256}:)(?![0-9]{1,5}[/?,;'""])\S{1,512}(?=@)")]
+    private static partial Regex UrlPassword { get; }
+
+    /// <summary>A password in a connection string, in a query, or in an address without a scheme.</summary>
+    [GeneratedRegex(@"(?<name>(?i:password|pwd|secret|token|accountkey|accesskey)=)[^\s;&']+|(?<name>(?:^|')[\w.-]+:)[^\s/:?=']+(?=@)")]
+    private static partial Regex OtherPassword { get; }
+
+    /// <summary>Says what kind of secret a text contains, such as "a token"; null if it has none.</summary>
+    public static string? Describe(string text) =>
+        Pem.IsMatch(text) ? "a key or certificate in PEM format"
+        : WebToken.IsMatch(text) ? "a token"
+        : UrlPassword.IsMatch(text) ? "a URL with a password"
+        : Base64.Matches(text).Any(static m => IsKey(m.Value)) ? "a key or certificate in Base64"
+        : null;
+
+    /// <summary>Replaces what <see cref="Describe"/> finds.</summary>
+    public static string Hide(string text)
+    {
+        text = UrlPassword.Replace(WebToken.Replace(Pem.Replace(text, Hidden), Hidden), $"$1{Hidden}");
+        return Base64.Replace(text, static m => IsKey(m.Value) ? Hidden : m.Value);
+    }
+
+    /// <summary>
+    /// Also replaces what only may be a secret, such as random bytes in Base64. For errors about the user's own input, which the user can look
+    /// up. In a peer's text, the same form is often a hash or an id.
+    /// </summary>
+    public static string HideSuspected(string text) =>
+        Base64.Replace(OtherPassword.Replace(Hide(text), $"${{name}}{Hidden}"), static m => LooksRandom(m.Value) ? Hidden : m.Value);
+
+    private static bool IsKey(string lines)
+    {
+        var text = LineBreak.Replace(lines, "");
+        for (var i = 0; i <= text.Length - 60; i++)
+        {
+            // A key can follow a folder, or the "n" of an escaped line break.
+            if (text[i] == 'M' && (i <= 1 || text[i - 1] == '/') && StartsAsDer(text.AsSpan(i, 12)))
+            {
+                return true;
+            }
+        }
+
+        return Array.Exists(EncodedMarkers, marker => text.Contains(marker, StringComparison.Ordinal));
+    }
+
+    /// <summary>Keys and PKCS #12 are an ASN.1 sequence that starts with a version. Encrypted keys and certificates start with another sequence.</summary>
+    private static bool StartsAsDer(ReadOnlySpan<char> base64)
+    {
+        Span<byte> bytes = stackalloc byte[9];
+        return Convert.TryFromBase64Chars(base64, bytes, out _)
+            && bytes is [0x30, <= 0x83 and var length, ..]
+            && bytes[(2 + Math.Max(0, length - 0x80))..] is [0x02, 0x01, <= 3, ..] or [0x30, 0x81 or 0x82, ..] or [0x30, _, 0x06, ..];
+    }
+
+    /// <summary>A path consists of the same characters, but has words and no padding. Only the end counts, since a folder may come first.</summary>
+    private static bool LooksRandom(string text)
+    {
+        var end = text[Math.Max(0, text.Length - 64)..];
+        var rarerCase = Math.Min(end.Count(char.IsAsciiLetterUpper), end.Count(char.IsAsciiLetterLower));
+        var changes = end.Zip(end.Skip(1)).Count(static pair => char.GetUnicodeCategory(pair.First) != char.GetUnicodeCategory(pair.Second));
+        return text.EndsWith('=') ? text.Length >= 43 && rarerCase >= 5 : rarerCase >= 13 && changes >= 29;
+    }
+}
