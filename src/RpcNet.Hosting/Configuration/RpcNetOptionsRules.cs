@@ -58,7 +58,7 @@ internal sealed class RpcNetOptionsRules
         rules._complaints.AddRange(o.Balancing?.Validate($"{section}:{key}:Balancing") ?? []);
         rules._complaints.AddRange(o.Retries.Validate($"{section}:{key}:Retries"));
         rules.CheckValues(o, $"{section}:{key}");
-        return rules._complaints;
+        return MisplacedSecrets.Check(o, OptionsModel.Root.Find(nameof(RpcNetOptions.Clients))!.Element!, $"{section}:{key}", rules._complaints);
     }
 
     /// <summary>Checks that the certificates that clients name exist.</summary>

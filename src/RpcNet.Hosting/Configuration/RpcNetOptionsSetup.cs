@@ -53,7 +53,8 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     {
         var complaints = _section is null ? [] : ConfigurationInspector.Inspect(_section).Complaints;
         var ofServers = registration.Servers.Values.Where(static s => s.Section is not null).SelectMany(static s => InspectServer(s.Section!).Complaints);
-        return Result([.. complaints, .. ofServers, .. RpcNetOptionsRules.Check(options, registration, SectionPath)]);
+        return Result(MisplacedSecrets.Check(
+            options, OptionsModel.Root, SectionPath, [.. complaints, .. ofServers, .. RpcNetOptionsRules.Check(options, registration, SectionPath)]));
     }
 
     public ValidateOptionsResult Validate(string? name, RpcClientOptions options) =>

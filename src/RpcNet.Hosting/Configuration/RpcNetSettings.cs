@@ -31,7 +31,7 @@ internal sealed class RpcNetSettings
         problems.AddRange(RpcNetOptionsRules.CheckCertificates(Clients, Options.Certificates, section));
         if (problems.Count > 0)
         {
-            throw new RpcNetStartupException(problems);
+            throw new RpcNetStartupException([.. problems.Distinct()]);
         }
     }
 
