@@ -6,16 +6,26 @@ using RpcNet.Cli.Commands;
 using RpcNet.Cli.Completion;
 using RpcNet.Cli.Doctor;
 using RpcNet.Cli.Services;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli;
 
 internal static class Program
 {
-    public static Task<int> Main(string[] args) => RunAsync(args, new ToolConsole());
+    public static async Task<int> Main(string[] args)
+    {
+        try
+        {
+            return await RunAsync(args, new ToolConsole()).ConfigureAwait(false);
+        }
+        catch (Exception e) when (PrintableException.Of(e) is PrintableException printable)
+        {
+            // The runtime prints an unexpected exception, and its message can quote a server.
+            throw printable;
+        }
+    }
 
-    /// <summary>Runs the tool.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>. Failures are explained on the console's errors.</returns>
-    public static async Task<int> RunAsync(string[] args, ToolConsole console, CancellationToken cancellationToken = default)
+    public static RootCommand CreateRoot()
     {
         var root = new RootCommand("Tools for RpcNet, the RPC framework with a cluster built in.") { CertsCommand.Create() };
         ClusterCommands.AddTo(root);
@@ -23,15 +33,44 @@ internal static class Program
         root.Subcommands.Add(DashboardCommand.Create());
         root.Subcommands.Add(DoctorCommand.Create());
         root.Subcommands.Add(CompletionCommand.Create());
-        var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null }); // "@file" is for commands.
+        return root;
+    }
+
+    /// <summary>Runs the tool.</summary>
+    /// <returns>One of <see cref="ExitCodes"/>. Failures are explained on the console's errors.</returns>
+    public static async Task<int> RunAsync(string[] args, ToolConsole console, CancellationToken cancellationToken = default)
+    {
+        var parsed = CreateRoot().Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null }); // "@file" is for commands.
         foreach (var command in parsed.CommandResult.Command.Subcommands)
         {
             // The help of a command lists the others below it, each with its first sentence.
             command.Description = command.Description?.Split([". ", ".\n", ".\r"], StringSplitOptions.None)[0].TrimEnd('.') + ".";
         }
 
-        console.EnableDefaultExceptionHandler = false;
-        var code = await parsed.InvokeAsync(console, cancellationToken).ConfigureAwait(false);
+        var secrets = new CommandLineSecrets(parsed);
+        if ((RunsCommand(parsed) || parsed.Errors.Count > 0) && secrets.FindMisplaced() is { } complaint)
+        {
+            await console.Error.WriteLineAsync($"rpcnet: {complaint}").ConfigureAwait(false);
+            return ExitCodes.Usage;
+        }
+
+        var code = await parsed.InvokeAsync(Protect(console, parsed, secrets), cancellationToken).ConfigureAwait(false);
         return parsed.Errors.Count > 0 && code == ExitCodes.Failed ? ExitCodes.Usage : code;
     }
+
+    /// <summary>Otherwise the parser prints help, the version or completions.</summary>
+    private static bool RunsCommand(ParseResult parsed) => parsed.Action == parsed.CommandResult.Command.Action;
+
+    private static ToolConsole Protect(ToolConsole console, ParseResult parsed, CommandLineSecrets secrets) => new()
+    {
+        Output = RunsCommand(parsed) ? new PrintableWriter(console.Output, secrets.Hide) : console.Output,
+
+        // The parser puts each value that it accepts on a line of its own.
+        Error = new PrintableWriter(
+            console.Error, text => Secrets.HideSuspected(secrets.Hide(RunsCommand(parsed) ? text : text.Replace(@"\n\t", " ", StringComparison.Ordinal)))),
+        Input = console.Input,
+        IsTerminal = console.IsTerminal,
+        IsErrorTerminal = console.IsErrorTerminal,
+        EnableDefaultExceptionHandler = false,
+    };
 }

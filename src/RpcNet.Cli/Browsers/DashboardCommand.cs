@@ -17,13 +17,7 @@ internal static class DashboardCommand
     {
         var options = new ClusterOptions();
         var port = new Option<int>("--port") { Description = "The port on this machine. Default: a free one.", HelpName = "PORT" };
-        port.Validators.Add(static result =>
-        {
-            if (result.Tokens.Count > 0 && result.GetValueOrDefault<int>() is < 0 or > 65535)
-            {
-                result.AddError("--port must be from 0 to 65535.");
-            }
-        });
+        port.AcceptRange(0, 65535);
         var command = new Command(
             "dashboard",
             """
@@ -51,13 +45,13 @@ internal static class DashboardCommand
         builder.Services.AddRoutingCore();
         var application = builder.Build();
         await using var stopping = application.ConfigureAwait(false);
-        var gate = new BrowserGate(next => console.Error.WriteLine($"For another browser: {AddressOf(application, next)}"));
+        var gate = new BrowserGate(next => console.Error.Verbatim().WriteLine($"For another browser: {AddressOf(application, next)}"));
         application.Use((context, next) => gate.HandleAsync(context, next));
         application.UseRouting();
         AspNetCore.Dashboard.Map(application, "/", new ClusterAdmin(client), ConnectAsync).AllowAnonymous();
         await application.StartAsync(cancellationToken).ConfigureAwait(false);
         await console.Error.WriteLineAsync("Open this address in a browser. Ctrl+C ends the dashboard.").ConfigureAwait(false);
-        await console.Output.WriteLineAsync(AddressOf(application, gate.Token)).ConfigureAwait(false);
+        await console.Output.Verbatim().WriteLineAsync(AddressOf(application, gate.Token)).ConfigureAwait(false);
         await application.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
 
         async ValueTask<MemberChannel> ConnectAsync(string address, CancellationToken token)

@@ -32,13 +32,7 @@ internal static class IssueCommand
             HelpName = "N",
             DefaultValueFactory = static _ => (int)ClusterAuthority.DefaultValidity.TotalDays,
         };
-        days.Validators.Add(result =>
-        {
-            if (result.Tokens.Count > 0 && result.GetValueOrDefault<int>() is < 1 or > 3650)
-            {
-                result.AddError("--days must be from 1 to 3650.");
-            }
-        });
+        days.AcceptRange(1, 3650);
         var force = new Option<bool>("--force") { Description = "Replaces the identity in the folder, for example to renew it. Running processes use it at once." };
         var cluster = AuthoritiesOption.CreateClusterOption();
         var command = new Command(
@@ -52,7 +46,7 @@ internal static class IssueCommand
         };
         command.Validators.Add(result =>
         {
-            if ((result.GetValue(client) || result.GetValue(admin)) && result.GetValue(hosts) is { Length: > 0 })
+            if ((result.GetValue(client) || result.GetValue(admin)) && result.GetResult(hosts) is { Tokens.Count: > 0 })
             {
                 result.AddError("--host is for members: nobody calls a client.");
             }

@@ -87,7 +87,7 @@ internal static class ActionCommands
             }
             else
             {
-                console.Output.WriteLine($"{Table.Clean(done.Text)}.");
+                console.Output.WriteLine($"{done.Text}.");
             }
 
             return ExitCodes.Ok;

@@ -52,7 +52,7 @@ internal static class EventsCommand
             }
             else
             {
-                console.Output.WriteLine(Table.Clean($"{e.Time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {e.Text}"));
+                console.Output.WriteLine($"{e.Time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {e.Text}");
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using RpcNet.Cli.Commands;
 using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Cluster;
@@ -17,7 +18,7 @@ internal static class Json
     };
 
     /// <summary>Writes a value on one line.</summary>
-    public static void Write(TextWriter output, object value) => output.WriteLine(JsonSerializer.Serialize(value, s_options));
+    public static void Write(TextWriter output, object value) => output.WriteJson(JsonSerializer.Serialize(value, s_options));
 
     public static object Of(MemberInfo m) => new
     {

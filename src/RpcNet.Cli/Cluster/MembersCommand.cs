@@ -66,7 +66,7 @@ internal static class MembersCommand
             .Concat(members.Where(static m => m.Problem is not null).Select(static m => $"{m.Name} tells only a part: {m.Problem}"));
         var down = members.Count(static m => m.State == MemberState.Failed);
         var summary = $"{Words.Members(view)}, {(down == 0 ? "none" : down)} failed, as {view.Last.Observer} sees it{(view.Last.HasQuorum ? "" : ". This side of the cluster has no quorum")}";
-        return [.. table.ToLines(), "", .. notes.Prepend(summary).Select(Table.Clean)];
+        return [.. table.ToLines(), "", .. notes.Prepend(summary)];
     }
 
     /// <summary>What needs attention comes first.</summary>
@@ -97,7 +97,7 @@ internal static class MembersCommand
                 var time = view.Last.Time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
                 screen.Show(changed.Where(m => before.Members.GetValueOrDefault(m.Id) is not { } old || Words.StateOf(old) != Words.StateOf(m) || old.Generation != m.Generation)
                     .Select(m => $"{time} {m.Name}{(m.Address is null ? "" : $" at {m.Address}")} is {Words.StateOf(m)}")
-                    .Concat(gone.Select(m => $"{time} {m.Name} is gone")).Select(Table.Clean));
+                    .Concat(gone.Select(m => $"{time} {m.Name} is gone")));
             }
 
             before = view;

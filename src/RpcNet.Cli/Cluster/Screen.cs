@@ -27,9 +27,14 @@ internal sealed class Screen(ToolConsole console)
         }
 
         Console.SetCursorPosition(0, 0);
-        var visible = Fit(lines, width, height, _height);
+        var visible = Fit(lines.Select(static l => RpcText.ToPrintable(l)), width, height, _height);
         _height = visible.Count;
-        console.Output.Write(string.Join(Environment.NewLine, visible));
+        foreach (var line in visible.SkipLast(1))
+        {
+            console.Output.WriteLine(line);
+        }
+
+        console.Output.Write(visible.LastOrDefault());
     }
 
     /// <summary>Cuts the lines to the size of the terminal, and adds spaces that hide what was there before.</summary>
@@ -38,6 +43,6 @@ internal sealed class Screen(ToolConsole console)
         var all = lines.ToList();
         var visible = all.Count <= height ? all : [.. all.Take(height - 1), $"… {all.Count - height + 1} more lines"];
         return [.. visible.Concat(Enumerable.Repeat("", Math.Max(0, Math.Min(before, height) - visible.Count)))
-            .Select(l => l.Length > width ? $"{l[..(width - 1)]}…" : l.PadRight(width))];
+            .Select(l => TextEscapes.Escape(l, width).PadRight(width))];
     }
 }

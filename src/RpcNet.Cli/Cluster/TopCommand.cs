@@ -51,7 +51,7 @@ internal static class TopCommand
         yield return $"{Time(now)}  {Words.Rate(total.Calls)} calls/s, {Words.Rate(total.Errors)} errors/s, {Words.Members(view)}{(view.Last.HasQuorum ? "" : ", no quorum on this side")}";
         foreach (var down in view.Members.Values.Where(static m => m.State == MemberState.Failed).OrderByDescending(static m => m.Since))
         {
-            yield return Table.Clean($"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})");
+            yield return $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})";
         }
 
         var byMember = traffic.Methods.ToLookup(static m => m.Member, StringComparer.Ordinal);

@@ -47,7 +47,7 @@ internal static class Actions
 
     private static int Report(ParseResult result, (int Code, string Message) failure)
     {
-        result.InvocationConfiguration.Error.WriteLine($"rpcnet: {Plain.Text(failure.Message)}");
+        result.InvocationConfiguration.Error.WriteLine($"rpcnet: {failure.Message}");
         return failure.Code;
     }
 

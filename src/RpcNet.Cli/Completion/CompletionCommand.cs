@@ -52,8 +52,8 @@ internal static class CompletionCommand
             shell,
         }.Runs((result, output) =>
         {
-            output.Write(result.GetValue(shell) switch { "bash" => Bash, "zsh" => Zsh, _ => PowerShell });
-            output.Write('\n');
+            output.Verbatim().Write(result.GetValue(shell) switch { "bash" => Bash, "zsh" => Zsh, _ => PowerShell });
+            output.Verbatim().Write('\n');
             return ExitCodes.Ok;
         });
     }

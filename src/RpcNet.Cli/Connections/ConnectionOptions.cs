@@ -6,8 +6,8 @@ namespace RpcNet.Cli.Connections;
 /// <summary>The options of commands that connect to a server.</summary>
 internal sealed class ConnectionOptions
 {
-    private const string CertificatesVariable = "RPCNET_CERTS";
-    private const string TokenVariable = "RPCNET_TOKEN";
+    public const string CertificatesVariable = "RPCNET_CERTS";
+    public const string TokenVariable = "RPCNET_TOKEN";
     private const string DefaultFolder = "certs";
 
     private readonly Option<string?> _certificates = new("--certs")
@@ -55,13 +55,7 @@ internal sealed class ConnectionOptions
     /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
-        _timeout.Validators.Add(static result =>
-        {
-            if (result.Tokens.Count > 0 && result.GetValueOrDefault<double>() is not (>= 0.01 and <= 86_400))
-            {
-                result.AddError("--timeout must be from 0.01 to 86400 seconds.");
-            }
-        });
+        _timeout.AcceptRange(0.01, 86_400, "seconds");
         foreach (var option in (Option[])[_certificates, _authority, _serverName, _insecure, _token, _timeout])
         {
             command.Options.Add(option);
@@ -124,4 +118,7 @@ internal sealed record ConnectionSettings
 
     /// <summary>Whether the user chose the timeout.</summary>
     public bool IsTimeoutSet { get; init; }
+
+    /// <summary>Leaves out the token.</summary>
+    public override string ToString() => nameof(ConnectionSettings);
 }

@@ -39,17 +39,26 @@ internal static class DoctorCommand
             await foreach (var finding in new Examination(address, endPoint, connection.Read(result), TimeProvider.System).RunAsync(token).ConfigureAwait(false))
             {
                 hasProblem |= finding.Severity == Severity.Problem;
-                await console.Output.WriteLineAsync((result.GetValue(asJson) ? ToJson(finding) : Plain.Text(ToText(finding), hasLines: true)).AsMemory(), token).ConfigureAwait(false);
+                Write(finding, console.Output, result.GetValue(asJson));
             }
 
             return hasProblem ? ExitCodes.Failed : ExitCodes.Ok;
         });
     }
 
-    private static string ToText(Finding finding)
+    private static void Write(Finding finding, TextWriter output, bool isJson)
     {
-        var line = $"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Check,-12} {finding.Message}";
-        return finding.Advice is null ? line : $"{line}{Environment.NewLine}{new string(' ', 22)}{finding.Advice}";
+        if (isJson)
+        {
+            output.WriteJson(ToJson(finding));
+            return;
+        }
+
+        output.WriteLine($"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Check,-12} {finding.Message}");
+        if (finding.Advice is not null)
+        {
+            output.WriteLine($"{new string(' ', 22)}{finding.Advice}");
+        }
     }
 
     private static string ToJson(Finding finding) => JsonOutput.Format(json =>

@@ -109,27 +109,26 @@ internal sealed record BenchResult(int Concurrency, TimeSpan Duration, LatencyRe
 
     private double CallsPerSecond => Latencies.Count / Duration.TotalSeconds;
 
-    public override string ToString()
+    public void WriteText(TextWriter output)
     {
-        var text = new StringBuilder();
         var culture = CultureInfo.InvariantCulture;
-        text.Append(culture, $"calls    {CallsPerSecond:N0}/s ({Latencies.Count:N0} in {Duration.TotalSeconds:0.0} s, {Concurrency} at a time)");
+        output.WriteLine(string.Create(culture, $"calls    {CallsPerSecond:N0}/s ({Latencies.Count:N0} in {Duration.TotalSeconds:0.0} s, {Concurrency} at a time)"));
         if (Latencies.Count > 0)
         {
-            text.AppendLine().Append("latency ");
+            var text = new StringBuilder("latency ");
             foreach (var (name, share) in Percentiles)
             {
                 var milliseconds = Latencies.Percentile(share).TotalMilliseconds;
                 text.Append(culture, $" {name} {milliseconds.ToString(milliseconds < 1 ? "0.000" : "0.00", culture)} ms ");
             }
+
+            output.WriteLine(text.ToString().TrimEnd());
         }
 
         foreach (var error in Errors)
         {
-            text.AppendLine().Append(culture, $"failed   {error.Count:N0} {error.Status}: {error.Message}");
+            output.WriteLine(string.Create(culture, $"failed   {error.Count:N0} {error.Status}: {error.Message}"));
         }
-
-        return text.ToString().TrimEnd();
     }
 
     public string ToJson() => JsonOutput.Format(json =>

@@ -25,10 +25,8 @@ internal static class BenchCommand
             HelpName = "SECONDS",
             DefaultValueFactory = static _ => 10,
         };
-        concurrency.Validators.Add(static result =>
-            Require(result.Tokens.Count == 0 || result.GetValueOrDefault<int>() is >= 1 and <= 10_000, result, "--concurrency must be from 1 to 10000."));
-        seconds.Validators.Add(static result =>
-            Require(result.Tokens.Count == 0 || result.GetValueOrDefault<double>() is >= 0.1 and <= 86_400, result, "--seconds must be from 0.1 to 86400."));
+        concurrency.AcceptRange(1, 10_000);
+        seconds.AcceptRange(0.1, 86_400);
         var command = new Command(
             "bench",
             """
@@ -66,18 +64,18 @@ internal static class BenchCommand
             var options = new RpcCallOptions { Timeout = server.Settings.Timeout };
             var bench = new Bench(call => description.InvokeRawAsync(server.Channel, request, options, call), TimeProvider.System);
             var duration = TimeSpan.FromSeconds(result.GetValue(seconds));
-            var progress = console.IsErrorTerminal ? console.Error : null;
+            var progress = console.IsErrorTerminal ? console.Error.Verbatim() : null;
             var measured = await bench.RunAsync(result.GetValue(concurrency), duration, progress, token).ConfigureAwait(false);
-            await console.Output.WriteLineAsync(result.GetValue(asJson) ? measured.ToJson() : measured.ToString()).ConfigureAwait(false);
+            if (result.GetValue(asJson))
+            {
+                console.Output.WriteJson(measured.ToJson());
+            }
+            else
+            {
+                measured.WriteText(console.Output);
+            }
+
             return token.IsCancellationRequested ? ExitCodes.Interrupted : measured.Errors.Count == 0 && measured.Latencies.Count > 0 ? ExitCodes.Ok : ExitCodes.Failed;
         });
-    }
-
-    private static void Require(bool isRight, System.CommandLine.Parsing.OptionResult result, string rule)
-    {
-        if (!isRight)
-        {
-            result.AddError(rule);
-        }
     }
 }

@@ -70,7 +70,8 @@ internal static class CallCommand
             var equals = entry.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
             {
-                throw new UsageException($"--metadata '{entry}' isn't of the form NAME=VALUE.");
+                // "authorization: Bearer …" is the usual mistake.
+                throw new UsageException($"--metadata '{(entry.IndexOfAny([':', ' ']) is > 0 and var end ? $"{entry[..(end + 1)]}…" : entry)}' isn't of the form NAME=VALUE.");
             }
 
             metadata.Add(entry[..equals], entry[(equals + 1)..]);
@@ -113,7 +114,7 @@ internal static class CallCommand
             {
                 await foreach (var message in method.InvokeAsync(invoker, arguments, input, options, cancellationToken).ConfigureAwait(false))
                 {
-                    await console.Output.WriteLineAsync(JsonOutput.Format(message, isIndented).AsMemory(), cancellationToken).ConfigureAwait(false);
+                    console.Output.WriteJson(JsonOutput.Format(message, isIndented));
                     await console.Output.FlushAsync(cancellationToken).ConfigureAwait(false);
                 }
             }

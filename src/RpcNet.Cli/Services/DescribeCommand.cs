@@ -43,21 +43,19 @@ internal static class DescribeCommand
                 throw await ServerMethods.CreateUnknownAsync(server.Channel, wanted, token).ConfigureAwait(false);
             }
 
-            var text = new StringWriter();
             if (result.GetValue(asJson))
             {
-                text.WriteLine(JsonOutput.Format(description.Json, isIndented: console.IsTerminal));
+                console.Output.WriteJson(JsonOutput.Format(description.Json, isIndented: console.IsTerminal));
             }
             else if (methods is [var method] && method.FullName == wanted)
             {
-                WriteMethod(method, $"rpcnet call {Shell.Quote(result.GetValue(target)!)} {Shell.Quote(method.FullName)}", connection.Format(result), text);
+                WriteMethod(method, $"rpcnet call {Shell.Quote(result.GetValue(target)!)} {Shell.Quote(method.FullName)}", connection.Format(result), console.Output);
             }
             else
             {
-                WriteList(methods, text);
+                WriteList(methods, console.Output);
             }
 
-            await console.Output.WriteAsync(Plain.Text(text.ToString(), hasLines: true).AsMemory(), token).ConfigureAwait(false);
             return ExitCodes.Ok;
         });
     }

@@ -58,13 +58,13 @@ internal sealed class Explanation(TimeProvider time)
         {
             if (isJson)
             {
-                errors.WriteLine(JsonOutput.Format(json => Write(json, channel)));
+                errors.WriteJson(JsonOutput.Format(json => Write(json, channel)));
                 return;
             }
 
             foreach (var (decision, others) in _decisions)
             {
-                errors.WriteLine(Plain.Text(Describe(decision, others, channel)));
+                errors.WriteLine(Describe(decision, others, channel));
             }
 
             if (_decisions.Count == 0)
