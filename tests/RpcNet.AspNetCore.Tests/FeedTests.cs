@@ -13,6 +13,25 @@ public sealed class FeedTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
     [Fact(Timeout = 60_000)]
+    public async Task Texts_OfMembers_AreEscaped()
+    {
+        const string Hostile = "東京\u202E\n";
+        await using var news = await News.OpenAsync(_host.Client);
+        var member = FakeAdmin.Member("a") with { Name = Hostile, Version = Hostile, Ejected = Hostile, Problem = Hostile, Tags = new() { [Hostile] = Hostile } };
+        _admin.Send(FakeAdmin.Update(member) with { Events = [new() { Time = DateTimeOffset.UtcNow, Kind = default, Observer = "a", Text = Hostile }] });
+
+        var update = await news.NextAsync();
+        var shown = update.GetProperty("members")[0];
+        var tag = Assert.Single(shown.GetProperty("tags").EnumerateObject());
+        string?[] texts =
+        [
+            tag.Name, tag.Value.GetString(), update.GetProperty("events")[0].GetProperty("text").GetString(),
+            .. ((string[])["name", "version", "ejected", "problem"]).Select(name => shown.GetProperty(name).GetString()),
+        ];
+        Assert.All(texts, static text => Assert.Equal(@"東京\u202E\n", text));
+    }
+
+    [Fact(Timeout = 60_000)]
     public async Task Browsers_ShareOneWatch_ThatEndsWithTheLast()
     {
         await using (var first = await News.OpenAsync(_host.Client))

@@ -179,6 +179,10 @@ public sealed class PageTests(Browser browser)
         await page.GetByLabel("Arguments").FillAsync("""{ "article": "tea" }""");
         await call.ClickAsync();
         await Expect(answer.Locator("pre")).ToHaveTextAsync("\"tea packed\"\n\"tea sent\"\n\"tea delivered\"\n");
+
+        await page.GetByLabel("Arguments").FillAsync("""{ "article": "茶\u202E\u009B 👩\u200D💻" }""");
+        await call.ClickAsync();
+        await Expect(answer.Locator("pre")).ToContainTextAsync("茶\\u202E\\u009B 👩\u200D💻 delivered");
         tab.AssertNoErrors();
     }
 }

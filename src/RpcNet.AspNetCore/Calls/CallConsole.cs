@@ -31,7 +31,7 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         }
         catch (RpcFaultException e)
         {
-            services = new Services { Problem = e.Message };
+            services = new Services { Problem = RpcText.ToPrintable(e.Message) };
         }
 
         context.Response.ContentType = "application/json";
@@ -65,11 +65,11 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         }
         catch (RpcFaultException e)
         {
-            end = new CallEnd(e.Status.ToString(), FaultText.Of(e), Measure());
+            end = new CallEnd(e.Status.ToString(), RpcText.ToPrintable(FaultText.Of(e)), Measure());
         }
         catch (JsonException e)
         {
-            end = new CallEnd("Not sent", e.Message, Measure());
+            end = new CallEnd("Not sent", RpcText.ToPrintable(e.Message), Measure());
         }
 
         await WriteLineAsync(context, JsonSerializer.SerializeToUtf8Bytes(end, CallJson.Default.CallEnd)).ConfigureAwait(false);

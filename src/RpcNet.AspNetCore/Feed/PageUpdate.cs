@@ -121,7 +121,8 @@ internal sealed record PageEvent
 /// <summary>The answer to a change of a member, or why it failed.</summary>
 internal sealed record PageResult(string Text);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Converters = [typeof(PrintableConverter)])]
 [JsonSerializable(typeof(PageUpdate))]
 [JsonSerializable(typeof(PageResult))]
 [JsonSerializable(typeof(PageAction))]

@@ -6,6 +6,13 @@ import { byName, millis } from "./format.js";
 
 const shown = 1000;
 
+// The server escapes all other texts. Descriptions and messages arrive exact, because the form sends their names and values back.
+// Emoji and some scripts need a variation selector or a joiner after a character.
+const invisible = /((?![\p{C}\p{Z}\p{DI}])\P{ASCII}\p{VS}?\p{Join_C}?|[#*0-9]\p{VS})|[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}]/gu;
+const escapeUnit = unit => `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
+const printable = (text = "") => text.replace(invisible, (found, visible) => visible ?? found.split("").map(escapeUnit).join(""));
+const toJson = (value, indent) => JSON.stringify(value ?? null, null, indent).split("\n").map(line => printable(line)).join("\n");
+
 // The first of several possible types, since most are "something or null".
 function resolve(schema, definitions) {
   const found = schema.$ref ? definitions[schema.$ref.split("/").pop()] : schema.anyOf ? resolve(schema.anyOf[0], definitions) : schema;
@@ -21,7 +28,7 @@ function createField(schema, value) {
     return [box, () => box.checked];
   }
   if (schema.enum && !schema.enum.some(e => typeof e !== "string")) {
-    const list = el("select", {}, ...schema.enum.map(e => el("option", {}, e)));
+    const list = el("select", {}, ...schema.enum.map(e => el("option", { value: e }, printable(e))));
     list.value = value;
     return [list, () => list.value];
   }
@@ -32,7 +39,7 @@ function createField(schema, value) {
   }
   const isNumber = type === "integer" || type === "number";
   const json = isNumber ? el("input", { inputmode: "decimal" }) : el("textarea", { rows: 3, spellcheck: "false" });
-  json.value = isNumber ? value ?? "" : JSON.stringify(value, null, 2);
+  json.value = isNumber ? value ?? "" : toJson(value, 2);
   return [json, () => JSON.parse(json.value === "" ? "null" : json.value)];
 }
 
@@ -95,7 +102,7 @@ export class Console {
     const chosen = this.#method.value;
     const services = Map.groupBy(methods, m => m.name.split("/")[0]);
     this.#method.replaceChildren(...[...services].map(([service, its]) =>
-      el("optgroup", { label: service }, ...its.map(m => el("option", { value: m.name }, m.name.split("/")[1])))));
+      el("optgroup", { label: printable(service) }, ...its.map(m => el("option", { value: m.name }, printable(m.name.split("/")[1]))))));
     // Not one that changes something, if there is another.
     this.#method.value = (methods.find(m => m.name === chosen) ?? methods.find(m => m.idempotent) ?? methods[0])?.name;
     this.#createForm();
@@ -115,20 +122,20 @@ export class Console {
     } else if (properties && !$("as-json").checked) {
       const readers = Object.entries(properties).map(([name, schema]) => {
         const [field, read] = createField(resolve(schema, definitions), value?.[name]);
-        fields.push(el("label", {}, el("span", {}, name), field));
+        fields.push(el("label", {}, el("span", {}, printable(name)), field));
         return [name, read];
       });
       this.#read = () => Object.fromEntries(readers.map(([name, read]) => [name, read()]));
     } else {
       const json = el("textarea", { rows: 6, spellcheck: "false" });
-      json.value = JSON.stringify(value, null, 2);
+      json.value = toJson(value, 2);
       fields.push(el("label", { class: "wide" }, el("span", {}, "Arguments"), json));
       this.#read = () => JSON.parse(json.value);
     }
     this.#readInput = null;
     if (example.input) {
       const lines = el("textarea", { rows: 4, spellcheck: "false" });
-      lines.value = JSON.stringify(JSON.parse(example.input));
+      lines.value = toJson(JSON.parse(example.input), 0);
       fields.push(el("label", { class: "wide" }, el("span", {}, "Stream to the server, a line for each message"), lines));
       this.#readInput = () => lines.value.split("\n").filter(l => l.trim()).map(l => JSON.parse(l));
     }
@@ -173,7 +180,7 @@ export class Console {
   #showLine(line, summary, messages) {
     if ("message" in line) {
       const kind = this.#described?.methods.find(m => m.name === this.#method.value)?.kind;
-      messages.append(`${JSON.stringify(line.message, null, kind === "ServerStreaming" || kind === "Bidirectional" ? 0 : 2)}\n`);
+      messages.append(`${toJson(line.message, kind === "ServerStreaming" || kind === "Bidirectional" ? 0 : 2)}\n`);
       if (messages.childNodes.length > shown) messages.firstChild.remove();
       return;
     }
