@@ -82,6 +82,7 @@ internal sealed class Dashboard
         }
 
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
+        context.Response.ContentType = "text/plain; charset=utf-8";
         await context.Response.WriteAsync(problem, context.RequestAborted).ConfigureAwait(false);
     };
 

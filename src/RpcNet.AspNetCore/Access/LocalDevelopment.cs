@@ -31,6 +31,11 @@ internal static class LocalDevelopment
             return $"This dashboard controls a cluster, and nobody has said who may use it. So it's closed outside the environment Development.\n\n{Advice}";
         }
 
+        if (ProxySigns.Find(context) is { } sign)
+        {
+            return $"Without authorization, this dashboard answers only browsers on the same machine, and not through a proxy. The request has {sign}.\n\n{Advice}";
+        }
+
         // A name that leads here could belong to a website, which would then read this page (DNS rebinding).
         return IsLocalConnection(context) && IsLocalName(context.Request.Host.Host)
             ? null
@@ -43,8 +48,5 @@ internal static class LocalDevelopment
         || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
-    /// <summary>A proxy on this machine passes on requests from elsewhere.</summary>
-    private static bool IsLocalConnection(HttpContext context) =>
-        context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address)
-        && !context.Request.Headers.ContainsKey("X-Forwarded-For") && !context.Request.Headers.ContainsKey("Forwarded");
+    private static bool IsLocalConnection(HttpContext context) => context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address);
 }
