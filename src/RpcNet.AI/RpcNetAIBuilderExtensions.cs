@@ -68,7 +68,10 @@ public static class RpcNetAIBuilderExtensions
         return builder;
     }
 
-    private static void Add<TContract, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService, TModel>(
+    private static void Add<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TContract,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TService,
+        TModel>(
         IRpcNetBuilder builder, string name, int? capacity)
         where TContract : class
         where TService : class, TContract

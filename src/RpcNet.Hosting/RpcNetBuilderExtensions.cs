@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet;
@@ -5,26 +6,42 @@ using RpcNet.Hosting;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Server;
+using RpcNet.Server.Internal;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>What a host serves, and the filters around it.</summary>
 public static class RpcNetBuilderExtensions
 {
+    /// <summary>What the trimmer must keep of a service, so that its attributes can be read.</summary>
+    private const DynamicallyAccessedMemberTypes Reflected = DynamicallyAccessedMemberTypes.All;
+
     /// <summary>Serves a contract with a class from the container: a new object and a new scope for each call, unless registered otherwise.</summary>
     /// <typeparam name="TService">The contract.</typeparam>
-    /// <typeparam name="TImplementation">The class that implements it.</typeparam>
+    /// <typeparam name="TImplementation">The class that implements it, or a type for which the container has one.</typeparam>
     /// <returns>The builder.</returns>
     /// <exception cref="InvalidOperationException">TService is no contract.</exception>
-    public static IRpcNetBuilder AddService<TService, TImplementation>(this IRpcNetBuilder builder)
+    public static IRpcNetBuilder AddService<[DynamicallyAccessedMembers(Reflected)] TService, [DynamicallyAccessedMembers(Reflected)] TImplementation>(
+        this IRpcNetBuilder builder)
         where TService : class
         where TImplementation : class, TService
     {
         var registration = RpcNetBuilder.ServerOf(builder);
-        var members = MethodMembers.Find(RpcContracts.Get<TService>(), typeof(TImplementation));
-        builder.Services.TryAddTransient<TImplementation>();
+        var methods = BoundMethods<TService>.Find();
+        if (!typeof(TImplementation).IsAbstract)
+        {
+            builder.Services.TryAddTransient<TImplementation>();
+        }
+
+        var served = new ServedObject(
+            typeof(TService),
+            typeof(TImplementation),
+            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TImplementation)),
+            static call => call.Services!.GetRequiredService<TImplementation>());
         registration.AddService(
-            static map => map.AddService<TService>(static call => call.Services!.GetRequiredService<TImplementation>()), members);
+            static map => map.AddService<TService>(static call => (TService?)((ServerCallContext)call).Call.Service ?? call.Services!.GetRequiredService<TImplementation>()),
+            methods,
+            served);
         return builder;
     }
 
@@ -32,12 +49,13 @@ public static class RpcNetBuilderExtensions
     /// <typeparam name="TService">The contract.</typeparam>
     /// <returns>The builder.</returns>
     /// <exception cref="InvalidOperationException">TService is no contract.</exception>
-    public static IRpcNetBuilder AddService<TService>(this IRpcNetBuilder builder, TService instance)
+    public static IRpcNetBuilder AddService<[DynamicallyAccessedMembers(Reflected)] TService>(this IRpcNetBuilder builder, TService instance)
         where TService : class
     {
         ArgumentNullException.ThrowIfNull(instance);
         var registration = RpcNetBuilder.ServerOf(builder);
-        registration.AddService(map => map.AddService(instance), MethodMembers.Find(RpcContracts.Get<TService>(), instance.GetType()));
+        var served = new ServedObject(typeof(TService), instance.GetType(), () => ServiceDescriptor.Singleton(instance), _ => instance);
+        registration.AddService(map => map.AddService(instance), BoundMethods<TService>.Find(), served);
         return builder;
     }
 
@@ -170,7 +188,7 @@ public static class RpcNetBuilderExtensions
 
     private static IRpcNetBuilder Map(IRpcNetBuilder builder, string name, Delegate handler, Action<RpcServiceMap> add)
     {
-        RpcNetBuilder.ServerOf(builder).AddService(add + (map => map.SetHandler(name, handler)), [new(name, [handler.Method])]);
+        RpcNetBuilder.ServerOf(builder).AddService(add + (map => map.SetHandler(name, handler)), [name], new ServedDelegate(handler));
         return builder;
     }
 }

@@ -122,6 +122,7 @@ public static partial class RpcNetServiceCollectionExtensions
         var registration = new RpcNetRegistration();
         services.AddSingleton(registration);
         services.AddOptions();
+        services.AddSingleton<IConfigureOptions<RpcNetOptions>, TokenDefaults>();
         services.AddSingleton<RpcNetOptionsSetup>();
         services.AddSingleton<IConfigureOptions<RpcNetOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton<IPostConfigureOptions<RpcNetOptions>>(static p => new CertificateDefaults(
@@ -189,7 +190,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 EnableDetailedErrors = options.Server.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
-                Authorize = authorization.Add,
+                Authorize = authorization.Protect(map),
                 CreateScope = () => ServiceScope.Create(scopes),
             },
             provider.GetRequiredService<ILoggerFactory>(),

@@ -22,6 +22,15 @@ public readonly record struct RpcAuthenticationResult
     /// <summary>Why the credentials are invalid, for the server's log; null if they're valid or missing.</summary>
     public string? Failure { get; private init; }
 
+    /// <summary>
+    /// When valid credentials expire; null if they don't. With <see cref="RpcNetAuthorizationOptions.CloseOnAuthenticationExpiration"/>, the call
+    /// ends then.
+    /// </summary>
+    public DateTimeOffset? Expires { get; init; }
+
+    /// <summary>A name by which policies can ask for these credentials in AuthenticationSchemes, besides the user's authentication type.</summary>
+    public string? Scheme { get; init; }
+
     /// <summary>The credentials are valid.</summary>
     public static RpcAuthenticationResult Success(ClaimsPrincipal user)
     {

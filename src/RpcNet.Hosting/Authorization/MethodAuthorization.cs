@@ -1,117 +1,91 @@
-using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
 /// <summary>Authenticates and authorizes the callers of one method.</summary>
 internal sealed class MethodAuthorization(
-    RpcMethod method, IReadOnlyList<IRpcAuthenticator> authenticators, PolicyServices policies, AuthorizationAudit audit)
+    RpcMethod method, CallAuthentication authentication, ClaimsTransformation transformation, PolicyServices policies, AuthorizationAudit audit)
 {
-    private const string HasNoCertificate = "The client has no certificate.";
-
     public RpcMethod Method { get; } = method;
 
     /// <summary>What callers need. The server sets it before it listens.</summary>
-    public MethodRule Rule { get; set; } = new("the server hasn't started", AllowsAnonymous: false);
+    public MethodRule Rule { get; set; } = MethodRule.Unknown("The server hasn't started.");
+
+    private bool TransformsClaims => transformation.IsEnabled && !Rule.IsInternal;
 
     /// <summary>Runs before the arguments of a call are read.</summary>
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied; the reason is only in the log.</exception>
     public ValueTask AuthorizeAsync(RpcCallContext context)
     {
-        if (authenticators.Count > 0 && context.RequestMetadataOrNull is { Count: > 0 })
+        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveToken(context) || TransformsClaims)
         {
-            return AuthenticateAsync(context);
+            return AuthenticateAsync((ServerCallContext)context);
         }
 
-        if (Rule.Policy is { } policy)
-        {
-            return CheckAsync(policy, context, ExplainAnonymous(context));
-        }
-
-        return Rule.AllowsAnonymous || context.PeerCertificate is not null
-            ? ValueTask.CompletedTask
-            : throw Unauthenticated(context, ExplainAnonymous(context));
+        return !Rule.NeedsUser || context.PeerCertificate is not null ? ValueTask.CompletedTask : throw Unauthenticated(Rule, context, reason: null);
     }
 
-    private async ValueTask AuthenticateAsync(RpcCallContext context)
+    /// <summary>Applies a rule to the caller that <see cref="AuthorizeAsync"/> has found, even if a filter has set another user since.</summary>
+    /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied.</exception>
+    public async ValueTask CheckAsync(MethodRule rule, ServerCallContext context)
     {
-        string? failure = null;
-        foreach (var authenticator in authenticators)
+        if (rule.Problem is { } problem)
         {
-            var result = await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
-            if (result.User is { } user)
+            throw Denied(rule, context, problem);
+        }
+
+        var caller = (Caller?)context.Call.Caller ?? new Caller(context.Call.Connection.CreateUser());
+        if (rule.NeedsUser && !caller.IsAuthenticated)
+        {
+            throw Unauthenticated(rule, context, caller.Failure);
+        }
+
+        foreach (var policy in rule.Policies)
+        {
+            if (policy.AuthenticationSchemes is { Count: > 0 } schemes && !schemes.Any(caller.Schemes.Contains))
             {
-                context.User = user;
-                failure = null;
-                audit.TokenAccepted(context);
-                break;
+                throw Unauthenticated(
+                    rule, context, caller.Failure ?? $"The caller must authenticate by {string.Join(" or ", schemes)}, not {caller.Schemes.FirstOrDefault() ?? "anonymously"}.");
             }
 
-            failure ??= result.Failure;
-        }
-
-        if (failure is not null)
-        {
-            // The certificate may be that of a gateway, which must not lend its rights to a user whose token has expired.
-            context.User = new ClaimsPrincipal(new ClaimsIdentity());
-        }
-
-        if (Rule.Policy is { } policy)
-        {
-            await CheckAsync(policy, context, failure ?? HasNoCertificate).ConfigureAwait(false);
-        }
-        else if (!Rule.AllowsAnonymous && !IsAuthenticated(context.User))
-        {
-            throw Unauthenticated(context, failure ?? HasNoCertificate);
+            var result = await policies.GetService(context).AuthorizeAsync(caller.User, context, policy).ConfigureAwait(false);
+            if (!result.Succeeded)
+            {
+                throw caller.IsAuthenticated ? Denied(rule, context, Explain(result.Failure)) : Unauthenticated(rule, context, caller.Failure);
+            }
         }
     }
 
-    private async ValueTask CheckAsync(AuthorizationPolicy policy, RpcCallContext context, string whyAnonymous)
+    private async ValueTask AuthenticateAsync(ServerCallContext context)
     {
-        var user = context.User;
+        var caller = await authentication.AuthenticateAsync(context).ConfigureAwait(false);
         if (Rule.Exempt is { } exempt && exempt.Judge(context) is null)
         {
             return;
         }
 
-        if (!IsAuthenticated(user) && Rule.NeedsUser)
+        if (TransformsClaims && caller.IsAuthenticated)
         {
-            throw Unauthenticated(context, whyAnonymous);
+            context.User = await transformation.TransformAsync(caller.User, context.Services!).ConfigureAwait(false);
+            caller = caller with { User = context.User };
         }
 
-        if (policy.AuthenticationSchemes.Count > 0
-            && !user.Identities.Any(i => i.IsAuthenticated && policy.AuthenticationSchemes.Contains(i.AuthenticationType!, StringComparer.Ordinal)))
-        {
-            throw Unauthenticated(
-                context, $"The caller must authenticate by {string.Join(" or ", policy.AuthenticationSchemes)}, not {user.Identity?.AuthenticationType ?? "anonymously"}.");
-        }
-
-        var result = await policies.GetService(context).AuthorizeAsync(user, context, policy).ConfigureAwait(false);
-        if (result.Succeeded)
-        {
-            return;
-        }
-
-        if (!IsAuthenticated(user))
-        {
-            throw Unauthenticated(context, whyAnonymous);
-        }
-
-        audit.Denied(context, Explain(result.Failure), Rule.Source);
-        throw new RpcFaultException(RpcStatusCode.PermissionDenied, $"The caller isn't allowed to make this call. {Rule.Advice}");
+        context.Call.Caller = caller;
+        await CheckAsync(Rule, context).ConfigureAwait(false);
     }
 
-    private RpcFaultException Unauthenticated(RpcCallContext context, string reason)
+    private RpcFaultException Unauthenticated(MethodRule rule, RpcCallContext context, string? reason)
     {
-        audit.Unauthenticated(context, reason, Rule.Source);
-        return new RpcFaultException(RpcStatusCode.Unauthenticated, $"The caller isn't authenticated. {Rule.Advice}");
+        audit.Unauthenticated(context, reason ?? authentication.ExplainAnonymous(context), rule.Source);
+        return new RpcFaultException(RpcStatusCode.Unauthenticated, $"The caller isn't authenticated. {rule.Advice}");
     }
 
-    private static bool IsAuthenticated(ClaimsPrincipal user) => user.Identities.Any(static i => i.IsAuthenticated);
-
-    private static string ExplainAnonymous(RpcCallContext context) => context.RequestMetadataOrNull?["authorization"] is null
-        ? HasNoCertificate
-        : "The client has a token but no certificate, and this server doesn't accept tokens. Call AddJwtBearer().";
+    private RpcFaultException Denied(MethodRule rule, RpcCallContext context, string reason)
+    {
+        audit.Denied(context, reason, rule.Source);
+        return new RpcFaultException(RpcStatusCode.PermissionDenied, $"The caller isn't allowed to make this call. {rule.Advice}");
+    }
 
     private static string Explain(AuthorizationFailure? failure)
     {

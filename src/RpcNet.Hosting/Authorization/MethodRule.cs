@@ -5,16 +5,28 @@ namespace RpcNet.Hosting.Authorization;
 
 /// <summary>What the callers of a method need.</summary>
 /// <param name="Source">The attribute or setting that says so, for the log.</param>
-/// <param name="AllowsAnonymous">Without a policy: whether everyone can call the method. Otherwise, authenticated callers can.</param>
-/// <param name="Policy">The policy that callers must meet; null without one.</param>
-internal sealed record MethodRule(string Source, bool AllowsAnonymous, AuthorizationPolicy? Policy = null)
+/// <param name="NeedsUser">Whether callers without an identity are refused in any case.</param>
+/// <param name="Policies">Callers must meet each. They aren't combined, because a combined policy accepts the schemes of any of its parts.</param>
+internal sealed record MethodRule(string Source, bool NeedsUser, params AuthorizationPolicy[] Policies)
 {
-    /// <summary>Whether callers without an identity are refused in any case.</summary>
-    public bool NeedsUser { get; } = Policy?.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement) ?? !AllowsAnonymous;
+    /// <summary>Why nobody may call the method; null if the rule is known.</summary>
+    public string? Problem { get; private init; }
 
-    /// <summary>Who is admitted even if the policy refuses them; null for nobody.</summary>
+    /// <summary>Who is admitted even if the policies refuse them; null for nobody.</summary>
     public ControlRequirement? Exempt { get; init; }
+
+    /// <summary>Whether only RpcNet's own code sees the caller, so that the application's claims transformation doesn't run.</summary>
+    public bool IsInternal { get; init; }
 
     /// <summary>What refused callers are told. The application's rules are nobody's business, so they only learn that the log has the reason.</summary>
     public string Advice { get; init; } = "See the server's log for the reason.";
+
+    public static MethodRule From(string source, AuthorizationPolicy policy) =>
+        new(source, policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy);
+
+    public static MethodRule Unknown(string problem) => new("methods with unknown attributes are refused", NeedsUser: false) { Problem = problem };
+
+    /// <summary>Admits only the callers that both rules admit.</summary>
+    public MethodRule And(MethodRule other) =>
+        new($"{Source} and {other.Source}", NeedsUser || other.NeedsUser, [.. Policies.Union(other.Policies)]) { Problem = Problem ?? other.Problem };
 }

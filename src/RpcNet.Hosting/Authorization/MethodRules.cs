@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.AspNetCore.Authorization;
 using RpcNet.Hosting.Configuration;
 
@@ -21,73 +20,63 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
 
     private string Section => $"{settings.Section}:Authorization";
 
-    /// <summary>Creates the rule of a method.</summary>
+    /// <summary>Creates the rule of a method. Each key of the configuration adds to it, unless it says Anonymous.</summary>
     /// <param name="method">The method's full name.</param>
-    /// <param name="code">The code behind the method, with its attributes.</param>
+    /// <param name="attributes">The attributes of the application's method; null for one of RpcNet's own.</param>
     /// <exception cref="RpcNetStartupException">The rule names a policy that doesn't exist.</exception>
-    public async Task<MethodRule> CreateAsync(string method, IReadOnlyList<MemberInfo> code)
+    public async Task<MethodRule> CreateAsync(string method, List<PlacedAttribute>? attributes)
     {
-        var fromCode = await ReadAttributesAsync(code).ConfigureAwait(false);
-        if (MethodPatterns.Find(_options.Methods.Keys, method) is not { } pattern)
+        var isBuiltIn = attributes is null;
+        var fromCode = await ReadAttributesAsync(attributes ?? []).ConfigureAwait(false);
+        if (fromCode is null && MethodPatterns.IsControl(method))
         {
-            return fromCode ?? await CreateDefaultAsync(method).ConfigureAwait(false);
+            // Keys that name these services say who else may use them. Operators and members don't lose the control.
+            return MethodPatterns.Find(_options.Methods.Keys, method, isBuiltIn: true) is [.., var longest]
+                ? await ReadConfiguredAsync(longest).ConfigureAwait(false) with { NeedsUser = !IsAnonymous(longest), Exempt = CreateControlRequirement(method) }
+                : CreateControlRule(method) with { IsInternal = true };
         }
 
-        var configured = await ReadConfiguredAsync(pattern).ConfigureAwait(false);
-        if (MethodPatterns.IsControl(method))
+        var rule = fromCode ?? await CreateDefaultAsync(method, isBuiltIn).ConfigureAwait(false);
+        foreach (var pattern in MethodPatterns.Find(_options.Methods.Keys, method, isBuiltIn))
         {
-            // It's for other callers. Operators and members don't lose the control.
-            return configured with { Exempt = CreateControlRequirement(method) };
+            var configured = await ReadConfiguredAsync(pattern).ConfigureAwait(false);
+            rule = IsAnonymous(pattern) ? fromCode ?? configured : rule.And(configured);
         }
 
-        return fromCode?.Policy is null ? configured
-            : configured.AllowsAnonymous ? fromCode
-            : new MethodRule(
-                $"{fromCode.Source} and {configured.Source}",
-                AllowsAnonymous: false,
-                AuthorizationPolicy.Combine(fromCode.Policy, configured.Policy ?? new AuthorizationPolicyBuilder().RequireAuthenticatedUser().Build()));
+        return rule with { IsInternal = isBuiltIn && rule.Policies is [] };
     }
 
-    private async Task<MethodRule> CreateDefaultAsync(string method)
-    {
-        if (!MethodPatterns.IsBuiltIn(method) && await policies.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback)
-        {
-            return new MethodRule("the FallbackPolicy", AllowsAnonymous: false, fallback);
-        }
+    private bool IsAnonymous(string pattern) => _options.Methods[pattern].Equals(MethodPatterns.Anonymous, StringComparison.OrdinalIgnoreCase);
 
-        if (CreateControlRule(method) is { } control)
+    private async Task<MethodRule> CreateDefaultAsync(string method, bool isBuiltIn)
+    {
+        if (!isBuiltIn && await policies.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback)
         {
-            return control;
+            return MethodRule.From("the FallbackPolicy", fallback);
         }
 
         var allowsAnonymous = _options.AllowAnonymous ?? isDevelopment;
-        return new MethodRule(
-            $"{Section}:AllowAnonymous = {(allowsAnonymous ? "true" : "false")}",
-            allowsAnonymous
-                || method.StartsWith(Health, StringComparison.Ordinal)
-                || (settings.Options.Certificates.Cluster.AllowAnonymous && method.StartsWith(Load, StringComparison.Ordinal)));
+        var isOpen = allowsAnonymous
+            || method.StartsWith(Health, StringComparison.Ordinal)
+            || (settings.Options.Certificates.Cluster.AllowAnonymous && method.StartsWith(Load, StringComparison.Ordinal));
+        return new MethodRule($"{Section}:AllowAnonymous = {(allowsAnonymous ? "true" : "false")}", NeedsUser: !isOpen);
     }
 
     /// <summary>
     /// Creates the rule of a method that shows or controls the cluster, in every environment. AllowAnonymous doesn't open it: that setting is about
     /// the application's services.
     /// </summary>
-    private MethodRule? CreateControlRule(string method)
+    private MethodRule CreateControlRule(string method)
     {
-        if (!MethodPatterns.IsControl(method))
-        {
-            return null;
-        }
-
         var requirement = CreateControlRequirement(method);
         var policy = new AuthorizationPolicyBuilder().AddRequirements(requirement).Build();
         return requirement.AdmitsOperators
-            ? new MethodRule($"the default for {MethodPatterns.Admin}*", AllowsAnonymous: false, policy)
+            ? new MethodRule($"the default for {MethodPatterns.Admin}*", NeedsUser: false, policy)
             {
                 Advice = $"It needs the certificate of an operator (rpcnet certs issue NAME --operator) or of a member. For other callers, set {Section}:Methods:{MethodPatterns.Admin}* on "
                     + "the members.",
             }
-            : new MethodRule($"the default for {MethodPatterns.Member}*", AllowsAnonymous: false, policy) { Advice = "Only members can make it." };
+            : new MethodRule($"the default for {MethodPatterns.Member}*", NeedsUser: false, policy) { Advice = "Only members can make it." };
     }
 
     private ControlRequirement CreateControlRequirement(string method) =>
@@ -97,49 +86,44 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
     {
         var value = _options.Methods[pattern];
         var source = $"{Section}:Methods:{pattern} = {value}";
-        if (value.Equals(MethodPatterns.Anonymous, StringComparison.OrdinalIgnoreCase)
-            || value.Equals(MethodPatterns.Authenticated, StringComparison.OrdinalIgnoreCase))
+        if (IsAnonymous(pattern) || value.Equals(MethodPatterns.Authenticated, StringComparison.OrdinalIgnoreCase))
         {
-            return new MethodRule(source, value.Equals(MethodPatterns.Anonymous, StringComparison.OrdinalIgnoreCase));
+            return new MethodRule(source, NeedsUser: !IsAnonymous(pattern));
         }
 
         return await policies.GetPolicyAsync(value).ConfigureAwait(false) is { } policy
-            ? new MethodRule(source, AllowsAnonymous: false, policy)
+            ? MethodRule.From(source, policy)
             : throw new RpcNetStartupException(
                 $"{Section}:Methods:{pattern} = '{value}': must be {MethodPatterns.Authenticated}, {MethodPatterns.Anonymous}, or the name of a policy that the "
                 + "application adds with AddAuthorizationCore(o => o.AddPolicy(…)).");
     }
 
     /// <summary>Combines the attributes as ASP.NET Core does: several [Authorize] apply together, and [AllowAnonymous] cancels them.</summary>
-    private async Task<MethodRule?> ReadAttributesAsync(IReadOnlyList<MemberInfo> code)
+    /// <exception cref="RpcNetStartupException">An attribute names a policy that doesn't exist.</exception>
+    public async Task<MethodRule?> ReadAttributesAsync(List<PlacedAttribute> attributes)
     {
-        var attributes = code.SelectMany(static m => m.GetCustomAttributes(inherit: true), static (member, attribute) => (Member: NameOf(member), Attribute: attribute)).ToList();
-        if (attributes.FirstOrDefault(static a => a.Attribute is IAllowAnonymous) is { Attribute: not null } open)
-        {
-            return new MethodRule($"[AllowAnonymous] on {open.Member}", AllowsAnonymous: true);
-        }
-
-        var rules = attributes.Where(static a => a.Attribute is IAuthorizeData or IAuthorizationRequirementData).ToList();
-        if (rules.Count == 0)
+        if (attributes.Count == 0)
         {
             return null;
         }
 
-        var source = $"[Authorize] on {string.Join(" and ", rules.Select(static r => r.Member).Distinct())}";
-        var requirements = rules.Select(static r => r.Attribute).OfType<IAuthorizationRequirementData>().SelectMany(static d => d.GetRequirements()).ToArray();
+        if (attributes.Find(static a => a.Opens) is { Opens: true } open)
+        {
+            return new MethodRule($"[AllowAnonymous] on {open.Place}", NeedsUser: false);
+        }
+
+        var source = $"[Authorize] on {string.Join(" and ", attributes.Select(static a => a.Place).Distinct())}";
+        var requirements = attributes.Select(static a => a.Attribute).OfType<IAuthorizationRequirementData>().SelectMany(static d => d.GetRequirements()).ToArray();
         try
         {
-            var policy = await AuthorizationPolicy.CombineAsync(
-                policies,
-                rules.Select(static r => r.Attribute).OfType<IAuthorizeData>(),
-                requirements.Length == 0 ? [] : [new AuthorizationPolicyBuilder().AddRequirements(requirements).Build()]).ConfigureAwait(false);
-            return new MethodRule(source, AllowsAnonymous: false, policy);
+            // Without IAuthorizeData, this is the fallback policy.
+            var policy = await AuthorizationPolicy.CombineAsync(policies, attributes.Select(static a => a.Attribute).OfType<IAuthorizeData>()).ConfigureAwait(false);
+            var builder = (policy is null ? new AuthorizationPolicyBuilder() : new AuthorizationPolicyBuilder(policy)).AddRequirements(requirements);
+            return builder.Requirements.Count == 0 ? new MethodRule(source, NeedsUser: true) : MethodRule.From(source, builder.Build());
         }
         catch (InvalidOperationException e)
         {
             throw new RpcNetStartupException($"{source}: {e.Message} Add the policy with AddAuthorizationCore(o => o.AddPolicy(…)).", e);
         }
     }
-
-    private static string NameOf(MemberInfo member) => member is not Type && member.DeclaringType is { } type ? $"{type.Name}.{member.Name}" : member.Name;
 }

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Server;
+using RpcNet.Server.Internal;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Authorization;
@@ -8,16 +10,25 @@ namespace RpcNet.Hosting.Authorization;
 /// <summary>Who may call the methods of one server.</summary>
 internal sealed class ServerAuthorization(ServerRegistration registration, IServiceProvider services)
 {
-    private readonly IReadOnlyList<IRpcAuthenticator> _authenticators = [.. services.GetServices<IRpcAuthenticator>()];
+    private readonly CallAuthentication _authentication = new(
+        [.. services.GetServices<IRpcAuthenticator>()],
+        services.GetRequiredService<RpcNetSettings>().Options.Authorization,
+        services.GetRequiredService<AuthorizationAudit>(),
+        services.GetRequiredService<TimeProvider>());
+
+    private readonly ClaimsTransformation _transformation = new(services);
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();
     private readonly List<MethodAuthorization> _methods = [];
+    private readonly Dictionary<RpcMethod, ObjectAuthorization> _objects = [];
 
-    /// <summary>Returns what runs before each call of a method.</summary>
-    public Func<RpcCallContext, ValueTask> Add(RpcMethod method)
+    private MethodRules Rules => field ??= new MethodRules(
+        services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
+
+    /// <summary>Protects the methods of a server that isn't created yet, and returns its <see cref="RpcServerOptions.Authorize"/>.</summary>
+    public Func<RpcMethod, Func<RpcCallContext, ValueTask>?> Protect(RpcServiceMap map)
     {
-        var authorization = new MethodAuthorization(method, _authenticators, _policies, services.GetRequiredService<AuthorizationAudit>());
-        _methods.Add(authorization);
-        return authorization.AuthorizeAsync;
+        var checks = map.Methods.ToDictionary(static m => m.Descriptor, Protect);
+        return method => checks[method];
     }
 
     /// <summary>Reads the rules of all methods. The server then listens.</summary>
@@ -26,14 +37,16 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     public async Task PrepareAsync(PeerCertificateValidator? clients)
     {
         var settings = services.GetRequiredService<RpcNetSettings>();
-        var rules = new MethodRules(settings, services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
-        var problems = new List<string>();
+        var container = services.GetService<IServiceProviderIsService>();
+        var problems = registration.Members.Values.OfType<ServedObject>()
+            .Where(s => s.Declared.IsAbstract && container?.IsService(s.Declared) == false)
+            .Select(static s => $"{s.Declared} isn't registered in the container. Register a class for it, or name the class in AddService.")
+            .ToList();
         foreach (var method in _methods)
         {
             try
             {
-                method.Rule = await rules
-                    .CreateAsync(method.Method.FullName, registration.Members.GetValueOrDefault(method.Method.FullName) ?? []).ConfigureAwait(false);
+                method.Rule = await CreateRuleAsync(method.Method).ConfigureAwait(false);
             }
             catch (RpcNetStartupException e)
             {
@@ -41,7 +54,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             }
         }
 
-        if (clients is null && _authenticators.Count == 0
+        if (clients is null && !_authentication.AcceptsTokens
             && _methods.Find(static m => m.Rule.NeedsUser && !MethodPatterns.IsBuiltIn(m.Method.FullName)) is { } closed)
         {
             problems.Add(
@@ -54,5 +67,38 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         {
             throw new RpcNetStartupException([.. problems.Distinct()]);
         }
+    }
+
+    private Func<RpcCallContext, ValueTask> Protect(ServerMethod method)
+    {
+        var authorization = new MethodAuthorization(method.Descriptor, _authentication, _transformation, _policies, services.GetRequiredService<AuthorizationAudit>());
+        _methods.Add(authorization);
+        if (registration.Members.GetValueOrDefault(method.Descriptor.FullName) is not ServedObject served)
+        {
+            return authorization.AuthorizeAsync;
+        }
+
+        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, attributes => Rules.ReadAttributesAsync(attributes));
+        return objects.Protect(method, hasFilters: registration.Filters.Count > 0);
+    }
+
+    private async Task<MethodRule> CreateRuleAsync(RpcMethod method)
+    {
+        List<PlacedAttribute>? attributes;
+        try
+        {
+            attributes = registration.Members.GetValueOrDefault(method.FullName) switch
+            {
+                ServedDelegate served => MethodAttributes.Read(served.Handler),
+                ServedObject => _objects[method].ReadKnownAttributes(),
+                _ => BuiltInServices.Contains(method) ? null : throw new InvalidOperationException($"The code behind {method} isn't known."),
+            };
+        }
+        catch (InvalidOperationException e)
+        {
+            return MethodRule.Unknown(e.Message);
+        }
+
+        return await Rules.CreateAsync(method.FullName, attributes).ConfigureAwait(false);
     }
 }

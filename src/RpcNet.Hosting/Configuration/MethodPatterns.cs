@@ -24,10 +24,13 @@ internal static class MethodPatterns
 
     public static bool IsBuiltIn(string methodOrPattern) => methodOrPattern.StartsWith(BuiltIn, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Returns the longest pattern that matches; null without one.</summary>
-    public static string? Find(IEnumerable<string> patterns, string method) => patterns
-        .Where(p => Matches(p, method) && IsBuiltIn(p) == IsBuiltIn(method) && IsControl(p) == IsControl(method))
-        .MaxBy(static p => p.EndsWith('*') ? p.Length - 1 : int.MaxValue);
+    /// <summary>Returns the patterns that apply to a method of RpcNet or of the application, the longest last.</summary>
+    public static List<string> Find(IEnumerable<string> patterns, string method, bool isBuiltIn) =>
+    [
+        .. patterns
+            .Where(p => Matches(p, method) && (!isBuiltIn || (IsBuiltIn(p) && IsControl(p) == IsControl(method))))
+            .OrderBy(static p => p.EndsWith('*') ? p.Length - 1 : int.MaxValue),
+    ];
 
     public static bool Matches(string pattern, string method) => pattern.EndsWith('*')
         ? method.StartsWith(pattern[..^1], StringComparison.OrdinalIgnoreCase)

@@ -8,7 +8,7 @@ namespace RpcNet.Hosting;
 public sealed class RpcNetAuthorizationOptions
 {
     /// <summary>
-    /// Whether callers need neither a client certificate nor a token for methods without a rule of their own. Set it to true where only
+    /// Whether callers need neither a client certificate nor a token for methods without an attribute. Set it to true where only
     /// trusted processes can reach the port, or until all clients have an identity. Set it to false to develop with the rules of production.
     /// </summary>
     /// <value>Default null: true in the environment Development, otherwise false.</value>
@@ -16,9 +16,17 @@ public sealed class RpcNetAuthorizationOptions
 
     /// <summary>
     /// Who may call a method. The key is a method such as "orders.v1.Orders/Delete", or the beginning of several with an asterisk, such as
-    /// "orders.v1.Orders/*"; the longest match applies. The value is the name of a policy, "Authenticated", or "Anonymous". Use it for rules that
-    /// differ between installations of the same program.
+    /// "orders.v1.Orders/*". The value is the name of a policy, "Authenticated", or "Anonymous". All keys that match apply, in addition to what the
+    /// method needs without them. "Anonymous" cancels the shorter keys and the default, but not [Authorize]. Use it for rules that differ between
+    /// installations of the same program.
     /// </summary>
     /// <value>Default: none. RpcNet's own services need keys that begin with "rpcnet.".</value>
     public IDictionary<string, string> Methods { get; set; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Whether a running call ends with Unauthenticated when its token expires. Otherwise, the token is checked only when the call starts. Set
+    /// it to true if users must not keep a stream for longer than their token.
+    /// </summary>
+    /// <value>Default false.</value>
+    public bool CloseOnAuthenticationExpiration { get; set; }
 }

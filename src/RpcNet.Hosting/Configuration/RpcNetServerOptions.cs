@@ -21,8 +21,8 @@ public sealed class RpcNetServerOptions
     [AllowedRange(1024, 1_073_741_824)]
     public int MaxMessageBytes { get; set; } = 4 * 1024 * 1024;
 
-    /// <summary>The most bytes of metadata with a call. Raise it when callers send large tokens.</summary>
-    /// <value>1,024 … 61,440; default 8,192.</value>
+    /// <summary>The most bytes of metadata with a call. Raise it when callers send large values.</summary>
+    /// <value>1,024 … 61,440; default 8,192, or 40,960 in a process that accepts tokens.</value>
     [AllowedRange(1024, 61_440)]
     public int MaxMetadataBytes { get; set; } = 8 * 1024;
 

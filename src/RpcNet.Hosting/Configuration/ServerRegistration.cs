@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using RpcNet.Server;
 
@@ -30,12 +29,12 @@ internal sealed class ServerRegistration(string? name)
     public List<IRpcSerializer> Serializers { get; } = [Serialization.MessagePackRpcSerializer.Default];
 
     /// <summary>The code behind the application's methods, by their full names. Its attributes say who may call them.</summary>
-    public Dictionary<string, IReadOnlyList<MemberInfo>> Members { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, ServedCode> Members { get; } = new(StringComparer.Ordinal);
 
-    public void AddService(Action<RpcServiceMap> add, IEnumerable<KeyValuePair<string, IReadOnlyList<MemberInfo>>> members)
+    public void AddService(Action<RpcServiceMap> add, IEnumerable<string> methods, ServedCode code)
     {
         HasServices = true;
-        foreach (var (method, code) in members)
+        foreach (var method in methods)
         {
             Members[method] = code;
         }

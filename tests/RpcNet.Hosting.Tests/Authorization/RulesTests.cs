@@ -61,7 +61,7 @@ public sealed class RulesTests
     }
 
     [Fact(Timeout = 60_000)]
-    public async Task Configuration_TheLongestKeyApplies_AndCannotWeakenAttributes()
+    public async Task Configuration_AddsToTheCode_AndCannotWeakenAttributes()
     {
         await using var host = await StartAsync(
             (Methods + "*", "Authenticated"),

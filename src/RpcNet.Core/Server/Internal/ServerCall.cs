@@ -49,6 +49,15 @@ internal abstract partial class ServerCall(bool isInLane)
     /// <summary>The caller, once somebody has asked for it.</summary>
     public ClaimsPrincipal? User { get; set; }
 
+    /// <summary>What the host's authentication has found out, for its later checks.</summary>
+    public object? Caller { get; set; }
+
+    /// <summary>The object that handles the call, if the host's authorization had to see it first.</summary>
+    public object? Service { get; set; }
+
+    /// <summary>Null unless the call ends with the caller's credentials.</summary>
+    protected CallExpiration? Expiration { get; private set; }
+
     protected IRpcSerializer Serializer { get; private set; } = null!;
 
     protected ServerCallContext? Context { get; private set; }
@@ -90,6 +99,9 @@ internal abstract partial class ServerCall(bool isInLane)
         Progress = CallProgress.Admitting;
         return true;
     }
+
+    /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
+    public void ExpireAt(DateTimeOffset time) => Expiration = new CallExpiration(this, time);
 
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
     protected void Refuse(RpcFaultException refusal)
@@ -213,6 +225,7 @@ internal abstract partial class ServerCall(bool isInLane)
             }
             finally
             {
+                Expiration?.Dispose();
                 if (_scope is { } scope)
                 {
                     _scope = null;
@@ -220,12 +233,12 @@ internal abstract partial class ServerCall(bool isInLane)
                 }
             }
 
-            return DeadlineFault();
+            return DeadlineFault() ?? ExpirationFault();
         }
         catch (Exception e)
         {
             var fault = ToFault(e);
-            return DeadlineFault() ?? fault;
+            return DeadlineFault() ?? ExpirationFault() ?? fault;
         }
     }
 
@@ -242,6 +255,8 @@ internal abstract partial class ServerCall(bool isInLane)
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private RpcFaultException? DeadlineFault() =>
         CancellationToken.IsCancellationRequested && IsLate ? Faults.DeadlineExceeded(Method.Descriptor) : null;
+
+    private RpcFaultException? ExpirationFault() => Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
 
     /// <summary>The fault that the client gets for an exception. The log gets the rest.</summary>
     private RpcFaultException ToFault(Exception e)
@@ -328,6 +343,9 @@ internal abstract partial class ServerCall(bool isInLane)
         Context = null;
         ResponseState = ServerResponseState.Missing;
         User = null;
+        Caller = null;
+        Service = null;
+        Expiration = null;
         Method = null!;
         Deadline = long.MaxValue;
         _extension = default;
@@ -346,6 +364,9 @@ internal abstract partial class ServerCall(bool isInLane)
                 RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {Method.Descriptor.FullName} can't be read"), innerException: e);
         }
     }
+
+    /// <summary>Cancels the handler's token on the thread pool.</summary>
+    public abstract void RequestCancel();
 
     /// <summary>The messages that the client streams.</summary>
     public abstract IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller);

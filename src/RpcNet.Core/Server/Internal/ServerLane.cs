@@ -126,7 +126,7 @@ internal sealed class ServerLane : IAsyncDisposable
                 OnRequest(frame);
                 break;
             case FrameType.Cancel:
-                OnCancel(frame.Header.CallId);
+                Cancel(frame.Header.CallId);
                 break;
             case FrameType.DefineMethod:
                 OnDefineMethod(frame);
@@ -204,7 +204,7 @@ internal sealed class ServerLane : IAsyncDisposable
         Connection.Dispatch.Enqueue(call);
     }
 
-    private void OnCancel(uint callId)
+    public void Cancel(uint callId)
     {
         lock (_gate)
         {

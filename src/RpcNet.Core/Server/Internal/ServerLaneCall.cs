@@ -84,6 +84,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     public void QueueCancel() =>
         ThreadPool.UnsafeQueueUserWorkItem(static call => call.Connection.RunCancellation(call._cancellation), this, preferLocal: false);
 
+    public override void RequestCancel() => _lane.Cancel(_callId);
+
     public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => throw NeedsStream();
 
     public override Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>

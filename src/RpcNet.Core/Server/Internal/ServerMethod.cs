@@ -24,8 +24,19 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Null if nothing is validated.</summary>
     public MethodValidator? Validator { get; set; }
 
+    /// <summary>Wraps the handler, inside of the filters and the validation.</summary>
+    public Func<RpcFilterDelegate, RpcFilterDelegate>? AroundHandler { get; set; }
+
+    /// <summary>Wraps the filters. It returns before a response that a filter has set is sent.</summary>
+    public Func<RpcFilterDelegate, RpcFilterDelegate>? AroundFilters { get; set; }
+
     /// <remarks>Validation comes after the filters, which may refuse the caller or replace the request.</remarks>
-    public void Compose(FilterPipelines pipelines) => Pipeline = Compose(pipelines.Compose(Validator?.Guard(EnterHandlerAsync) ?? EnterHandlerAsync));
+    public void Compose(FilterPipelines pipelines)
+    {
+        var handler = AroundHandler?.Invoke(EnterHandlerAsync) ?? EnterHandlerAsync;
+        var filters = pipelines.Compose(Validator?.Guard(handler) ?? handler);
+        Pipeline = Compose(AroundFilters?.Invoke(filters) ?? filters);
+    }
 
     /// <summary>Describes the method with its messages.</summary>
     public abstract void Describe(DescriptionBuilder builder);

@@ -21,7 +21,7 @@ internal sealed class ServerStreamCall : ServerCall
     {
         _stream = stream;
         _reader = reader;
-        _writer = new StreamFrameWriter(stream, connection.Compression, () => IsLate ? RpcErrorCode.DeadlineExceeded : RpcErrorCode.Cancelled);
+        _writer = new StreamFrameWriter(stream, connection.Compression, GetAbortCode);
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(connection.CallsEnded);
         Connection = connection;
     }
@@ -94,7 +94,9 @@ internal sealed class ServerStreamCall : ServerCall
         }
     }
 
-    public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => ReadItemsAsync(marshaller, Method.Descriptor);
+    public override void RequestCancel() => ThreadPool.UnsafeQueueUserWorkItem(static call => call.Cancel(), this, preferLocal: false);
+
+    public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => UntilExpired(ReadItemsAsync(marshaller, Method.Descriptor));
 
     private async IAsyncEnumerable<T> ReadItemsAsync<T>(
         RpcMarshaller<T> marshaller, RpcMethod method, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -138,7 +140,7 @@ internal sealed class ServerStreamCall : ServerCall
         try
         {
             await _writer.WriteItemsAsync(
-                items, marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
+                UntilExpired(items), marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
                 beforeFirstItem: () => WriteHeaders(context)).ConfigureAwait(false);
         }
         catch (TransportException e) when (e.Error != TransportError.Internal)
@@ -263,6 +265,11 @@ internal sealed class ServerStreamCall : ServerCall
             Scratch.Return(buffer);
         }
     }
+
+    private IAsyncEnumerable<T> UntilExpired<T>(IAsyncEnumerable<T> items) => Expiration?.Guard(items) ?? items;
+
+    private long GetAbortCode() =>
+        IsLate ? RpcErrorCode.DeadlineExceeded : Expiration is { HasExpired: true } ? RpcErrorCode.Unauthorized : RpcErrorCode.Cancelled;
 
     private void OnDeadline()
     {

@@ -446,6 +446,7 @@ internal sealed class StreamCall : IAsyncDisposable
         {
             RpcErrorCode.Cancelled => RpcStatusCode.Cancelled,
             RpcErrorCode.DeadlineExceeded => RpcStatusCode.DeadlineExceeded,
+            RpcErrorCode.Unauthorized => RpcStatusCode.Unauthenticated,
             RpcErrorCode.LimitExceeded => RpcStatusCode.ResourceExhausted,
             RpcErrorCode.ProtocolViolation or RpcErrorCode.InternalError => RpcStatusCode.Internal,
             _ => RpcStatusCode.Unavailable,

@@ -1,0 +1,57 @@
+using System.Security.Claims;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Hosting.Authorization;
+
+/// <summary>Finds out who makes a call, and for how long that holds.</summary>
+internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, RpcNetAuthorizationOptions options, AuthorizationAudit audit, TimeProvider time)
+{
+    public bool AcceptsTokens => authenticators.Length > 0;
+
+    /// <summary>Whether the caller may be someone else than its certificate says.</summary>
+    public bool MayHaveToken(RpcCallContext context) => AcceptsTokens && context.RequestMetadataOrNull is { Count: > 0 };
+
+    /// <summary>Sets the call's user.</summary>
+    public async ValueTask<Caller> AuthenticateAsync(ServerCallContext context)
+    {
+        string? failure = null;
+        foreach (var authenticator in MayHaveToken(context) ? authenticators : [])
+        {
+            var result = await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
+            if (result.User is not { } user)
+            {
+                failure ??= result.Failure;
+                continue;
+            }
+
+            if (options.CloseOnAuthenticationExpiration && result.Expires is { } expires)
+            {
+                if (expires <= time.GetUtcNow())
+                {
+                    failure ??= $"The credentials expired at {expires:u}.";
+                    continue;
+                }
+
+                context.Call.ExpireAt(expires);
+            }
+
+            context.User = user;
+            audit.TokenAccepted(context);
+            return new Caller(user, result.Scheme);
+        }
+
+        if (failure is not null)
+        {
+            // The certificate may be that of a gateway, which must not lend its rights to a user whose token has expired.
+            context.User = new ClaimsPrincipal(new ClaimsIdentity());
+        }
+
+        return new Caller(context.User, Failure: failure);
+    }
+
+    /// <summary>Why a caller without invalid credentials has no identity.</summary>
+    public string ExplainAnonymous(RpcCallContext context) =>
+        context.PeerCertificate is not null ? "The caller has no authenticated identity."
+        : AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null ? "The client has no certificate."
+        : "The client has a token but no certificate, and this server doesn't accept tokens. Call AddJwtBearer().";
+}

@@ -1,0 +1,90 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Authorization;
+
+namespace RpcNet.Hosting.Authorization;
+
+/// <summary>An attribute about authorization, and where it is.</summary>
+internal readonly record struct PlacedAttribute(MemberInfo Member, object Attribute)
+{
+    public bool Opens => Attribute is IAllowAnonymous;
+
+    public string Place => Member is not Type && Member.DeclaringType is { } type ? $"{type.Name}.{Member.Name}" : Member.Name;
+}
+
+/// <summary>Finds the attributes that say who may call a method. Where it's unclear whether one is meant for the method, it can only restrict it.</summary>
+internal static class MethodAttributes
+{
+    /// <summary>Returns the method of the interface; several if a hand-written contract has overloads.</summary>
+    /// <exception cref="InvalidOperationException">There's none, so the attributes are unknown.</exception>
+    public static List<MethodInfo> FindDeclarations(Type contract, RpcMethod method)
+    {
+        var named = GetMethods(contract).Where(m => ContractMethods.WireName(m) == method.Name).ToList();
+        return named.Exists(static m => m.IsAbstract) ? named.FindAll(static m => m.IsAbstract)
+            : named.Count > 0 ? named
+            : throw new InvalidOperationException(
+                $"{contract} has no method for {method}, so its [Authorize] attributes can't be read. Give the interface's method that name with [RpcMethod(Name = …)].");
+    }
+
+    /// <summary>Returns the attributes of a contract's method when an object of a given type handles it.</summary>
+    /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
+    public static List<PlacedAttribute> Read(Type contract, RpcMethod method, Type implementation)
+    {
+        var declarations = FindDeclarations(contract, method);
+        var own = declarations.SelectMany(d => new MemberInfo[] { contract, d.DeclaringType!, implementation, d, FindTarget(implementation, d) }).Distinct().ToList();
+
+        // Interfaces that inherit the method, and those that only carry attributes. The class's other contracts have their own rules.
+        var otherContracts = implementation.GetInterfaces().Where(i => !i.IsAssignableFrom(contract) && i.IsDefined(typeof(RpcServiceAttribute), inherit: false)).ToList();
+        var related = implementation.GetInterfaces()
+            .Where(i => i.IsAssignableFrom(contract) || !otherContracts.Exists(i.IsAssignableFrom))
+            .Where(i => declarations.Exists(d => d.DeclaringType!.IsAssignableFrom(i)) || !GetMethods(i).Any());
+        return [.. Read(own, canOpen: declarations.Count == 1), .. Read(related.Except(own), canOpen: false)];
+    }
+
+    /// <summary>Returns the attributes of a delegate's methods. A method group also has those of its class.</summary>
+    /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
+    public static List<PlacedAttribute> Read(Delegate handler)
+    {
+        if (!handler.HasSingleTarget)
+        {
+            return [.. handler.GetInvocationList().SelectMany(Read).Where(static a => !a.Opens)];
+        }
+
+        if (handler.Target is Delegate inner && handler.Method.Name == nameof(Action.Invoke))
+        {
+            return Read(inner);
+        }
+
+        var method = handler.Method;
+        var isLambda = method.Name.StartsWith('<');
+        var owner = isLambda ? null : method.IsStatic ? method.DeclaringType : handler.Target?.GetType();
+        return [.. Read([method], canOpen: true), .. Read(owner is null ? [] : [owner], canOpen: false)];
+    }
+
+    private static IEnumerable<PlacedAttribute> Read(IEnumerable<MemberInfo> members, bool canOpen) => members
+        .SelectMany(static m => m.GetCustomAttributes(inherit: true), static (member, attribute) => new PlacedAttribute(member, attribute))
+        .Where(a => a.Opens ? canOpen : a.Attribute is IAuthorizeData or IAuthorizationRequirementData);
+
+    private static IEnumerable<MethodInfo> GetMethods(Type contract) =>
+        contract.GetInterfaces().Prepend(contract).SelectMany(static i => i.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic));
+
+    private static MethodInfo FindTarget(Type implementation, MethodInfo declared)
+    {
+        if (implementation.IsInterface || !declared.IsVirtual)
+        {
+            return declared;
+        }
+
+        try
+        {
+            var map = implementation.GetInterfaceMap(declared.DeclaringType!);
+            return map.TargetMethods.ElementAtOrDefault(Array.IndexOf(map.InterfaceMethods, declared)) ?? throw CreateUnknownException(implementation, inner: null);
+        }
+        catch (Exception e) when (e is NotSupportedException or ArgumentException)
+        {
+            throw CreateUnknownException(implementation, e);
+        }
+    }
+
+    private static InvalidOperationException CreateUnknownException(Type type, Exception? inner) => new(
+        $"The [Authorize] attributes of {type} can't be read. In a trimmed application, put [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] on the class.", inner);
+}

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Hosting.Authorization;
+
+/// <summary>
+/// Applies the attributes that only the object of a call reveals: those of the class that a factory returns, and of the services that a
+/// decorator holds. They add to the method's rule. See docs/decisions/0034-authorization-fails-closed.md.
+/// </summary>
+internal sealed class ObjectAuthorization
+{
+    private readonly ConcurrentDictionary<Type, ClassRule> _classes = new();
+    private readonly ServedObject _served;
+    private readonly MethodAuthorization _method;
+    private readonly Func<List<PlacedAttribute>, Task<MethodRule?>> _createRule;
+    private readonly ServiceDescriptor? _descriptor;
+
+    /// <summary>The class that the registration names; null for a factory.</summary>
+    private readonly Type? _known;
+
+    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<List<PlacedAttribute>, Task<MethodRule?>> createRule)
+    {
+        (_served, _method, _createRule) = (served, method, createRule);
+        _descriptor = served.FindDescriptor();
+        _known = served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
+    }
+
+    /// <summary>Returns the attributes that are known without an object.</summary>
+    /// <exception cref="InvalidOperationException">They can't be read.</exception>
+    public List<PlacedAttribute> ReadKnownAttributes()
+    {
+        var declared = Read(_served.Declared);
+        if (_known is null || _known == _served.Declared)
+        {
+            return declared;
+        }
+
+        var known = Read(_known);
+        return [.. known, .. declared.Where(d => !d.Opens && !known.Exists(k => k.Member == d.Member))];
+    }
+
+    /// <summary>Adds the check to a method, and returns what runs before the arguments of its calls are read.</summary>
+    public Func<RpcCallContext, ValueTask> Protect(ServerMethod method, bool hasFilters)
+    {
+        if (_known is not null && FindInnerServices(_known).Length == 0)
+        {
+            // Another container than Microsoft's may not follow the descriptor.
+            method.AroundHandler = _served.Declared.IsSealed ? null : handler => context =>
+            {
+                var service = _served.Resolve(context);
+                if (service.GetType() != _known)
+                {
+                    return AdmitAndRunAsync(context, service, handler);
+                }
+
+                CallOf(context).Service = service;
+                return handler(context);
+            };
+            return _method.AuthorizeAsync;
+        }
+
+        if (!hasFilters || _descriptor?.Lifetime == ServiceLifetime.Singleton)
+        {
+            return async context =>
+            {
+                await _method.AuthorizeAsync(context).ConfigureAwait(false);
+                await AdmitAsync(context, _served.Resolve(context)).ConfigureAwait(false);
+            };
+        }
+
+        // Filters may prepare what the object is made from, such as a tenant.
+        method.AroundHandler = handler => context => AdmitAndRunAsync(context, _served.Resolve(context), handler);
+        method.AroundFilters = filters => async context =>
+        {
+            await filters(context).ConfigureAwait(false);
+            if (CallOf(context).Service is null)
+            {
+                // A filter has answered, perhaps from a cache.
+                await AdmitAsync(context, _served.Resolve(context)).ConfigureAwait(false);
+            }
+        };
+        return _method.AuthorizeAsync;
+    }
+
+    private static ServerCall CallOf(RpcCallContext context) => ((ServerCallContext)context).Call;
+
+    private async ValueTask AdmitAndRunAsync(RpcCallContext context, object service, RpcFilterDelegate handler)
+    {
+        await AdmitAsync(context, service).ConfigureAwait(false);
+        await handler(context).ConfigureAwait(false);
+    }
+
+    private async ValueTask AdmitAsync(RpcCallContext context, object service)
+    {
+        await CheckAsync(context, service, seen: null).ConfigureAwait(false);
+        CallOf(context).Service = service;
+    }
+
+    private async ValueTask CheckAsync(RpcCallContext context, object service, HashSet<object>? seen)
+    {
+        var type = service.GetType();
+        if (!_classes.TryGetValue(type, out var found))
+        {
+            _classes[type] = found = await CreateRuleAsync(type).ConfigureAwait(false);
+        }
+
+        if (found.Rule is { } rule)
+        {
+            await _method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
+        }
+
+        foreach (var field in found.InnerServices)
+        {
+            if (field.GetValue(service) is { } inner && _served.Contract.IsInstanceOfType(inner) && (seen ??= new(ReferenceEqualityComparer.Instance)).Add(inner))
+            {
+                await CheckAsync(context, inner, seen).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<ClassRule> CreateRuleAsync(Type type)
+    {
+        try
+        {
+            var attributes = Read(type);
+            if (attributes.Exists(static a => a.Opens))
+            {
+                return new ClassRule(Rule: null, []);
+            }
+
+            var known = ReadKnownAttributes();
+            var isApplied = !known.Exists(static k => k.Opens) && attributes.TrueForAll(a => known.Exists(k => k.Member == a.Member));
+            return new ClassRule(isApplied ? null : await _createRule(attributes).ConfigureAwait(false), FindInnerServices(type));
+        }
+        catch (Exception e) when (e is InvalidOperationException or RpcNetStartupException)
+        {
+            return new ClassRule(MethodRule.Unknown(e.Message), []);
+        }
+    }
+
+    private List<PlacedAttribute> Read(Type type) => MethodAttributes.Read(_served.Contract, _method.Method, type);
+
+    /// <summary>Returns the fields in which a decorator can hold another implementation of the contract.</summary>
+    private FieldInfo[] FindInnerServices(Type type)
+    {
+        var fields = new List<FieldInfo>();
+        for (var current = type; current is not null; current = current.BaseType)
+        {
+            fields.AddRange(current.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
+        }
+
+        // In other classes than proxies, a field of type object is usually a lock.
+        return [.. fields.Where(f => f.FieldType == typeof(object)
+            ? type.IsSubclassOf(typeof(DispatchProxy))
+            : f.FieldType.IsAssignableTo(_served.Contract) || f.FieldType.IsAssignableFrom(_served.Contract))];
+    }
+
+    private sealed record ClassRule(MethodRule? Rule, FieldInfo[] InnerServices);
+}

@@ -1,0 +1,16 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RpcNet.Hosting.Configuration;
+
+/// <summary>The application's code behind a method. Its attributes say who may call the method.</summary>
+internal abstract record ServedCode;
+
+/// <summary>A method without a contract.</summary>
+internal sealed record ServedDelegate(Delegate Handler) : ServedCode;
+
+/// <summary>The implementation of a contract.</summary>
+/// <param name="Contract">The interface.</param>
+/// <param name="Declared">The type that AddService names, or that of its instance.</param>
+/// <param name="FindDescriptor">Returns how the object is made, once the host is built; null if the service collection doesn't say.</param>
+/// <param name="Resolve">Returns the object for a call.</param>
+internal sealed record ServedObject(Type Contract, Type Declared, Func<ServiceDescriptor?> FindDescriptor, Func<RpcCallContext, object> Resolve) : ServedCode;
