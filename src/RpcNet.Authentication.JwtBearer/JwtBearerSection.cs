@@ -1,36 +1,48 @@
+using System.Globalization;
 using Microsoft.Extensions.Configuration;
-using Microsoft.IdentityModel.Tokens;
+using Microsoft.Extensions.Options;
 using RpcNet.Hosting;
 
 namespace RpcNet.Authentication.JwtBearer;
 
 /// <summary>Reads the configuration section that ASP.NET Core has for bearer tokens.</summary>
-internal static class JwtBearerSection
+internal sealed class JwtBearerSection(IConfiguration? configuration = null) : IConfigureOptions<RpcJwtBearerOptions>
 {
     public const string Path = "Authentication:Schemes:Bearer";
 
-    public static void Apply(IConfiguration section, RpcJwtBearerOptions options)
+    public void Configure(RpcJwtBearerOptions options)
     {
+        if (configuration?.GetSection(Path) is not { } section || !section.Exists())
+        {
+            return;
+        }
+
+        options.Authority = ReadText(section, "Authority") ?? options.Authority;
+        options.MetadataAddress = ReadText(section, "MetadataAddress") ?? options.MetadataAddress;
+        options.RequireHttpsMetadata = Read(section, "RequireHttpsMetadata", options.RequireHttpsMetadata);
+        options.MapInboundClaims = Read(section, "MapInboundClaims", options.MapInboundClaims);
+        options.BackchannelTimeout = Read(section, "BackchannelTimeout", options.BackchannelTimeout);
+        options.RefreshInterval = Read(section, "RefreshInterval", options.RefreshInterval);
+
         var parameters = options.TokenValidationParameters;
-        options.Authority = section[nameof(options.Authority)] ?? options.Authority;
-        options.RequireHttpsMetadata = !string.Equals(section[nameof(options.RequireHttpsMetadata)], "false", StringComparison.OrdinalIgnoreCase);
-        parameters.ValidAudiences = Read(section, "ValidAudience");
-        parameters.ValidIssuers = Read(section, "ValidIssuer");
-        parameters.IssuerSigningKeys = [.. section.GetSection("SigningKeys").GetChildren().Where(static k => k["Value"] is { Length: > 0 }).Select(ReadKey)];
+        parameters.ValidateAudience = Read(section, "ValidateAudience", parameters.ValidateAudience);
+        parameters.ValidAudience = ReadText(section, "ValidAudience") ?? parameters.ValidAudience;
+        parameters.ValidAudiences = ReadList(section, "ValidAudiences");
+        parameters.ValidateIssuer = Read(section, "ValidateIssuer", parameters.ValidateIssuer);
+        parameters.ValidIssuer = ReadText(section, "ValidIssuer") ?? parameters.ValidIssuer;
+        parameters.ValidIssuers = ReadList(section, "ValidIssuers");
+        parameters.ValidateIssuerSigningKey = true;
+        parameters.IssuerSigningKeys = new ConfiguredKeys(section.GetSection("SigningKeys"), parameters);
     }
 
-    private static List<string> Read(IConfiguration section, string name) =>
-        [.. section.GetSection($"{name}s").GetChildren().Select(static c => c.Value).Append(section[name]).OfType<string>().Where(static v => v.Length > 0)];
+    private static string? ReadText(IConfiguration section, string name) => section[name] is { Length: > 0 } text ? text : null;
 
-    private static SymmetricSecurityKey ReadKey(IConfigurationSection key)
-    {
-        try
-        {
-            return new SymmetricSecurityKey(Convert.FromBase64String(key["Value"]!)) { KeyId = key["Id"] };
-        }
-        catch (FormatException e)
-        {
-            throw new RpcNetStartupException($"{key.Path}:Value: must be a key in Base64.", e);
-        }
-    }
+    private static List<string> ReadList(IConfiguration section, string name) =>
+        [.. section.GetSection(name).GetChildren().Select(static c => c.Value).OfType<string>().Where(static v => v.Length > 0)];
+
+    private static T Read<T>(IConfiguration section, string name, T current)
+        where T : IParsable<T> =>
+        ReadText(section, name) is not { } text ? current
+        : T.TryParse(text, CultureInfo.InvariantCulture, out var value) ? value
+        : throw new RpcNetStartupException($"{Path}:{name}: must be {(current is bool ? "true or false" : "a duration \"hours:minutes:seconds\"")}.");
 }

@@ -4,9 +4,8 @@ namespace RpcNet.Authentication.JwtBearer;
 
 /// <summary>Which bearer tokens a server accepts.</summary>
 /// <remarks>
-/// The configuration section <c>Authentication:Schemes:Bearer</c> sets them as it does for ASP.NET Core: <c>Authority</c>, <c>ValidAudience</c>,
-/// <c>ValidAudiences</c>, <c>ValidIssuer</c>, <c>ValidIssuers</c>, <c>SigningKeys</c> and <c>RequireHttpsMetadata</c>. The tool
-/// <c>dotnet user-jwts</c> writes this section.
+/// The configuration section <c>Authentication:Schemes:Bearer</c> sets them as it does for ASP.NET Core. The tool <c>dotnet user-jwts</c> writes
+/// this section.
 /// </remarks>
 public sealed class RpcJwtBearerOptions
 {
@@ -15,6 +14,12 @@ public sealed class RpcJwtBearerOptions
     /// there and refreshed. Default null: <see cref="TokenValidationParameters"/> has both.
     /// </summary>
     public string? Authority { get; set; }
+
+    /// <summary>The address of the provider's discovery document. Default null: "/.well-known/openid-configuration" below <see cref="Authority"/>.</summary>
+    public string? MetadataAddress { get; set; }
+
+    /// <summary>Whether claims such as "sub" and "role" get the types of <see cref="System.Security.Claims.ClaimTypes"/>. Default true.</summary>
+    public bool MapInboundClaims { get; set; } = true;
 
     /// <summary>Whether the authority's address must begin with "https://". Default true; set it to false only to develop.</summary>
     public bool RequireHttpsMetadata { get; set; } = true;
@@ -27,4 +32,8 @@ public sealed class RpcJwtBearerOptions
     /// another service would be accepted.
     /// </summary>
     public TokenValidationParameters TokenValidationParameters { get; set; } = new() { AuthenticationType = "Bearer" };
+
+    internal TimeSpan BackchannelTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
+    internal TimeSpan RefreshInterval { get; set; } = BaseConfigurationManager.DefaultRefreshInterval;
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Reflection;
+using System.Runtime.Loader;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
@@ -101,6 +103,22 @@ public sealed class JwtBearerTests
         Assert.Equal("Authentication:Schemes:Bearer:Authority = 'http://login.test': must begin with \"https://\".", e.Message);
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task MetadataLimit_ThatIsSet_AppliesToTokens()
+    {
+        await using var host = await StartAsync(configure: null, [.. Settings, ("RpcNet:Server:MaxMetadataBytes", "8192")]);
+        var e = await Assert.ThrowsAsync<RpcFaultException>(() => WhoAsync(host, certificate: null, new string('a', 9000)));
+        Assert.Equal(RpcStatusCode.ResourceExhausted, e.Status);
+    }
+
+    /// <summary>A worker's container may scan all assemblies.</summary>
+    [Fact]
+    public void Package_WithoutAspNetCore_Loads()
+    {
+        var package = new WithoutAspNetCore().LoadFromAssemblyPath(typeof(RpcNetJwtBearerExtensions).Assembly.Location);
+        Assert.Contains(package.GetTypes(), static t => t.Name == "WebTokenValidator");
+    }
+
     private static Task<SecuredHost> StartAsync() => StartAsync(configure: null, Settings);
 
     private static Task<SecuredHost> StartAsync(Action<RpcNet.Authentication.JwtBearer.RpcJwtBearerOptions>? configure, params (string, string)[] settings) => SecuredHost.StartAsync(
@@ -128,6 +146,11 @@ public sealed class JwtBearerTests
             Claims = new Dictionary<string, object> { ["sub"] = "1", ["unique_name"] = "alice", ["role"] = "buyer" },
             SigningCredentials = isSigned ? new SigningCredentials(key ?? Key, key is RsaSecurityKey ? SecurityAlgorithms.RsaSha256 : SecurityAlgorithms.HmacSha256) : null,
         });
+
+    private sealed class WithoutAspNetCore : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName name) => name.Name!.StartsWith("Microsoft.AspNetCore.", StringComparison.Ordinal) ? throw new FileNotFoundException() : null;
+    }
 
     private sealed record TokenSource(string Value);
 
