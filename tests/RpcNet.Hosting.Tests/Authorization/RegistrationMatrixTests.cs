@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Client;
+using RpcNet.Hosting.Tests.Support;
 using RpcNet.Testing;
 using static RpcNet.Hosting.Tests.Authorization.Places;
 
@@ -193,6 +194,20 @@ public sealed class RegistrationMatrixTests
         Assert.Contains(host.Log.Entries, static e => e.Text.Contains("has no method for t/Alias", StringComparison.Ordinal));
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task Factory_RunsBeforeTheArgumentsAreRead_AndNotForStrangers()
+    {
+        var created = 0;
+        await using var host = await StartAsync(rpc => rpc.AddService<IGreeter, IGreeter>().Services.AddScoped<IGreeter>(_ =>
+        {
+            Interlocked.Increment(ref created);
+            return DispatchProxy.Create<IGreeter, GuardedProxy>();
+        }), "Production");
+        var withANumber = Describe("Greet", RpcContracts.Get<IGreeter>().ServiceName);
+        Assert.Equal("Unauthenticated PermissionDenied InvalidArgument", await CallAsync(host.Connect(name: null), [withANumber]));
+        Assert.Equal(2, created);
+    }
+
     [Fact]
     public async Task Interface_ThatTheContainerLacks_IsReportedAtStart()
     {
@@ -227,6 +242,9 @@ public sealed class RegistrationMatrixTests
             RpcStreamingMethod<RpcEmpty, int, int> m => channel.InvokeStreaming(m, default, One, caller, Token).FirstAsync(Token),
             _ => channel.InvokeStreaming((RpcStreamingMethod<RpcEmpty, RpcEmpty, int>)method, default, null, caller, Token).FirstAsync(Token),
         })))).Distinct()))));
+
+    [Authorize(Roles = "admin")]
+    public class GuardedProxy : Proxy;
 
     private interface IHandWritten
     {
