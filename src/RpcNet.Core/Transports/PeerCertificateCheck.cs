@@ -19,6 +19,16 @@ internal sealed class PeerCertificateCheck(
     /// <summary>Whether a handshake over TCP had an application protocol when the certificate was validated.</summary>
     public bool HasProtocol { get; private set; }
 
+    /// <summary>
+    /// Creates the policy of one handshake. .NET builds a chain before it calls <see cref="Accept"/>, and by default downloads issuers from the URLs in
+    /// the peer's certificate.
+    /// </summary>
+    public static X509ChainPolicy CreateChainPolicy() => new()
+    {
+        DisableCertificateDownloads = true,
+        RevocationMode = X509RevocationMode.NoCheck,
+    };
+
     public bool Accept(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         HasProtocol = sender is SslStream { IsServer: false, NegotiatedApplicationProtocol.Protocol.IsEmpty: false };
@@ -32,11 +42,16 @@ internal sealed class PeerCertificateCheck(
     }
 
     // The chain's extra store has the certificates that the peer sent, including its own. Windows may have added others.
+    // System.Net.Quic with SChannel leaves it empty. There they are attached to the certificate, and only the built chain shows them.
+    private static IEnumerable<X509Certificate2> FindSent(X509Chain chain) => chain.ChainPolicy.ExtraStore is { Count: > 0 } sent
+        ? sent
+        : chain.ChainElements.Select(static e => e.Certificate).Where(static c => c.Subject != c.Issuer);
+
     private string? Validate(PeerCertificateValidator check, X509Certificate2 leaf, X509Chain? chain)
     {
         IReadOnlyList<X509Certificate2> intermediates = chain is null
             ? []
-            : [.. chain.ChainPolicy.ExtraStore.Where(c => !c.RawDataMemory.Span.SequenceEqual(leaf.RawDataMemory.Span))];
+            : [.. FindSent(chain).Where(c => !c.RawDataMemory.Span.SequenceEqual(leaf.RawDataMemory.Span))];
         Intermediates = [.. intermediates.Select(static c => c.RawData)];
         return check(new PeerCertificateContext(leaf, intermediates, targetHost, remoteEndPoint));
     }

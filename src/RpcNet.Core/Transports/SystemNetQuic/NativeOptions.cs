@@ -28,6 +28,7 @@ internal static class NativeOptions
                 ApplicationProtocols = [.. options.ApplicationProtocols],
                 TargetHost = options.Tls.TargetHost ?? host,
                 RemoteCertificateValidationCallback = check.Accept,
+                CertificateChainPolicy = PeerCertificateCheck.CreateChainPolicy(),
                 ClientCertificateContext = options.Tls.SelectIdentity?.Invoke() is { } identity ? CertificateContexts.Of(identity) : null,
             },
         };
@@ -52,6 +53,7 @@ internal static class NativeOptions
             {
                 ApplicationProtocols = [.. options.ApplicationProtocols],
                 ServerCertificateContext = CertificateContexts.Of(identity),
+                CertificateChainPolicy = PeerCertificateCheck.CreateChainPolicy(),
 
                 // This only asks for a certificate. The callback decides whether the client needs one.
                 ClientCertificateRequired = mode != ClientCertificateMode.None,

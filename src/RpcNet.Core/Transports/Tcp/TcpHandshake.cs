@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Transports.Liveness;
@@ -51,7 +50,7 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
                     TargetHost = targetHost,
                     RemoteCertificateValidationCallback = check.Accept,
                     ClientCertificateContext = options.Tls.SelectIdentity?.Invoke() is { } identity ? CertificateContexts.Of(identity) : null,
-                    CertificateChainPolicy = CreateChainPolicy(),
+                    CertificateChainPolicy = PeerCertificateCheck.CreateChainPolicy(),
 
                     // A resumed session has no intermediate certificates, without which validators can't judge.
                     AllowTlsResume = false,
@@ -110,7 +109,7 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
         EnabledSslProtocols = SslProtocols.Tls13,
         ServerCertificateContext = CertificateContexts.Of(identity),
         AllowTlsResume = false,
-        CertificateChainPolicy = CreateChainPolicy(),
+        CertificateChainPolicy = PeerCertificateCheck.CreateChainPolicy(),
 
         // This only asks for a certificate. The check decides whether the client needs one.
         ClientCertificateRequired = options.Tls.ClientCertificates != ClientCertificateMode.None,
@@ -122,13 +121,6 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
             check.Accept(sender, certificate, chain, errors);
             return true;
         },
-    };
-
-    // SslStream builds a chain before it asks the check, which builds its own. A peer's certificate must not make it download anything.
-    private static X509ChainPolicy CreateChainPolicy() => new()
-    {
-        DisableCertificateDownloads = true,
-        RevocationMode = X509RevocationMode.NoCheck,
     };
 
     private static async Task RefuseAsync(Socket socket, SslStream tls, Failure failure)
