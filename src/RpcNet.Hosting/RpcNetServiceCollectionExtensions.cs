@@ -154,7 +154,10 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton(static p => new ServerAuthorization(p.GetRequiredService<RpcNetRegistration>().Server, p));
         services.AddSingleton(static p => CreateServer(p, p.GetRequiredService<RpcNetRegistration>().Server, p.GetRequiredService<ServerAuthorization>()));
         services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
-            p.GetRequiredService<RpcServer>(), p.GetRequiredService<AuthorizationAudit>(), p.GetRequiredService<IRpcCertificates>()));
+            p.GetRequiredService<RpcServer>(),
+            p.GetRequiredService<AuthorizationAudit>(),
+            p.GetRequiredService<IRpcCertificates>(),
+            p.GetRequiredService<TimeProvider>()));
         LifecycleRegistration.Add(services);
         return registration;
     }

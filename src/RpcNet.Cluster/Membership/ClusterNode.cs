@@ -229,6 +229,9 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         return _receiver.CloseAsync(isRefused);
     }
 
+    /// <summary>Closes gossip connections without an error, so that the next message needs a new handshake.</summary>
+    internal Task RenewConnectionsAsync(Func<ITransportConnection, bool> isOutdated) => _receiver.CloseAsync(isOutdated, errorCode: 0);
+
     /// <inheritdoc/>
     public ImmutableArray<ClusterMember> MembersWithTags(Func<ClusterMember, bool> filter)
     {

@@ -21,7 +21,7 @@ public sealed partial class RpcServer : IConnectionHandler
     // An idle connection takes about 48 KiB, so idle ones can use two thirds of the memory.
     private const int ConnectionBytes = 72 << 10;
 
-    private readonly ConcurrentDictionary<ServerConnection, byte> _connections = new();
+    private readonly ConcurrentDictionary<ITransportConnection, ServerConnection> _connections = new();
     private readonly ClientLimit _admission;
     private readonly LogLimiter _admissionLog;
     private readonly IRpcSerializer?[] _serializers = new IRpcSerializer?[256];
@@ -88,7 +88,7 @@ public sealed partial class RpcServer : IConnectionHandler
     public int Connections => _connections.Count;
 
     /// <summary>Memory in use by the queues of all lanes.</summary>
-    internal long LaneBufferBytes => _connections.Keys.Sum(static c => c.LaneBufferBytes);
+    internal long LaneBufferBytes => _connections.Values.Sum(static c => c.LaneBufferBytes);
 
     /// <summary>Told of each call that ends, except those to RpcNet's own services; null while nobody measures.</summary>
     internal ICallObserver? CallObserver
@@ -151,7 +151,7 @@ public sealed partial class RpcServer : IConnectionHandler
         }
 
         var serving = new ServerConnection(this, connection, _time, _logger);
-        _connections[serving] = 0;
+        _connections[connection] = serving;
         ConnectionMetrics.Server.Add(serving);
         try
         {
@@ -160,7 +160,7 @@ public sealed partial class RpcServer : IConnectionHandler
         finally
         {
             ConnectionMetrics.Server.Remove(serving);
-            _connections.TryRemove(serving, out _);
+            _connections.TryRemove(connection, out _);
             _admission.Leave(address);
         }
     }
@@ -184,9 +184,12 @@ public sealed partial class RpcServer : IConnectionHandler
         await _drainStarted.CancelAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        var drained = await Task.WhenAll(_connections.Keys.Select(c => c.DrainAsync(reason, linked.Token))).ConfigureAwait(false);
+        var drained = await Task.WhenAll(_connections.Values.Select(c => c.DrainAsync(reason, linked.Token))).ConfigureAwait(false);
         return Array.TrueForAll(drained, static d => d);
     }
+
+    /// <inheritdoc cref="ServerConnection.AskToReconnect"/>
+    internal void AskToReconnect(ITransportConnection connection, string reason) => _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);
 
     /// <summary>The serializer for a codec; null without one. RpcNet's own services always have theirs.</summary>
     internal IRpcSerializer? FindSerializer(byte codec, ServerMethod method) =>

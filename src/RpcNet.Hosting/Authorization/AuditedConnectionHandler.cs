@@ -6,7 +6,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Authorization;
 
-/// <summary>Logs who connects to a server, and closes the connections of clients whose certificates are revoked meanwhile.</summary>
+/// <summary>Logs who connects to a server, and closes the connections of clients whose certificates expire or are revoked meanwhile.</summary>
 internal sealed class AuditedConnectionHandler : IConnectionHandler
 {
     /// <summary>"Unauthorized" in docs/reference/wire-protocol.md.</summary>
@@ -14,14 +14,17 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
 
     private readonly RpcServer _server;
     private readonly AuthorizationAudit _audit;
+    private readonly RpcCertificates? _certificates;
+    private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<ITransportConnection, byte> _open = [];
 
-    public AuditedConnectionHandler(RpcServer server, AuthorizationAudit audit, IRpcCertificates certificates)
+    public AuditedConnectionHandler(RpcServer server, AuthorizationAudit audit, IRpcCertificates certificates, TimeProvider time)
     {
-        (_server, _audit) = (server, audit);
+        (_server, _audit, _time) = (server, audit, time);
         if (certificates is RpcCertificates own)
         {
-            own.RevocationChanged += () => CloseRevokedAsync(own);
+            _certificates = own;
+            own.Changed += () => Task.WhenAll(_open.Keys.Select(CheckAsync));
         }
     }
 
@@ -33,23 +36,49 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
         _open[connection] = 0;
         try
         {
-            await _server.HandleConnectionAsync(connection, cancellationToken).ConfigureAwait(false);
+            var first = FindFirstToExpire(connection);
+
+            // The revocation list may have changed since the handshake.
+            await CheckAsync(connection).ConfigureAwait(false);
+            var serving = _server.HandleConnectionAsync(connection, cancellationToken);
+            if (first is not null && await CertificateDeadline.WaitAsync(serving, first.NotAfter, AskToReconnect, _time).ConfigureAwait(false))
+            {
+                await CloseAsync(connection, first.Expiry).ConfigureAwait(false);
+            }
+
+            await serving.ConfigureAwait(false);
         }
         finally
         {
             _open.TryRemove(connection, out _);
         }
+
+        void AskToReconnect() => _server.AskToReconnect(connection, "the client's certificate on this connection expires soon");
     }
 
-    private async Task CloseRevokedAsync(RpcCertificates certificates)
+    /// <summary>If an application's own validator has accepted an expired certificate, that stands.</summary>
+    private ChainLink? FindFirstToExpire(ITransportConnection connection) =>
+        _certificates is not null ? _certificates.Chains.Find(connection)?.FirstToExpire
+        : connection.RemoteCertificate is { } certificate && new ChainLink(certificate) is var link && link.NotAfter > _time.GetUtcNow() ? link
+        : null;
+
+    private async Task CheckAsync(ITransportConnection connection)
     {
-        foreach (var connection in _open.Keys)
+        switch (_certificates?.FindLapse(connection))
         {
-            if (certificates.JudgeRevocation(connection) is { } complaint)
-            {
-                _audit.Revoked(connection, complaint);
-                await connection.CloseAsync(Unauthorized).ConfigureAwait(false);
-            }
+            // It's the last step of a change of the authority, which must not lose calls.
+            case { Kind: LapseKind.AuthorityRemoved } lapse:
+                _server.AskToReconnect(connection, lapse.Reason);
+                break;
+            case { } lapse:
+                await CloseAsync(connection, lapse.Reason).ConfigureAwait(false);
+                break;
         }
+    }
+
+    private ValueTask CloseAsync(ITransportConnection connection, string reason)
+    {
+        _audit.Revoked(connection, reason);
+        return connection.CloseAsync(Unauthorized);
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Authorization;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Server.Internal;
@@ -16,8 +15,8 @@ namespace RpcNet.Hosting.Authorization;
 internal sealed class ControlRequirement(IRpcCertificates certificates, bool admitsOperators) :
     AuthorizationHandler<ControlRequirement>, IAuthorizationRequirement
 {
-    /// <summary>Certificates that were accepted, each for as long as its connection lasts: a revocation closes it. A chain takes a millisecond to check.</summary>
-    private readonly ConditionalWeakTable<X509Certificate2, object> _accepted = [];
+    /// <summary>Who the clients are, until the certificates are read again. A chain takes a millisecond to check.</summary>
+    private readonly ConditionalWeakTable<ITransportConnection, KnownPeer> _known = [];
 
     /// <summary>Whether operators may call, and not only members.</summary>
     public bool AdmitsOperators { get; } = admitsOperators;
@@ -50,32 +49,24 @@ internal sealed class ControlRequirement(IRpcCertificates certificates, bool adm
             return "The caller is known by a token, and only certificates count here";
         }
 
-        if (_accepted.TryGetValue(certificate, out _))
-        {
-            return null;
-        }
-
         var connection = ((ServerCallContext)call).Call.Connection.Transport;
-        var intermediates = connection.GetRemoteIntermediates();
-        try
+        var own = certificates as RpcCertificates;
+        if (own?.FindLapse(connection) is { } lapse)
         {
-            var peer = new PeerCertificateContext(certificate, intermediates, TargetHost: null, connection.RemoteEndPoint);
-            var complaint = AdmitsOperators && certificates is RpcCertificates own && own.IsOperator(peer) ? null
-                : certificates.AllowAnonymousCluster ? "Members of this cluster need no certificate, so a certificate doesn't show that the caller is one"
-                : certificates.ValidateMember(peer);
-            if (complaint is null)
-            {
-                _accepted.AddOrUpdate(certificate, this);
-            }
+            return lapse.Reason;
+        }
 
-            return complaint;
-        }
-        finally
+        var version = own?.Version;
+        if (!_known.TryGetValue(connection, out var peer) || peer.Version != version || peer.Verdict.Role < PeerRole.Operator)
         {
-            foreach (var intermediate in intermediates)
-            {
-                intermediate.Dispose();
-            }
+            peer = new KnownPeer(ConnectedPeers.Identify(certificates, connection, certificate), version);
+            _known.AddOrUpdate(connection, peer);
         }
+
+        return AdmitsOperators && peer.Verdict.Role == PeerRole.Operator ? null
+            : certificates.AllowAnonymousCluster ? "Members of this cluster need no certificate, so a certificate doesn't show that the caller is one"
+            : peer.Verdict.Refusal;
     }
+
+    private sealed record KnownPeer(PeerVerdict Verdict, object? Version);
 }

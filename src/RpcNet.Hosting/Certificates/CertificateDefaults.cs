@@ -24,6 +24,13 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
 
         UseFolder(options.Certificates, environment);
         if (registration.HasCluster
+            && options.Certificates is { Path: { Length: > 0 } path, TrustedCaPath: null or "", Cluster: { TrustedCaPath: null or "", AllowAnonymous: false } }
+            && IsSelfSigned(environment.ContentRootPath, path))
+        {
+            options.Certificates.TrustedCaPath = path;
+        }
+
+        if (registration.HasCluster
             && (options.Cluster.NodeId is null || options.Cluster.ClusterName is null)
             && FindName(options.Certificates, environment.ContentRootPath) is { } member)
         {
@@ -47,7 +54,7 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
         {
             options.Path = Path.Combine(folder, CertificateFolder.Certificate);
             options.KeyPath = Path.Combine(folder, CertificateFolder.Key);
-            options.TrustedCaPath = authority;
+            options.TrustedCaPath = !Exists(CertificateFolder.Authority) && IsSelfSigned(environment.ContentRootPath, options.Path) ? options.Path : authority;
         }
         else if (Exists(CertificateFolder.Authority))
         {
@@ -60,6 +67,29 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
         }
 
         bool Exists(string file) => File.Exists(CertificateFiles.Resolve(environment.ContentRootPath, Path.Combine(folder, file)));
+    }
+
+    /// <summary>Whether a PEM file has one certificate, which is its own authority.</summary>
+    private static bool IsSelfSigned(string root, string path)
+    {
+        var all = new X509Certificate2Collection();
+        try
+        {
+            all.ImportFromPemFile(CertificateFiles.Resolve(root, path));
+            return all is [var only] && only.Subject == only.Issuer;
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // Loading the certificates reports it.
+            return false;
+        }
+        finally
+        {
+            foreach (var certificate in all)
+            {
+                certificate.Dispose();
+            }
+        }
     }
 
     /// <summary>What can't be read here is reported when the certificates are loaded.</summary>

@@ -51,9 +51,12 @@ internal static class CertificateFiles
     }
 
     /// <summary>Whether servers accept the certificate from a client: it has that usage, or none is named.</summary>
-    public static bool AllowsClientAuthentication(X509Certificate2 certificate) =>
+    public static bool AllowsClientAuthentication(X509Certificate2 certificate) => Allows(certificate, CertificateIssuer.ClientAuthentication);
+
+    /// <summary>Whether the certificate has this usage, or names none.</summary>
+    public static bool Allows(X509Certificate2 certificate, Oid usage) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usages
-        || usages.EnhancedKeyUsages.Cast<Oid>().Any(static o => o.Value == CertificateIssuer.ClientAuthentication.Value);
+        || usages.EnhancedKeyUsages.Cast<Oid>().Any(o => o.Value == usage.Value);
 
     public static string Resolve(string root, string path) => Path.GetFullPath(path, root);
 

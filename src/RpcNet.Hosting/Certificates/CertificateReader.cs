@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cluster;
 using RpcNet.Transports;
@@ -8,8 +9,9 @@ namespace RpcNet.Hosting.Certificates;
 /// <param name="root">What relative paths start from.</param>
 /// <param name="stores">The names of the operating system's stores to search.</param>
 /// <param name="member">Whether this process is a member of a cluster.</param>
+/// <param name="accepted">Receives the chains that are accepted.</param>
 /// <param name="time">The clock.</param>
-internal sealed class CertificateReader(string root, IReadOnlyList<string> stores, bool member, TimeProvider time)
+internal sealed class CertificateReader(string root, IReadOnlyList<string> stores, bool member, AcceptedChains accepted, TimeProvider time)
 {
     private static string Key => $"{RpcNetOptions.SectionName}:Certificates";
 
@@ -37,21 +39,23 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var clusterRoots = Roots(options.Cluster.TrustedCaPath, $"{Key}:Cluster", problems) ?? roots;
         var caller = options.Client is { Length: > 0 } client ? names.GetValueOrDefault(client)?.Identity : AsClient(own);
         var identities = names.Values.Select(static n => n.Identity).Append(own).OfType<TlsIdentity>();
-        var authorities = names.Values.Select(static n => n.Roots).Append(roots).Append(clusterRoots)
-            .SelectMany(static r => r ?? [])
-            .Concat(identities.SelectMany(static i => i.Intermediates));
+        var trusted = names.Values.Select(static n => n.Roots).Append(roots).Append(clusterRoots).SelectMany(static r => r ?? []).ToList();
+        var authorities = trusted.Concat(identities.SelectMany(static i => i.Intermediates));
+        var forMembers = names.GetValueOrDefault(options.Cluster.TargetHost ?? "")?.Identity ?? own;
         var (revoked, revocationProblem) = ReadRevocations(options.RevocationListPath, [.. authorities], last?.Revoked, problems);
-        var set = new CertificateSet(sources)
+        var set = new CertificateSet(sources, accepted, time)
         {
             Names = names,
             Own = own,
             Client = caller,
             Roots = roots,
             ClusterRoots = clusterRoots,
+            Authorities = trusted.Select(static a => a.Thumbprint).ToHashSet(),
             Members = new MemberRules(
                 sources.Cluster.ClusterName ?? ClusterOptions.DefaultClusterName,
                 options.Cluster,
-                [.. new[] { own, caller }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()]),
+                [.. new[] { forMembers, caller }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()],
+                Dns.GetHostName()),
             Revoked = revoked,
             RevocationProblem = revocationProblem,
         };
@@ -99,7 +103,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                 return;
             }
 
-            if (set.JudgeMember(new(identity.Certificate, identity.Intermediates, target, null), out _) is { } complaint)
+            if (set.Identify(new(identity.Certificate, identity.Intermediates, target, null)).Refusal is { } complaint)
             {
                 problems.Add(name is not null && !identity.Certificate.MatchesHostname(name, allowWildcards: true)
                     ? $"{Key}:Cluster:TargetHost = '{name}': {complaint}. Set a name that the certificates of all members are valid for."

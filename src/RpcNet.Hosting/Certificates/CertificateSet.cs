@@ -5,7 +5,9 @@ namespace RpcNet.Hosting.Certificates;
 
 /// <summary>The certificates as they were read at one time.</summary>
 /// <param name="sources">Which of them servers and clients refer to.</param>
-internal sealed class CertificateSet(CertificateSources sources)
+/// <param name="accepted">Receives the chains that are accepted.</param>
+/// <param name="time">The clock.</param>
+internal sealed class CertificateSet(CertificateSources sources, AcceptedChains accepted, TimeProvider time)
 {
     /// <summary>The process's own certificate; null when a process that only calls has none.</summary>
     public TlsIdentity? Own { get; init; }
@@ -19,6 +21,9 @@ internal sealed class CertificateSet(CertificateSources sources)
     public X509Certificate2Collection? Roots { get; init; }
 
     public X509Certificate2Collection? ClusterRoots { get; init; }
+
+    /// <summary>The thumbprints of all trusted authorities.</summary>
+    public required IReadOnlySet<string> Authorities { get; init; }
 
     /// <summary>Who is a member.</summary>
     public required MemberRules Members { get; init; }
@@ -57,36 +62,51 @@ internal sealed class CertificateSet(CertificateSources sources)
     /// <summary>Validates a server or a client. Without authorities, those of the operating system count.</summary>
     /// <returns>Null to accept it, or why not.</returns>
     public string? Judge(X509Certificate2Collection? roots, PeerCertificateContext context) =>
-        (roots is null ? CertificateValidators.SystemTrust : CertificateValidators.CustomTrust(() => roots, RefuseRevoked))(context);
+        roots is null ? CertificateValidators.SystemTrust(context) : JudgeChain(roots, context, checksName: true);
 
-    /// <summary>Validates a member of this process's cluster.</summary>
+    /// <summary>Validates a peer's chain, and asks <see cref="Members"/> who the peer is.</summary>
     /// <param name="context">The peer.</param>
-    /// <param name="rule">The rule that admits it.</param>
-    /// <returns>Null to admit it, or why not.</returns>
-    public string? JudgeMember(PeerCertificateContext context, out string rule)
+    /// <param name="client">The name of the client that calls the peer as a worker; null for the process itself.</param>
+    /// <param name="isReported">Whether a director has reported the worker, perhaps that of another cluster.</param>
+    public PeerVerdict Identify(PeerCertificateContext context, string? client = null, bool isReported = false)
     {
-        rule = "";
-        return ClusterRoots is { } roots ? JudgeIssuer(roots, context) ?? Members.Judge(context, out rule) : Judge(null, context);
+        if (((client is null ? null : OfClient(client)?.Roots) ?? ClusterRoots) is not { } roots)
+        {
+            // Anyone can have a certificate that the operating system trusts, so it shows only that a server has the name that was asked for.
+            var distrust = context.TargetHost is null ? "no authority of members is configured" : Judge(null, context);
+            return Members.Identify(context, new PeerTrust(distrust), isReported);
+        }
+
+        var complaint = JudgeChain(roots, context, checksName: false);
+        var isOfCallers = complaint is not null && roots == ClusterRoots && Roots is { } callers && callers != roots
+            && JudgeChain(callers, context, checksName: false) is null;
+        return Members.Identify(context, new PeerTrust(complaint, isOfCallers), isReported);
     }
 
-    /// <summary>Whether the peer is an operator of this cluster. The authority must be one whose members are trusted, not only its callers.</summary>
-    public bool IsOperator(PeerCertificateContext context) =>
-        ClusterRoots is { } roots && Members.IsOperator(context.Certificate) && JudgeIssuer(roots, context) is null;
+    private string? JudgeChain(X509Certificate2Collection roots, PeerCertificateContext context, bool checksName)
+    {
+        var links = new List<ChainLink>();
+        var validate = checksName ? CertificateValidators.CustomTrust(() => roots, Collect) : CertificateValidators.MemberTrust(() => roots, Collect);
+        if (validate(context) is { } complaint)
+        {
+            return complaint;
+        }
 
-    /// <summary>Validates a worker that a client calls.</summary>
-    /// <param name="client">The client's name; null for the calls that a member makes by itself.</param>
-    /// <param name="isReported">Whether a director has reported the worker, perhaps that of another cluster.</param>
-    /// <param name="context">The peer.</param>
-    /// <returns>Null to accept it, or why not.</returns>
-    public string? JudgeWorker(string? client, bool isReported, PeerCertificateContext context) =>
-        ((client is null ? null : OfClient(client)?.Roots) ?? ClusterRoots) is { } roots
-            ? JudgeIssuer(roots, context) ?? (isReported ? Members.JudgeWorker(context) : Members.Judge(context, out _))
-            : Judge(null, context);
+        var chain = new AcceptedChain(links, HasConfiguredAuthority: true);
+        if (ChainLapse.Find(chain, this, time.GetUtcNow()) is { } lapse)
+        {
+            return lapse.Reason;
+        }
 
-    private string? JudgeIssuer(X509Certificate2Collection roots, PeerCertificateContext context) =>
-        CertificateValidators.MemberTrust(() => roots, RefuseRevoked)(context);
+        accepted.Add(chain);
+        return null;
 
-    private string? RefuseRevoked(X509Certificate2 certificate) => Revoked?.Judge(certificate);
+        string? Collect(X509Certificate2 certificate)
+        {
+            links.Add(new ChainLink(certificate));
+            return null;
+        }
+    }
 
     private NamedCertificate? Find(IReadOnlyDictionary<string, string> references, string name) =>
         references.TryGetValue(name, out var certificate) ? Names.GetValueOrDefault(certificate) : null;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cluster;
 using RpcNet.Transports;
@@ -6,90 +7,142 @@ using RpcNet.Transports;
 namespace RpcNet.Hosting.Certificates;
 
 /// <summary>
-/// Decides whose certificate is that of a member: a certificate that may call doesn't thereby admit to the cluster. The trust in the certificate
-/// is checked elsewhere. See docs/decisions/0012-a-member-is-known-by-its-authority.md.
+/// Decides who a certificate is: a member, an operator, a caller or nobody. It reads no clock, file or store. See
+/// docs/decisions/0033-a-valid-name-does-not-make-a-member.md.
 /// </summary>
 /// <param name="cluster">The cluster's name.</param>
 /// <param name="options">The section RpcNet:Certificates:Cluster.</param>
 /// <param name="own">The certificates that this process presents to members.</param>
-internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOptions options, IReadOnlyList<X509Certificate2> own)
+/// <param name="machine">This machine's name.</param>
+internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOptions options, IReadOnlyList<X509Certificate2> own, string machine)
 {
     private const string Key = $"{RpcNetOptions.SectionName}:Certificates:Cluster";
 
-    private readonly string? _commonName = options.TargetHost is { Length: > 0 } name ? name : null;
-    private readonly MemberName? _local = own.Select(MemberName.Find).FirstOrDefault(static name => name is not null);
-    private readonly HashSet<string> _names = own.SelectMany(NamesOf).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    private readonly string? _targetHost = options.TargetHost is { Length: > 0 } name ? name : null;
+    private readonly List<CertificateNames> _own = [.. own.Select(static c => new CertificateNames(c))];
 
-    /// <summary>Judges a member of this process's cluster, whichever side connected.</summary>
+    /// <summary>Decides who a peer is, whichever side connected.</summary>
     /// <param name="context">The peer.</param>
-    /// <param name="rule">The rule that admits it.</param>
-    /// <returns>Null to admit it, or why not.</returns>
-    public string? Judge(PeerCertificateContext context, out string rule)
+    /// <param name="trust">What the authorities say about its certificate.</param>
+    /// <param name="isReported">Whether a director has reported the peer as a worker, perhaps of another cluster.</param>
+    public PeerVerdict Identify(PeerCertificateContext context, PeerTrust trust, bool isReported = false)
     {
-        var certificate = context.Certificate;
-        rule = "";
-        if (MemberName.Find(certificate) is { } name)
+        if (trust.Complaint is { } complaint)
         {
-            rule = "the certificate names the node";
-            return name.IsOf(cluster) ? JudgeWorker(context)
-                : $"the certificate '{certificate.Subject}' is for the cluster '{name.Cluster}', and this is '{cluster}' ({RpcNetOptions.SectionName}:Cluster:ClusterName)";
+            return trust.IsOfCallers
+                ? new(PeerRole.Caller, $"{complaint}. Its authority is that of callers, and isn't in {Key}:TrustedCaPath")
+                : new(PeerRole.Nobody, complaint);
         }
 
-        if (IsOperator(certificate))
+        try
         {
-            return $"the certificate '{certificate.Subject}' is that of an operator, who controls the cluster but can't join it";
+            var peer = new CertificateNames(context.Certificate);
+            return RefuseUnexpected(peer, context)
+                ?? IdentifyByUri(peer, isReported)
+                ?? (_targetHost is not null ? IdentifyByTargetHost(peer, _targetHost, isReported)
+                    : isReported ? Member("a director reports it")
+                    : IdentifyWithoutTargetHost(peer));
         }
-
-        if (JudgeWorker(context) is { } complaint)
+        catch (CryptographicException e)
         {
-            return complaint;
+            return new(PeerRole.Nobody, $"the names of the certificate '{context.Certificate.Subject}' can't be read: {e.Message}");
         }
-
-        if (_commonName is not null || options.TrustedCaPath is { Length: > 0 } || options.AllowAnonymous)
-        {
-            rule = _commonName is not null ? $"{Key}:TargetHost = '{_commonName}'" : $"{Key}:TrustedCaPath = '{options.TrustedCaPath}'";
-            return null;
-        }
-
-        if (_local is not null)
-        {
-            return $"the certificate '{certificate.Subject}' names no node, but this node's does ({_local}), so it may be that of a caller. "
-                + $"Issue one with `rpcnet certs issue`, or set {Key}:TargetHost to a name that only members have";
-        }
-
-        var names = NamesOf(certificate).ToList();
-        rule = $"the certificate has the name '{names.Find(_names.Contains)}', as this node's has";
-        return names.Exists(_names.Contains)
-            ? null
-            : $"the certificate '{certificate.Subject}' has no DNS name in common with this node's ({string.Join(", ", _names.Take(4))}), so it may be that "
-                + $"of a caller. Give all members a name in common and set {Key}:TargetHost to it. If the authority issues certificates to members "
-                + $"only, set {Key}:TrustedCaPath";
     }
 
-    /// <summary>Judges a worker that a client calls; another cluster's director may have reported it.</summary>
-    /// <returns>Null to accept it, or why not.</returns>
-    public string? JudgeWorker(PeerCertificateContext context)
+    private static PeerVerdict Member(string rule) => new(PeerRole.Member, rule);
+
+    private static PeerVerdict Caller(CertificateNames peer, string reason) => new(PeerRole.Caller, $"the certificate '{peer.Subject}' {reason}");
+
+    private static PeerVerdict? RefuseUnlessValid(CertificateNames peer, string name, string advice = "") =>
+        peer.IsValidFor(name) ? null : Caller(peer, $"isn't valid for the name '{name}', only for {peer.Summary}{advice}");
+
+    /// <summary>Refuses a server that isn't the one that this process meant to reach.</summary>
+    private PeerVerdict? RefuseUnexpected(CertificateNames peer, PeerCertificateContext context)
     {
-        var certificate = context.Certificate;
-        var name = MemberName.Find(certificate);
-        if (name is not null && context.TargetId is { } id)
+        if (peer.Member is { } member && context.TargetId is { } id)
         {
-            return id == name.NodeId.Value ? null : $"the certificate '{certificate.Subject}' is that of node '{name.NodeId}', and '{id}' was expected";
+            return id == member.NodeId.Value ? null : Caller(peer, $"is that of node '{member.NodeId}', and '{id}' was expected");
         }
 
         // Addresses don't count: they change, and another member may get them.
-        var expected = context.TargetHost is { } host && !IPAddress.TryParse(host, out _) && host != _commonName ? host
-            : name is null ? _commonName
-            : null;
-        return expected is null || certificate.MatchesHostname(expected, allowWildcards: true)
-            ? null
-            : $"the certificate '{certificate.Subject}' isn't valid for the name '{expected}', only for {string.Join(", ", NamesOf(certificate).Take(4))}";
+        return context.TargetHost is { } host && host != _targetHost && !IPAddress.TryParse(host, out _) ? RefuseUnlessValid(peer, host) : null;
     }
 
-    /// <summary>Whether the certificate names an operator of this cluster: <c>spiffe://&lt;cluster&gt;/operator/&lt;name&gt;</c>.</summary>
-    public bool IsOperator(X509Certificate2 certificate) =>
-        CertificateUris.Read(certificate).Any(uri => uri.StartsWith($"spiffe://{cluster}/operator/", StringComparison.OrdinalIgnoreCase));
+    /// <summary>A certificate that states its role has it with every setting.</summary>
+    private PeerVerdict? IdentifyByUri(CertificateNames peer, bool isReported)
+    {
+        if (peer.Member is { } member && (isReported || member.IsOf(cluster)))
+        {
+            return Member("the certificate names the node");
+        }
 
-    private static IEnumerable<string> NamesOf(X509Certificate2 certificate) =>
-        certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static e => e.EnumerateDnsNames());
+        if (peer.IsOfKind("operator", cluster))
+        {
+            return new(PeerRole.Operator, $"the certificate '{peer.Subject}' is that of an operator, who controls the cluster but can't join it");
+        }
+
+        var here = $"and this is '{cluster}' ({RpcNetOptions.SectionName}:Cluster:ClusterName)";
+        return peer.Member is { } other ? Caller(peer, $"is for the cluster '{other.Cluster}', {here}")
+            : peer.IsOfKind("operator") ? Caller(peer, $"is that of another cluster's operator, {here}")
+            : peer.IsOfKind("client") ? Caller(peer, "is that of a client and names no node. Issue a member's with `rpcnet certs issue NAME`, without --client")
+            : null;
+    }
+
+    private PeerVerdict IdentifyByTargetHost(CertificateNames peer, string name, bool isReported)
+    {
+        if (RefuseUnlessValid(peer, name, $". Members need this name ({Key}:TargetHost)") is { } refusal)
+        {
+            return refusal;
+        }
+
+        // A client outside the cluster can't know which wildcard certificate the members share.
+        var isOutside = isReported && !_own.Exists(o => o.Lists(name));
+        return peer.Lists(name) || _own.Exists(peer.HasSameOwner) || isOutside || options.AllowAnonymous
+            ? Member($"{Key}:TargetHost = '{name}'")
+            : Caller(
+                peer,
+                $"matches '{name}' ({Key}:TargetHost) only by a wildcard or its common name, so it may be that of a caller. "
+                + "Add this DNS name to the certificates of all members, or let them share one certificate");
+    }
+
+    private PeerVerdict IdentifyWithoutTargetHost(CertificateNames peer)
+    {
+        if (options.AllowAnonymous)
+        {
+            return Member($"{Key}:AllowAnonymous = true");
+        }
+
+        if (_own.Exists(peer.HasSameOwner))
+        {
+            return Member("the certificate is this node's own, or a renewal of it");
+        }
+
+        if (!peer.CanServe && _own.TrueForAll(static o => o.CanServe))
+        {
+            return Caller(
+                peer,
+                $"is for clients only, unlike this node's. Give members the usage server authentication, or set {Key}:TargetHost to a name that only members have");
+        }
+
+        if (options.TrustedCaPath is { Length: > 0 })
+        {
+            return Member($"{Key}:TrustedCaPath = '{options.TrustedCaPath}'");
+        }
+
+        if (_own.Select(static o => o.Member).OfType<MemberName>().FirstOrDefault() is { } local)
+        {
+            return Caller(
+                peer,
+                $"names no node, but this node's does ({local}), so it may be that of a caller. "
+                + $"Issue one with `rpcnet certs issue`, or set {Key}:TargetHost to a name that only members have");
+        }
+
+        return _own.Select(o => ServiceNames.FindCommon(o, peer, machine)).OfType<string>().FirstOrDefault() is { } common
+            ? new(PeerRole.Member, $"the certificate has the name '{common}', as this node's has", IsInferred: !_own.Exists(o => o.Dns.SetEquals(peer.Dns)))
+            : Caller(
+                peer,
+                $"has no DNS name in common with this node's ({string.Join(", ", _own.Select(static o => o.Summary))}), so it may be that of a caller. "
+                + $"Wildcards, localhost and names of machines don't count. Give all members a name in common and set {Key}:TargetHost to it. "
+                + $"If the authority issues certificates to members only, set {Key}:TrustedCaPath");
+    }
 }

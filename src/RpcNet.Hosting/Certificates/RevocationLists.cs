@@ -44,9 +44,9 @@ internal sealed class RevocationLists
     }
 
     /// <returns>Why the certificate isn't accepted; null if it isn't on a list.</returns>
-    public string? Judge(X509Certificate2 certificate) =>
-        _revoked.TryGetValue(Convert.ToHexString(certificate.IssuerName.RawData), out var serials) && serials.Contains(Serial(certificate.SerialNumberBytes))
-            ? $"the certificate '{certificate.Subject}' with the serial number {certificate.SerialNumber} has been revoked"
+    public string? Judge(ChainLink certificate) =>
+        _revoked.TryGetValue(Convert.ToHexString(certificate.Issuer), out var serials) && serials.Contains(Serial(certificate.SerialNumber))
+            ? $"the certificate '{certificate.Subject}' with the serial number {Convert.ToHexString(certificate.SerialNumber)} has been revoked"
             : null;
 
     private static List<byte[]> Split(byte[] bytes)

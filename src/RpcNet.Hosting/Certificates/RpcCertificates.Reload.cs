@@ -36,22 +36,30 @@ internal sealed partial class RpcCertificates
         }
     }
 
+    private static Task RaiseAsync(Func<Task>? handlers) =>
+        Task.WhenAll((handlers?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(static handler => handler()));
+
     private async Task WatchAsync()
+    {
+        await _reading.WaitAsync(_stop.Token).ConfigureAwait(false);
+        try
+        {
+            await ReloadAsync(_stop.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            _reading.Release();
+        }
+    }
+
+    private async Task RepeatAsync(Func<Task> action)
     {
         try
         {
             using var timer = new PeriodicTimer(ReloadInterval, _time);
             while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
             {
-                await _reading.WaitAsync(_stop.Token).ConfigureAwait(false);
-                try
-                {
-                    await ReloadAsync(_stop.Token).ConfigureAwait(false);
-                }
-                finally
-                {
-                    _reading.Release();
-                }
+                await action().ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -96,11 +104,7 @@ internal sealed partial class RpcCertificates
             HostingLog.CertificatesReloaded(_logger, own?.Subject, own?.NotAfter.ToUniversalTime());
         }
 
-        if (set.Revoked is not null)
-        {
-            await Task.WhenAll((RevocationChanged?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(static close => close())).ConfigureAwait(false);
-        }
-
+        await RaiseAsync(Changed).ConfigureAwait(false);
         WarnOfExpiry();
     }
 }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -40,11 +39,20 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         _logger = SafeLogger.Create(loggers, HostingLog.Category);
         ValidateServer = context => Judge(Current.Roots, context);
         ValidateClient = context => JudgeClient(Current.ClientRoots, context, $"{Key}:TrustedCaPath");
-        ValidateMember = context => Judge(context, out _);
+        ValidateMember = context => Identify(context).Refusal;
     }
 
-    /// <summary>Occurs when there's another revocation list. Handlers close the connections of revoked certificates.</summary>
-    public event Func<Task>? RevocationChanged;
+    /// <summary>Occurs when the certificates have been read again. Handlers check their open connections with <see cref="FindLapse"/>.</summary>
+    public event Func<Task>? Changed;
+
+    /// <summary>Occurs every <see cref="ReloadInterval"/>, for handlers that look for expired certificates.</summary>
+    public event Func<Task>? TimePassed;
+
+    /// <summary>The chains of the peers of open connections.</summary>
+    public AcceptedChains Chains { get; } = new();
+
+    /// <summary>Another object whenever the certificates have been read again, which outdates earlier verdicts.</summary>
+    public object Version => Current;
 
     public TlsIdentity? ClientIdentity => Current.Client;
 
@@ -82,36 +90,24 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     public PeerCertificateValidator GetServerValidator(string client) => context => Judge(Current.OfClient(client)?.Roots ?? Current.Roots, context);
 
     public PeerCertificateValidator GetWorkerValidator(string? client, bool isReported) =>
-        context => Explain(Current.JudgeWorker(client, isReported, context), context);
+        context => Identify(context, client, isReported).Refusal;
 
-    /// <summary>Validates a member of the cluster.</summary>
-    /// <param name="context">The peer.</param>
-    /// <param name="rule">The rule that admits it.</param>
-    /// <returns>Null to admit it, or why not.</returns>
-    public string? Judge(PeerCertificateContext context, out string rule) => Explain(Current.JudgeMember(context, out rule), context);
-
-    /// <summary>Whether the peer is an operator of this cluster.</summary>
-    public bool IsOperator(PeerCertificateContext context) => Current.IsOperator(context);
-
-    /// <returns>Why the peer's certificate, which was accepted before, isn't any more; null if it hasn't been revoked.</returns>
-    public string? JudgeRevocation(ITransportConnection connection)
+    /// <inheritdoc cref="CertificateSet.Identify"/>
+    public PeerVerdict Identify(PeerCertificateContext context, string? client = null, bool isReported = false)
     {
-        try
-        {
-            return connection.RemoteCertificate is { } certificate ? Current.Revoked?.Judge(certificate) : null;
-        }
-        catch (CryptographicException)
-        {
-            // The connection has just ended, and its certificate with it.
-            return null;
-        }
+        var verdict = Current.Identify(context, client, isReported);
+        return verdict.Role == PeerRole.Nobody ? verdict with { Reason = Explain(verdict.Reason, context)! } : verdict;
     }
+
+    /// <returns>Why the peer's certificate, which the handshake accepted, no longer counts; null while it does.</returns>
+    public ChainLapse? FindLapse(ITransportConnection connection) =>
+        Chains.Find(connection) is { } chain ? ChainLapse.Find(chain, Current, _time.GetUtcNow()) : null;
 
     public async ValueTask LoadAsync(bool serves, bool member, CancellationToken cancellationToken)
     {
         (_serves, _member) = (serves, member);
         _sources = _sources with { Process = await WithDevelopmentAsync(_sources.Process, cancellationToken).ConfigureAwait(false) };
-        _reader = new CertificateReader(_environment.ContentRootPath, StoreNames, member, _time);
+        _reader = new CertificateReader(_environment.ContentRootPath, StoreNames, member, Chains, _time);
         var problems = Missing(_sources);
         var stamps = await _reader.StampAsync(_sources, revoked: null, cancellationToken).ConfigureAwait(false);
         var set = await _reader.ReadAsync(_sources, last: null, problems, cancellationToken).ConfigureAwait(false);
@@ -129,7 +125,9 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         }
 
         WarnOfExpiry();
-        _watching = WatchAsync();
+
+        // A source that doesn't answer must not keep expired members in the cluster, so each has its own timer.
+        _watching = Task.WhenAll(RepeatAsync(WatchAsync), member ? RepeatAsync(() => RaiseAsync(TimePassed)) : Task.CompletedTask);
     }
 
     public ValueTask DisposeAsync()

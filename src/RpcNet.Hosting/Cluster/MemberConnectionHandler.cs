@@ -25,6 +25,7 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
     private readonly IRpcCertificates _certificates;
     private readonly ILogger _logger;
     private readonly HashSet<(string Certificate, string Address)> _admitted = [];
+    private bool _hasWarned;
 
     public MemberConnectionHandler(ClusterNode node, IRpcCertificates certificates, ILoggerFactory loggers)
     {
@@ -33,7 +34,8 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
         _logger = SafeLogger.Create(loggers, HostingLog.Category);
         if (certificates is RpcCertificates own)
         {
-            own.RevocationChanged += () => node.CloseConnectionsAsync(connection => IsRevoked(own, connection));
+            own.Changed += () => CloseLapsedAsync(own);
+            own.TimePassed += () => CloseLapsedAsync(own);
         }
     }
 
@@ -60,31 +62,24 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
             return false;
         }
 
-        var intermediates = connection.GetRemoteIntermediates();
-        try
+        var verdict = ConnectedPeers.Identify(_certificates, connection, certificate);
+        if (verdict.Refusal is { } complaint)
         {
-            var context = new PeerCertificateContext(certificate, intermediates, TargetHost: null, connection.RemoteEndPoint);
-            var rule = _certificates.GetType().Name;
-            if ((_certificates is RpcCertificates own ? own.Judge(context, out rule) : _certificates.ValidateMember(context)) is { } complaint)
-            {
-                HostingLog.MemberRefused(_logger, IdentityOf(certificate), connection.RemoteEndPoint, complaint);
-                return false;
-            }
-
-            if (IsNew(certificate.Thumbprint, connection.RemoteEndPoint.Address.ToString()))
-            {
-                HostingLog.MemberAdmitted(_logger, IdentityOf(certificate), connection.RemoteEndPoint, rule);
-            }
-
-            return true;
+            HostingLog.MemberRefused(_logger, IdentityOf(certificate), connection.RemoteEndPoint, complaint);
+            return false;
         }
-        finally
+
+        if (verdict.IsInferred && !Interlocked.Exchange(ref _hasWarned, true))
         {
-            foreach (var intermediate in intermediates)
-            {
-                intermediate.Dispose();
-            }
+            HostingLog.MemberInferred(_logger, IdentityOf(certificate), verdict.Reason, $"{RpcNetOptions.SectionName}:Certificates:Cluster:TargetHost");
         }
+
+        if (IsNew(certificate.Thumbprint, connection.RemoteEndPoint.Address.ToString()))
+        {
+            HostingLog.MemberAdmitted(_logger, IdentityOf(certificate), connection.RemoteEndPoint, verdict.Reason);
+        }
+
+        return true;
     }
 
     private bool IsNew(string certificate, string address)
@@ -100,14 +95,32 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
         }
     }
 
+    private async Task CloseLapsedAsync(RpcCertificates certificates)
+    {
+        await _node.CloseConnectionsAsync(connection => IsRevoked(certificates, connection)).ConfigureAwait(false);
+        await _node.RenewConnectionsAsync(connection => IsOutdated(certificates, connection)).ConfigureAwait(false);
+    }
+
     private bool IsRevoked(RpcCertificates certificates, ITransportConnection connection)
     {
-        if (certificates.JudgeRevocation(connection) is not { } complaint)
+        if (certificates.FindLapse(connection) is not { Kind: LapseKind.Revoked } lapse)
         {
             return false;
         }
 
-        HostingLog.MemberRefused(_logger, IdentityOf(connection.RemoteCertificate!), connection.RemoteEndPoint, complaint);
+        HostingLog.MemberRefused(_logger, certificates.Chains.Find(connection)!.Links[0].Subject, connection.RemoteEndPoint, lapse.Reason);
+        return true;
+    }
+
+    /// <summary>This isn't a refusal: the member has probably renewed its certificate since it connected.</summary>
+    private bool IsOutdated(RpcCertificates certificates, ITransportConnection connection)
+    {
+        if (certificates.FindLapse(connection) is not { Kind: not LapseKind.Revoked } lapse)
+        {
+            return false;
+        }
+
+        HostingLog.MemberConnectionOutdated(_logger, connection.RemoteEndPoint, lapse.Reason);
         return true;
     }
 }

@@ -58,7 +58,7 @@ public sealed class RpcNetClusterCertificateOptions
 {
     /// <summary>
     /// A PEM file with the authorities that the certificates of members must chain to. Set it when these authorities issue certificates to members
-    /// only: every process that has one can join.
+    /// only: every process that has one can join, unless the certificate is that of a client or an operator.
     /// </summary>
     /// <value>A path, relative to the content root. Default null: RpcNet:Certificates:TrustedCaPath, whose certificates may be those of callers.</value>
     public string? TrustedCaPath { get; set; }
@@ -66,6 +66,7 @@ public sealed class RpcNetClusterCertificateOptions
     /// <summary>
     /// A name that the certificate of every member is valid for. Set it when the authority also issues certificates to processes that aren't
     /// members: without the name, a process can neither join nor answer calls as a worker, unless its certificate names a node of this cluster.
+    /// A wildcard or a common name counts only if the members share that certificate.
     /// </summary>
     /// <value>
     /// A DNS name. Default null: a member's certificate names a node, or has a DNS name in common with this node's certificate, as replicas have.

@@ -66,6 +66,12 @@ internal static partial class HostingLog
     [LoggerMessage(2030, LogLevel.Information, "Admitted {Identity} at {RemoteEndPoint} as a member of the cluster: {Rule}")]
     public static partial void MemberAdmitted(ILogger logger, string identity, IPEndPoint remoteEndPoint, string rule);
 
+    [LoggerMessage(2031, LogLevel.Warning, "{Identity} is a member only because {Rule}. A caller that shares a name with this node could join too. Set {Key} to a name that only members have")]
+    public static partial void MemberInferred(ILogger logger, string identity, string rule, string key);
+
+    [LoggerMessage(2032, LogLevel.Information, "Closed the gossip connection with {RemoteEndPoint}, so that the member presents its current certificate: {Reason}")]
+    public static partial void MemberConnectionOutdated(ILogger logger, IPEndPoint remoteEndPoint, string reason);
+
     [LoggerMessage(2022, LogLevel.Information, "Joined the cluster {Cluster} through a seed")]
     public static partial void Joined(ILogger logger, string cluster);
 

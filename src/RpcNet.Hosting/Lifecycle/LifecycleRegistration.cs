@@ -68,7 +68,7 @@ internal static class LifecycleRegistration
         var certificates = p.GetRequiredService<IRpcCertificates>();
         IConnectionHandler[] handlers = name is null
             ? [.. p.GetServices<IConnectionHandler>()]
-            : [new AuditedConnectionHandler(server, p.GetRequiredService<AuthorizationAudit>(), certificates)];
+            : [new AuditedConnectionHandler(server, p.GetRequiredService<AuthorizationAudit>(), certificates, p.GetRequiredService<TimeProvider>())];
         return new HostedServer(
             new ListenerParts(p.GetRequiredService<RpcNetSettings>(), certificates, p.GetRequiredService<ITransport>(), server, Get<ServerAuthorization>(), handlers)
             {

@@ -52,7 +52,7 @@ public sealed class AdmissionTests : IAsyncDisposable
                 "not yet valid" => _identities.Issue(Node, from: 1),
                 "usage missing" => _identities.Issue(Node, server: !isServer, client: isServer),
                 "other cluster" => _identities.Issue("spiffe://billing/member/a"),
-                "no node" => _identities.Issue("spiffe://rpcnet/client/a"),
+                "no node" => _identities.Issue(uri: null),
                 _ => _identities.Issue(Node),
             };
             _identities.Revoke(_folder.File("certs/ca.crl"), certificates: flaw == "revoked" ? [peer.Certificate] : []);
@@ -173,7 +173,7 @@ public sealed class AdmissionTests : IAsyncDisposable
         _identities.Revoke(_folder.File("certs/ca.crl"));
         var certificates = await LoadAsync();
         var changes = 0;
-        certificates.RevocationChanged += () =>
+        certificates.Changed += () =>
         {
             Interlocked.Increment(ref changes);
             return Task.CompletedTask;

@@ -32,9 +32,9 @@ public sealed class RevocationListsTests : IDisposable
 
         var lists = RevocationLists.Load(_folder.File("all.crl"), "x", [_identities.Authority, rsa], Identities.Now);
 
-        Assert.Contains("has been revoked", lists.Judge(revoked));
-        Assert.Contains("has been revoked", lists.Judge(issuedByRsa));
-        Assert.Null(lists.Judge(valid));
+        Assert.Contains("has been revoked", lists.Judge(new(revoked)));
+        Assert.Contains("has been revoked", lists.Judge(new(issuedByRsa)));
+        Assert.Null(lists.Judge(new(valid)));
         Assert.Equal(Identities.Now.AddDays(10), lists.NextUpdate);
     }
 
@@ -44,7 +44,7 @@ public sealed class RevocationListsTests : IDisposable
         var revoked = _identities.Issue(null).Certificate;
         var pem = Identities.RevocationList(_identities.Authority, 30, revoked);
         File.WriteAllBytes(_folder.File("a.crl"), Convert.FromBase64String(pem[PemEncoding.Find(pem).Base64Data]));
-        Assert.NotNull(RevocationLists.Load(_folder.File("a.crl"), "x", [_identities.Authority], Identities.Now).Judge(revoked));
+        Assert.NotNull(RevocationLists.Load(_folder.File("a.crl"), "x", [_identities.Authority], Identities.Now).Judge(new(revoked)));
     }
 
     [Fact]

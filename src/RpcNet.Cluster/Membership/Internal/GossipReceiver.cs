@@ -37,11 +37,11 @@ internal sealed class GossipReceiver(
     public long Malformed => Interlocked.Read(ref _malformed);
 
     /// <summary>Closes the connections, whichever side opened them, to peers that aren't accepted any more.</summary>
-    public async Task CloseAsync(Func<ITransportConnection, bool> isRefused)
+    public async Task CloseAsync(Func<ITransportConnection, bool> isRefused, long errorCode = UnauthorizedCode)
     {
         foreach (var connection in _open.Keys.Where(isRefused))
         {
-            await connection.CloseAsync(UnauthorizedCode).ConfigureAwait(false);
+            await connection.CloseAsync(errorCode).ConfigureAwait(false);
         }
     }
 

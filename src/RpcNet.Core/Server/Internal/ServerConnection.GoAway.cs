@@ -42,6 +42,9 @@ internal sealed partial class ServerConnection
         return drained;
     }
 
+    /// <summary>Asks the client to make its next calls on a new connection. Calls on this one are still served.</summary>
+    public void AskToReconnect(string reason) => Track(SendGoAwayAsync(reason, CancellationToken.None));
+
     private async Task SendGoAwayAsync(string reason, CancellationToken cancellationToken)
     {
         try

@@ -1,0 +1,21 @@
+namespace RpcNet.Hosting.Certificates;
+
+/// <summary>How a chain that was accepted has become invalid.</summary>
+internal enum LapseKind
+{
+    Revoked,
+    Expired,
+    AuthorityRemoved,
+}
+
+/// <summary>Why the certificate of an open connection no longer counts.</summary>
+internal sealed record ChainLapse(LapseKind Kind, string Reason)
+{
+    /// <returns>Null while the chain is valid.</returns>
+    public static ChainLapse? Find(AcceptedChain chain, CertificateSet set, DateTimeOffset now) =>
+        set.Revoked is { } lists && chain.Links.Select(lists.Judge).OfType<string>().FirstOrDefault() is { } revoked ? new(LapseKind.Revoked, revoked)
+        : chain.FirstToExpire.NotAfter < now ? new(LapseKind.Expired, chain.FirstToExpire.Expiry)
+        : chain.HasConfiguredAuthority && !chain.Links.Any(l => set.Authorities.Contains(l.Thumbprint))
+            ? new(LapseKind.AuthorityRemoved, $"the authority '{chain.Links[^1].Subject}' is no longer trusted")
+        : null;
+}

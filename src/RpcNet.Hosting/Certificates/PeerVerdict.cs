@@ -1,0 +1,32 @@
+namespace RpcNet.Hosting.Certificates;
+
+/// <summary>Who a certificate is.</summary>
+internal enum PeerRole
+{
+    /// <summary>The certificate isn't trusted.</summary>
+    Nobody,
+
+    /// <summary>It can call services.</summary>
+    Caller,
+
+    /// <summary>It can also watch and control the cluster.</summary>
+    Operator,
+
+    /// <summary>It can also join the cluster and get calls.</summary>
+    Member,
+}
+
+/// <summary>Who a certificate is, and why.</summary>
+/// <param name="Role">Who it is.</param>
+/// <param name="Reason">For a member, the rule that admits it. For all others, why they aren't members and what to set.</param>
+/// <param name="IsInferred">Whether it's a member only because of a name that no setting reserves for members.</param>
+internal sealed record PeerVerdict(PeerRole Role, string Reason, bool IsInferred = false)
+{
+    /// <summary>Why the peer isn't a member; null if it is one.</summary>
+    public string? Refusal => Role == PeerRole.Member ? null : Reason;
+}
+
+/// <summary>What the authorities say about a certificate's chain, usage, validity and revocation.</summary>
+/// <param name="Complaint">Why the members' authorities don't accept it; null if they do.</param>
+/// <param name="IsOfCallers">Whether the callers' authorities accept it instead.</param>
+internal readonly record struct PeerTrust(string? Complaint, bool IsOfCallers = false);

@@ -1,0 +1,78 @@
+using RpcNet.Hosting.Tests.Support;
+using static RpcNet.Hosting.Tests.Support.CertificateShape;
+
+namespace RpcNet.Hosting.Tests.Hosts;
+
+/// <summary>Callers whose certificates resemble those of members, on real connections.</summary>
+public sealed class CallerCertificateTests : IAsyncDisposable
+{
+    private readonly CertifiedCluster _cluster = new();
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("CN=a orders.company.example", "Cluster:TargetHost=orders.company.example", "CN=web *.company.example")]
+    [InlineData("CN=orders orders", "Cluster:TargetHost=orders", "CN=orders")]
+    [InlineData("CN=orders orders localhost", "", "CN=web web localhost")]
+    [InlineData("CN=orders orders localhost", "", "CN=web web localhost", "Development")]
+    [InlineData("CN=a spiffe://rpcnet/member/a localhost", "Cluster:TrustedCaPath=ca.crt", "CN=web spiffe://rpcnet/client/web +client")]
+    public async Task Caller_CanCall_ButNeitherDrainNorJoin(string member, string settings, string caller, string environment = "Production")
+    {
+        await _cluster.StartAsync("a", Issue(member, _cluster.Root), settings, environment);
+        var identity = Issue(caller, _cluster.Root);
+        var channel = _cluster.Call(() => identity);
+        Assert.Equal(3, await channel.CreateClient<IGreeter>().MeasureAsync("you", TestContext.Current.CancellationToken));
+
+        var gossip = await _cluster.JoinAsync(identity);
+        await Eventually.TrueAsync(() => gossip.Closed.IsCompleted || _cluster.Log.Has(2030), "the member decides");
+        var drain = await Record.ExceptionAsync(() => CertifiedCluster.DrainAsync(channel, "a"));
+
+        Assert.Equal((true, RpcStatusCode.PermissionDenied), (_cluster.Log.Has(2021), (drain as RpcFaultException)?.Status));
+    }
+
+    [Fact]
+    public async Task Caller_AtTheAddressOfASeed_IsNotJoined()
+    {
+        await _cluster.StartAsync("web", Issue("CN=web *.company.example", _cluster.Root), "Cluster:TrustedCaPath=ca.crt");
+        await _cluster.StartAsync("a", Issue("CN=a orders.company.example", _cluster.Root), "Cluster:TargetHost=orders.company.example");
+
+        await Eventually.TrueAsync(() => _cluster.Log.Has(3030) || _cluster.Log.Has(2022), "the member decides");
+        Assert.Contains(_cluster.Log.Entries, static e => e.Id.Id == 3030 && e.Text.Contains("only by a wildcard", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("CN=company *.company.example", "Cluster:TargetHost=orders.company.example", false)]
+    [InlineData("CN=localhost +ca", "", true)]
+    public async Task Members_WithTheOldAndTheRenewedSharedCertificate_WorkTogether(string shape, string settings, bool isSelfSigned)
+    {
+        var issuer = isSelfSigned ? null : _cluster.Root;
+        var (old, renewed) = (Issue(shape, issuer), Issue(shape, issuer));
+        _cluster.Trust(issuer ?? old, issuer ?? renewed);
+        await _cluster.StartAsync("a", old, settings);
+        await _cluster.StartAsync("b", renewed, settings);
+
+        await _cluster.CallWorkerAsync();
+        await CertifiedCluster.DrainAsync(_cluster.Call(() => renewed), "b");
+    }
+
+    [Fact]
+    public async Task Members_WithOneSelfSignedCertificateAndNoAuthority_TrustOnlyIt()
+    {
+        var (shared, other) = (Issue("CN=localhost +ca", issuer: null), Issue("CN=localhost +ca", issuer: null));
+        await _cluster.StartAsync("a", shared, "TrustedCaPath=");
+        await _cluster.StartAsync("b", shared, "TrustedCaPath=");
+
+        await _cluster.CallWorkerAsync();
+        await Assert.ThrowsAsync<RpcFaultException>(() => CertifiedCluster.DrainAsync(_cluster.Call(() => other), "a"));
+    }
+
+    [Fact]
+    public async Task Member_WithOnlySomeNamesInCommon_IsAdmittedWithAWarning()
+    {
+        await _cluster.StartAsync("a", Issue("CN=a a.company.example orders", _cluster.Root));
+        await _cluster.JoinAsync(Issue("CN=b b.company.example orders", _cluster.Root));
+
+        await Eventually.TrueAsync(() => _cluster.Log.Has(2030), "it's admitted");
+        Assert.Contains(_cluster.Log.Entries, static e => e.Id.Id == 2031 && e.Text.Contains("Cluster:TargetHost", StringComparison.Ordinal));
+    }
+}
