@@ -43,7 +43,8 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
             var serving = _server.HandleConnectionAsync(connection, cancellationToken);
             if (first is not null && await CertificateDeadline.WaitAsync(serving, first.NotAfter, AskToReconnect, _time).ConfigureAwait(false))
             {
-                await CloseAsync(connection, first.Expiry).ConfigureAwait(false);
+                _audit.CertificateExpired(connection, first.Expiry);
+                await connection.CloseAsync(Unauthorized, CancellationToken.None).ConfigureAwait(false);
             }
 
             await serving.ConfigureAwait(false);
@@ -70,15 +71,10 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
             case { Kind: LapseKind.AuthorityRemoved } lapse:
                 _server.AskToReconnect(connection, lapse.Reason);
                 break;
-            case { } lapse:
-                await CloseAsync(connection, lapse.Reason).ConfigureAwait(false);
+            case { Kind: LapseKind.Revoked } lapse:
+                _audit.Revoked(connection, lapse.Reason);
+                await connection.CloseAsync(Unauthorized).ConfigureAwait(false);
                 break;
         }
-    }
-
-    private ValueTask CloseAsync(ITransportConnection connection, string reason)
-    {
-        _audit.Revoked(connection, reason);
-        return connection.CloseAsync(Unauthorized);
     }
 }

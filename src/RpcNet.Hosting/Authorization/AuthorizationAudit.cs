@@ -33,6 +33,8 @@ internal sealed class AuthorizationAudit(ILoggerFactory loggers, TimeProvider ti
         }
     }
 
+    public void CertificateExpired(ITransportConnection connection, string reason) => AuthorizationLog.CertificateExpired(_logger, connection.RemoteEndPoint, reason);
+
     public void Revoked(ITransportConnection connection, string complaint) => AuthorizationLog.Revoked(_logger, connection.RemoteEndPoint, complaint);
 
     public void TokenAccepted(RpcCallContext context)

@@ -23,6 +23,9 @@ internal static partial class AuthorizationLog
     [LoggerMessage(2104, LogLevel.Warning, "Refused the call of '{User}' at {RemoteEndPoint} to {Method}: {Reason} Rule: {Rule} ({Suppressed} similar messages suppressed)")]
     public static partial void Denied(ILogger logger, string user, IPEndPoint? remoteEndPoint, string method, string reason, string rule, long suppressed);
 
+    [LoggerMessage(2120, LogLevel.Information, "Closed the connection of the client at {RemoteEndPoint}, which needs a renewed certificate to reconnect: {Reason}")]
+    public static partial void CertificateExpired(ILogger logger, IPEndPoint remoteEndPoint, string reason);
+
     [LoggerMessage(2105, LogLevel.Warning, "Closed the connection of the client at {RemoteEndPoint}: {Reason}")]
     public static partial void Revoked(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 }

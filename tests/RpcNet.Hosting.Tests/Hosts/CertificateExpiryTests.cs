@@ -60,8 +60,8 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         }
 
         await _cluster.Clock.PassAsync(11, () => call.IsFaulted && watch.IsFaulted && gossip.Closed.IsCompleted, "all are closed");
-        var reason = isIntermediateRevoked ? "has been revoked" : "expired on";
-        Assert.Contains(_cluster.Log.Entries, e => e.Id.Id == 2105 && e.Text.Contains(reason, StringComparison.Ordinal));
+        var (id, reason) = isIntermediateRevoked ? (2105, "has been revoked") : (2120, "expired on");
+        Assert.Contains(_cluster.Log.Entries, e => e.Id.Id == id && e.Text.Contains(reason, StringComparison.Ordinal));
         await Assert.ThrowsAsync<RpcFaultException>(() => greeter.MeasureAsync("you", Token).AsTask());
 
         void WriteList(string list) => File.WriteAllText(_cluster.Folder.File("ca.crl"), list);
