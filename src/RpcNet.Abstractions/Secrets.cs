@@ -28,8 +28,8 @@ internal static partial class Secrets
     [GeneratedRegex(@"(?<![A-Za-z0-9_-])eyJ(?>[A-Za-z0-9_-]{12,})\.[A-Za-z0-9_.-]{15,}[A-Za-z0-9_-]")]
     private static partial Regex WebToken { get; }
 
-    /// <summary>Digits after the colon are a port if a path or a query follows.</summary>
-    [GeneratedRegex(@"(://[^\s/:\[]{0,256}:)(?![0-9]{1,5}[/?,;'""])\S{1,512}(?=@)")]
+    /// <summary>Digits after the colon are a port if a path or a query follows. Stopping at the next URL keeps the search linear.</summary>
+    [GeneratedRegex(@"(://[^\s/:\[]{0,256}:)(?![0-9]{1,5}[/?,;'""])(?:(?!://)\S){1,512}(?=@)")]
     private static partial Regex UrlPassword { get; }
 
     /// <summary>A password in a connection string, in a query, or in an address without a scheme.</summary>
