@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using RpcNet;
 
 namespace ClusterTutorial;
 
@@ -78,13 +79,13 @@ public sealed record TutorialSettings(
         null or "" => TimeSpan.FromMilliseconds(100),
         _ when int.TryParse(text, CultureInfo.InvariantCulture, out var milliseconds) && milliseconds is >= 0 and <= 20_000 =>
             TimeSpan.FromMilliseconds(milliseconds),
-        _ => throw new TutorialSettingsException($"WORK_TIME_MS = '{text}': must be a number of milliseconds from 0 to 20000."),
+        _ => throw new TutorialSettingsException($"WORK_TIME_MS = '{RpcText.ToPrintable(text)}': must be a number of milliseconds from 0 to 20000."),
     };
 
     private static TutorialRole ReadRole(string? text) =>
         Enum.TryParse<TutorialRole>(text, ignoreCase: true, out var role) && Enum.IsDefined(role)
             ? role
             : throw new TutorialSettingsException(
-                (string.IsNullOrEmpty(text) ? "No role is set" : $"The role '{text}' is unknown")
+                (string.IsNullOrEmpty(text) ? "No role is set" : $"The role '{RpcText.ToPrintable(text)}' is unknown")
                 + ": start with --role director, --role worker or --role client (or set ROLE, or \"Role\" in appsettings.json).");
 }

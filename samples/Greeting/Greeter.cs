@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RpcNet;
 
 namespace Greeting;
 
@@ -7,7 +8,7 @@ internal sealed class Greeter(ILogger<Greeter> logger) : IGreeter
 {
     public ValueTask<string> GreetAsync(string name, CancellationToken cancellationToken)
     {
-        logger.LogInformation("Greeting {Name}", name);
+        logger.LogInformation("Greeting {Name}", RpcText.ToPrintable(name));
         return new($"Hello {name}!");
     }
 }

@@ -16,11 +16,11 @@ try
 {
     // The client.
     await using var channel = await RpcClient.ConnectAsync(builder.Configuration["RpcNet:Listen:Address"]!);
-    Console.WriteLine(await channel.CreateClient<IGreeter>().GreetAsync(name));
+    Console.WriteLine(RpcText.ToPrintable(await channel.CreateClient<IGreeter>().GreetAsync(name)));
     return 0;
 }
 catch (RpcFaultException e)
 {
-    Console.Error.WriteLine($"{e.Status}: {e.Message}");
+    Console.Error.WriteLine($"{e.Status}: {RpcText.ToPrintable(e.Message)}");
     return 1;
 }

@@ -52,7 +52,7 @@ internal sealed class TaskLoop(
             }
             catch (RpcFaultException e)
             {
-                logger.LogWarning("❌ Failed to get worker: {Status}: {Message}", e.Status, e.Message);
+                logger.LogWarning("❌ Failed to get worker: {Status}: {Message}", e.Status, RpcText.ToPrintable(e.Message));
 
                 // A worker that failed and is the only one left may have recovered.
                 failedWorker = null;
@@ -89,7 +89,7 @@ internal sealed class TaskLoop(
         }
         catch (RpcFaultException e)
         {
-            logger.LogWarning("⚠️  Worker failed: {Status}: {Message} - returning to director", e.Status, e.Message);
+            logger.LogWarning("⚠️  Worker failed: {Status}: {Message} - returning to director", e.Status, RpcText.ToPrintable(e.Message));
             return false;
         }
 
@@ -111,7 +111,7 @@ internal sealed class TaskLoop(
 
         var result = await worker.WithTimeout(TaskTimeout)
             .ProcessTaskAsync(_unfinished, Encoding.UTF8.GetBytes($"data-{_issued}"), stoppingToken);
-        logger.LogInformation("✅ Task {TaskId} completed by worker: {Label}", result.TaskId, result.WorkerLabel);
+        logger.LogInformation("✅ Task {TaskId} completed by worker: {Label}", RpcText.ToPrintable(result.TaskId), RpcText.ToPrintable(result.WorkerLabel));
         _unfinished = null;
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet;
 using RpcNet.Cluster;
 
 namespace ClusterTutorial.Roles;
@@ -14,19 +15,19 @@ internal sealed class ClusterEventLog(IClusterMembership cluster, ILogger<Cluste
             switch (change)
             {
                 case NodeJoined joined:
-                    logger.LogInformation("Node {Name} joined at {Address}", joined.Member.Name, joined.Member.Address);
+                    logger.LogInformation("Node {Name} joined at {Address}", RpcText.ToPrintable(joined.Member.Name), joined.Member.Address);
                     break;
                 case NodeLeft left:
-                    logger.LogInformation("Node {Name} left", left.Member.Name);
+                    logger.LogInformation("Node {Name} left", RpcText.ToPrintable(left.Member.Name));
                     break;
                 case NodeFailed failed:
-                    logger.LogWarning("Node {Name} failed", failed.Member.Name);
+                    logger.LogWarning("Node {Name} failed", RpcText.ToPrintable(failed.Member.Name));
                     break;
                 case NodeSuspect suspect:
-                    logger.LogWarning("Node {Name} is suspect", suspect.Member.Name);
+                    logger.LogWarning("Node {Name} is suspect", RpcText.ToPrintable(suspect.Member.Name));
                     break;
                 case NodeRecovered recovered:
-                    logger.LogInformation("Node {Name} recovered", recovered.Member.Name);
+                    logger.LogInformation("Node {Name} recovered", RpcText.ToPrintable(recovered.Member.Name));
                     break;
             }
         }

@@ -35,7 +35,7 @@ internal sealed class DirectorService(WorkerRegistry registry, ILogger<DirectorS
         }
         else
         {
-            logger.LogInformation("📨 Client requesting worker assignment; {FailedWorker} failed it", failedWorker);
+            logger.LogInformation("📨 Client requesting worker assignment; {FailedWorker} failed it", RpcText.ToPrintable(failedWorker));
         }
 
         var failed = IPEndPoint.TryParse(failedWorker ?? "", out var address) ? registry.FindByAddress(address) : null;
@@ -46,7 +46,7 @@ internal sealed class DirectorService(WorkerRegistry registry, ILogger<DirectorS
 
         // The client makes the calls: the assignment counts until the worker's own report would show them.
         assignment.HandOver();
-        logger.LogInformation("✅ Assigned worker: {Label} at {Address}", worker.Label, worker.Address);
+        logger.LogInformation("✅ Assigned worker: {Label} at {Address}", RpcText.ToPrintable(worker.Label), worker.Address);
         return new(new WorkerAssignment(worker.Label, worker.Address.ToString()));
     }
 }
@@ -106,7 +106,7 @@ internal sealed class WorkerPoolMonitor(WorkerRegistry registry, TimeProvider ti
             foreach (var worker in workers)
             {
                 logger.LogInformation(
-                    "   - {Label} at {Address} ({Connections} connections)", worker.Label, worker.Address, worker.ActiveConnections);
+                    "   - {Label} at {Address} ({Connections} connections)", RpcText.ToPrintable(worker.Label), worker.Address, worker.ActiveConnections);
             }
         }
     }

@@ -35,7 +35,7 @@ internal sealed class ComputeService(
             return known;
         }
 
-        logger.LogInformation("📋 [{Label}] Processing task: {TaskId}", settings.WorkerLabel, taskId);
+        logger.LogInformation("📋 [{Label}] Processing task: {TaskId}", settings.WorkerLabel, RpcText.ToPrintable(taskId));
         await Task.Delay(settings.WorkTime, time, cancellationToken);
         return finished.Add(new ComputeResult(taskId, data, settings.WorkerLabel));
     }

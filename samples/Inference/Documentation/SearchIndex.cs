@@ -44,7 +44,7 @@ internal sealed class SearchIndex(
             }
             catch (RpcFaultException e)
             {
-                logger.LogWarning("The index isn't complete: {Message}", e.Message);
+                logger.LogWarning("The index isn't complete: {Message}", RpcText.ToPrintable(e.Message));
                 await Task.Delay(1000, stoppingToken);
             }
         }

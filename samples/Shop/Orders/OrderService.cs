@@ -13,7 +13,7 @@ internal sealed class OrderService(OrdersDatabase database, IInventory inventory
         await inventory.ReserveAsync(new Reservation(placed.Id, placed.Product, placed.Quantity), CancellationToken.None);
         database.Orders.Add(placed);
         await database.SaveChangesAsync(CancellationToken.None);
-        logger.LogInformation("{Customer} ordered {Quantity} x {Product}", placed.Customer, placed.Quantity, placed.Product);
+        logger.LogInformation("{Customer} ordered {Quantity} x {Product}", RpcText.ToPrintable(placed.Customer), placed.Quantity, placed.Product);
         return placed;
     }
 

@@ -52,7 +52,7 @@ internal sealed class Caller(IWork work, TimeProvider time, ILogger<Caller> logg
             try
             {
                 var square = await patient.SquareAsync(number, stoppingToken);
-                logger.LogInformation("{Number}² = {Square}, says {Worker}", number, square.Value, square.Worker);
+                logger.LogInformation("{Number}² = {Square}, says {Worker}", number, square.Value, RpcText.ToPrintable(square.Worker));
             }
             catch (TooLargeException e)
             {
@@ -61,7 +61,7 @@ internal sealed class Caller(IWork work, TimeProvider time, ILogger<Caller> logg
             }
             catch (RpcFaultException e)
             {
-                logger.LogWarning("{Number}² failed: {Status}: {Message}", number, e.Status, e.Message);
+                logger.LogWarning("{Number}² failed: {Status}: {Message}", number, e.Status, RpcText.ToPrintable(e.Message));
             }
         }
     }

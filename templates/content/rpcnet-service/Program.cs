@@ -13,17 +13,17 @@ if (builder.Configuration["call"] is { } name)
     try
     {
         var greeting = await client.Services.GetRequiredService<IGreeter>().GreetAsync(name);
-        Console.WriteLine($"{greeting.Text} (after {greeting.Before} others)");
+        Console.WriteLine($"{RpcText.ToPrintable(greeting.Text)} (after {greeting.Before} others)");
         return 0;
     }
     catch (ReservedNameException e)
     {
-        Console.Error.WriteLine($"'{e.Name}' is reserved. Choose another name.");
+        Console.Error.WriteLine($"'{RpcText.ToPrintable(e.Name)}' is reserved. Choose another name.");
         return 1;
     }
     catch (RpcFaultException e)
     {
-        Console.Error.WriteLine($"{e.Status}: {e.Message}");
+        Console.Error.WriteLine($"{e.Status}: {RpcText.ToPrintable(e.Message)}");
         return 1;
     }
     finally
