@@ -19,6 +19,10 @@ public sealed class MisplacedSecretsTests
 
     public static TheoryData<string> Forms => [.. PastedSecret.All.Keys];
 
+    public static TheoryData<string> FormsOfTier => IsSlowTier ? Forms : ["PEM", "Base64, PFX", "URL"];
+
+    private static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     private string Logged => string.Join('\n', _log.Entries.Select(static e => e.Text).Concat(_log.Exceptions));
@@ -35,11 +39,11 @@ public sealed class MisplacedSecretsTests
     }
 
     [Theory]
-    [MemberData(nameof(Forms))]
+    [MemberData(nameof(FormsOfTier))]
     public async Task Secret_InEachSettingAlone_IsRefusedAtTheStart(string form)
     {
         var secret = PastedSecret.All[form];
-        foreach (var key in Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? Refused : ["RpcNet:Certificates:Directory"])
+        foreach (var key in IsSlowTier ? Refused : ["RpcNet:Certificates:Directory"])
         {
             _log.Clear();
             var output = await FailAsync(builder => builder.Configuration[key] = secret.Text);
@@ -49,7 +53,7 @@ public sealed class MisplacedSecretsTests
     }
 
     [Theory]
-    [MemberData(nameof(Forms))]
+    [MemberData(nameof(FormsOfTier))]
     public async Task Secret_OnReload_IsNotLogged(string form)
     {
         var secret = PastedSecret.All[form];
