@@ -11,7 +11,7 @@ namespace RpcNet.Cluster.Swim;
 /// The other modules hand over what has changed with <see cref="Spread"/> and take updates for their own messages with
 /// <see cref="UpdatesFor"/>. Sends gossip messages and reports changes of the local node's record.
 /// </remarks>
-internal sealed class Dissemination(LocalNode node, Suspicions suspicions)
+internal sealed class Dissemination(LocalNode node, Suspicions suspicions, ReachabilityCheck reachability)
 {
     /// <summary>What a message needs besides its updates: header, sequence, target, addresses.</summary>
     private const int MessageOverhead = 256;
@@ -99,7 +99,7 @@ internal sealed class Dissemination(LocalNode node, Suspicions suspicions)
         }
 
         node.Timers[PeriodicTask.Gossip] = now + interval;
-        node.Members.PickLive(node.Settings.GossipFanout, _receivers);
+        reachability.PickReachable(node.Settings.GossipFanout, _receivers);
         foreach (var receiver in _receivers)
         {
             var updates = UpdatesFor(receiver);

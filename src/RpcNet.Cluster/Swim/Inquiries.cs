@@ -26,11 +26,11 @@ internal sealed class Inquiries(LocalNode node, Suspicions suspicions, Dissemina
         }
         else if (_running.Count < MaxRunning)
         {
-            var inquiry = new Inquiry(node.NextSequence(), member) { Claim = claim };
+            var inquiry = new Inquiry(node.NextSequence(), member) { Claim = claim, End = now + (2 * node.Settings.ProbeInterval) };
             _running.Add(member.Id, inquiry);
             Ask(inquiry);
             node.Timers.Add(now + node.Settings.ProbeTimeout, TimerKind.InquiryTimeout, inquiry);
-            node.Timers.Add(now + (2 * node.Settings.ProbeInterval), TimerKind.InquiryEnd, inquiry);
+            node.Timers.Add(inquiry.End, TimerKind.InquiryEnd, inquiry);
         }
     }
 
@@ -45,20 +45,16 @@ internal sealed class Inquiries(LocalNode node, Suspicions suspicions, Dissemina
     }
 
     /// <summary>Handles <see cref="TimerKind.InquiryEnd"/>.</summary>
-    /// <returns>The claim that counts because the member hasn't answered, or null.</returns>
-    public MemberUpdate? End(Inquiry inquiry)
+    /// <returns>Whether the member hasn't answered.</returns>
+    public bool End(Inquiry inquiry)
     {
         if (!IsRunning(inquiry))
         {
-            return null;
+            return false;
         }
 
         _running.Remove(inquiry.Member.Id);
-        return inquiry.Member.IsLive
-            && inquiry.Member.Identity == inquiry.Identity
-            && !node.Effects.IsHeldUp(inquiry.Member.Record!.Address)
-                ? inquiry.Claim
-                : null;
+        return inquiry.Member.IsLive && inquiry.Member.Identity == inquiry.Identity && !node.Effects.IsHeldUp(inquiry.Member.Record!.Address);
     }
 
     /// <returns>Whether this answers a question.</returns>
@@ -101,6 +97,8 @@ internal sealed class Inquiry(uint sequence, MemberEntry member)
 
     /// <summary>The process that was asked.</summary>
     public NodeIdentity Identity { get; } = member.Identity;
+
+    public TimeSpan End { get; init; }
 
     /// <summary>What counts if the member doesn't answer.</summary>
     public MemberUpdate? Claim { get; set; }

@@ -137,6 +137,9 @@ internal sealed class LocalNode
     public bool IsFromFuture(TimeSpan now, ulong generation) =>
         generation > _firstGeneration + (ulong)(now - Started).TotalMilliseconds + MaxClockError;
 
+    /// <summary>Whether a timer fires so late that answers may be waiting to be read.</summary>
+    public bool IsLate(TimeSpan now, TimeSpan due) => Settings.PauseThreshold > TimeSpan.Zero && now - due > Settings.PauseThreshold / 2;
+
     /// <summary>A random part of a period.</summary>
     public TimeSpan Jitter(TimeSpan period) => period * Random.NextDouble();
 

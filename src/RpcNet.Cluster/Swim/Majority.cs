@@ -30,12 +30,12 @@ internal sealed class Majority(
         {
             foreach (var suspicion in suspicions.All)
             {
-                reached -= IsLong(now, suspicion) && !reachability.Silent.Contains(suspicion.Suspect.Id) ? 1 : 0;
+                reached -= IsLong(now, suspicion) && !reachability.IsUnreachable(suspicion.Suspect.Id) ? 1 : 0;
             }
 
             foreach (var id in reachability.Silent)
             {
-                reached -= node.Members.TryGet(id, out var silent) && silent.IsLive ? 1 : 0;
+                reached -= reachability.IsUnreachable(id) && node.Members.TryGet(id, out var silent) && silent.IsLive ? 1 : 0;
             }
         }
 
@@ -84,7 +84,7 @@ internal sealed class Majority(
         || (node.Members.Live.Count > 0 && now - interruptions.LastReceived > node.Settings.Partition.IsolationTimeout);
 
     private bool IsUnreachable(TimeSpan now, NodeId id) =>
-        reachability.Silent.Contains(id) || (suspicions.Find(id) is { } suspicion && IsLong(now, suspicion));
+        reachability.IsUnreachable(id) || (suspicions.Find(id) is { } suspicion && IsLong(now, suspicion));
 
     private bool IsLong(TimeSpan now, Suspicion suspicion) => now - suspicion.Started >= node.Settings.Partition.SettleTime;
 }

@@ -110,6 +110,7 @@ internal sealed class MemberStates(
     public void EndOldLife(TimeSpan now, MemberEntry entry)
     {
         suspicions.End(entry);
+        reachability.Hear(entry.Id);
         if (entry.IsLive && node.Rules.RestartEndsOldLife)
         {
             heartbeats.Monitor.Forget(entry.Id);

@@ -60,6 +60,13 @@ internal sealed class Probing(
         Start(now, target, inTurn: false);
     }
 
+    /// <summary>
+    /// Probes a member that has missed a <see cref="ReachabilityCheck"/>. The local health doesn't delay this, since helpers that were lost together with
+    /// the member have made it look bad.
+    /// </summary>
+    public void ProbeSilent(TimeSpan now, MemberEntry target) =>
+        Start(new Probe(node.NextSequence(), target, now + (2 * node.Settings.ProbeInterval), isInTurn: false), now + node.Settings.ProbeTimeout);
+
     /// <summary>Handles <see cref="TimerKind.ProbeTimeout"/>: asks helpers to probe the member.</summary>
     public void AskHelpers(TimeSpan now, Probe probe)
     {
@@ -70,7 +77,7 @@ internal sealed class Probing(
 
         probe.IsLate = true;
         var target = probe.Target;
-        if (!suspicions.IsAccusedBy(target, node.Id))
+        if (!suspicions.IsAccusedBy(target, node.Id) && reachability.CountMissed(target.Id) == 0)
         {
             ProbeBehind(now, target);
         }
@@ -82,7 +89,7 @@ internal sealed class Probing(
             return;
         }
 
-        node.Members.PickLive(node.Settings.IndirectProbes, _helpers, target);
+        reachability.PickReachable(node.Settings.IndirectProbes, _helpers, target);
         probe.HelpersAsked = _helpers.Count;
         foreach (var helper in _helpers)
         {
@@ -109,9 +116,7 @@ internal sealed class Probing(
         }
 
         _probes.Remove(probe.Sequence);
-        var threshold = node.Settings.PauseThreshold;
-        var isLate = now - probe.End > threshold / 2 && threshold > TimeSpan.Zero;
-        if (isLate || (probe.Target.Record is { } record && node.Effects.IsHeldUp(record.Address)))
+        if (node.IsLate(now, probe.End) || (probe.Target.Record is { } record && node.Effects.IsHeldUp(record.Address)))
         {
             return;
         }
@@ -273,16 +278,19 @@ internal sealed class Probing(
         }
     }
 
-    private void Start(TimeSpan now, MemberEntry target, bool inTurn)
+    private void Start(TimeSpan now, MemberEntry target, bool inTurn) =>
+        Start(new Probe(node.NextSequence(), target, now + ScaledInterval, inTurn), now + ScaledTimeout);
+
+    private void Start(Probe probe, TimeSpan timeout)
     {
         node.Statistics.ProbesStarted++;
-        var probe = new Probe(node.NextSequence(), target, now + ScaledInterval, inTurn);
+        var target = probe.Target;
         _probes.Add(probe.Sequence, probe);
-        node.Timers.Add(now + ScaledTimeout, TimerKind.ProbeTimeout, probe);
+        node.Timers.Add(timeout, TimerKind.ProbeTimeout, probe);
         node.Timers.Add(probe.End, TimerKind.ProbeEnd, probe);
         node.Send(
             target.Record!.Address,
-            inTurn && target.Record.MaxVersion >= 2 ? MessageKind.Heartbeat : MessageKind.Ping,
+            probe.IsInTurn && target.Record.MaxVersion >= 2 ? MessageKind.Heartbeat : MessageKind.Ping,
             probe.Sequence,
             target.Identity,
             replyTo: true,

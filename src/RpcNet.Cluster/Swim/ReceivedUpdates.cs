@@ -133,14 +133,23 @@ internal sealed class ReceivedUpdates(
         }
     }
 
-    /// <summary>Applies a claim about a member that was asked and hasn't answered.</summary>
+    /// <summary>Applies a claim about a member that was asked and hasn't answered, or confirms the suspicion of it.</summary>
     public void EndInquiry(TimeSpan now, Inquiry inquiry)
     {
-        if (inquiries.End(inquiry) is { } claim)
+        if (!inquiries.End(inquiry))
+        {
+            return;
+        }
+
+        if (inquiry.Claim is { } claim)
         {
             var isLaterLife = claim.Subject.Generation > inquiry.Member.Generation;
             var incarnation = isLaterLife ? claim.Incarnation : Math.Max(claim.Incarnation, inquiry.Member.Incarnation);
             states.MarkDead(now, inquiry.Member, claim.Subject.Generation, incarnation, claim);
+        }
+        else if (inquiry.Member.State == MemberState.Suspect && !node.IsLate(now, inquiry.End))
+        {
+            states.Accuse(now, inquiry.Member);
         }
     }
 

@@ -13,6 +13,7 @@ internal sealed class Suspicions(LocalNode node, Interruptions interruptions)
 {
     /// <summary>
     /// For this long, a member gets twice as much time to refute. A process is slow at first, and often others start on the same machine.
+    /// To a node that has just started, all members are new. So that time isn't given once another node reports the failure.
     /// </summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(5);
 
@@ -66,10 +67,10 @@ internal sealed class Suspicions(LocalNode node, Interruptions interruptions)
     public void Begin(TimeSpan now, MemberEntry suspect, NodeId accuser, bool isShort)
     {
         var settings = node.Settings;
-        var patience = now - suspect.Joined < StartTime ? 2 : 1;
-        var min = patience * MinTimeout(settings.SuspicionMultiplier, node.LiveCount, settings.ProbeInterval);
+        var patience = !isShort && now - suspect.Joined < StartTime ? 2 : 1;
+        var min = MinTimeout(settings.SuspicionMultiplier, node.LiveCount, settings.ProbeInterval);
         var expected = isShort ? 0 : ExpectedConfirmations(settings.SuspicionMultiplier, node.LiveCount);
-        var suspicion = new Suspicion(suspect, accuser, now, min, expected);
+        var suspicion = new Suspicion(suspect, accuser, now, min, expected) { Patience = patience };
         _running[suspect.Id] = suspicion;
         SetTimer(suspicion);
         SetCheck(now, suspicion);
@@ -154,7 +155,7 @@ internal sealed class Suspicions(LocalNode node, Interruptions interruptions)
 
     private void SetTimer(Suspicion suspicion)
     {
-        var timeout = Timeout(suspicion.Min, 6 * suspicion.Min, suspicion.Confirmations, suspicion.Expected);
+        var timeout = suspicion.Patience * Timeout(suspicion.Min, 6 * suspicion.Min, suspicion.Confirmations, suspicion.Expected);
         suspicion.Deadline = Min(suspicion.Deadline, suspicion.Started + timeout);
         node.Timers.Add(suspicion.Deadline, TimerKind.SuspicionEnd, suspicion);
     }
@@ -171,6 +172,9 @@ internal sealed class Suspicion(MemberEntry suspect, NodeId accuser, TimeSpan st
 
     /// <summary>The least time that it lasts.</summary>
     public TimeSpan Min { get; } = min;
+
+    /// <summary>How many times as long it lasts, unless another node reports the failure.</summary>
+    public int Patience { get; init; } = 1;
 
     /// <summary>k: as many confirmations shorten it to the minimum.</summary>
     public int Expected { get; } = expected;
@@ -190,10 +194,13 @@ internal sealed class Suspicion(MemberEntry suspect, NodeId accuser, TimeSpan st
 
     public bool IsAccusedBy(NodeId accuser) => _accusers.Contains(accuser);
 
+    /// <summary>Whether an accusation by this node would shorten the time.</summary>
+    public bool Needs(NodeId accuser) => Confirmations < Expected && !IsAccusedBy(accuser);
+
     /// <returns>Whether the accuser is new and still shortens the time.</returns>
     public bool Confirm(NodeId accuser)
     {
-        if (Confirmations >= Expected || _accusers.Contains(accuser))
+        if (!Needs(accuser))
         {
             return false;
         }

@@ -321,8 +321,10 @@ internal sealed class SwimMachine
             case TimerKind.GossipSettled when _modules.Dissemination.HasSettled(now):
                 _modules.PushPull.SyncWithRandomMember();
                 break;
-            case TimerKind.ReachabilityCheckEnd when _modules.Reachability.End():
+            case TimerKind.ReachabilityCheckEnd when _modules.Reachability.End(now):
                 _modules.Quorum.Check(now);
+                _modules.SilentMembers.Probe(now);
+                RepeatReachabilityCheck(now);
                 break;
         }
     }
@@ -353,14 +355,18 @@ internal sealed class SwimMachine
     {
         _node.Timers.Repeat(PeriodicTask.Upkeep, UpkeepInterval, now);
         _modules.Quorum.Check(now);
+        RepeatReachabilityCheck(now);
+        _modules.Partitions.Check(now, HasQuorum);
+        _modules.Quarantine.CompareHeartbeats(now);
+        _modules.DeadMembers.ForgetOld(now);
+    }
+
+    private void RepeatReachabilityCheck(TimeSpan now)
+    {
         if (_modules.Reachability.Silent.Count > 0 || _modules.Reachability.IsMostSilent || _modules.Quorum.IsReturning)
         {
             _modules.Reachability.Start(now);
         }
-
-        _modules.Partitions.Check(now, HasQuorum);
-        _modules.Quarantine.CompareHeartbeats(now);
-        _modules.DeadMembers.ForgetOld(now);
     }
 
     private void NoteInput(TimeSpan now)

@@ -10,11 +10,11 @@ internal sealed class SwimModules
         Node = node;
         Interruptions = new Interruptions(node);
         Suspicions = new Suspicions(node, Interruptions);
-        Dissemination = new Dissemination(node, Suspicions);
+        Reachability = new ReachabilityCheck(node, Suspicions);
+        Dissemination = new Dissemination(node, Suspicions, Reachability);
         Inquiries = new Inquiries(node, Suspicions, Dissemination);
         Requests = new RecordRequests(node);
         Heartbeats = new Heartbeats(node);
-        Reachability = new ReachabilityCheck(node, Suspicions);
         Partitions = new PartitionDetector(node, Suspicions, Interruptions);
         Probations = new Probations(node, Heartbeats, Partitions);
         var acceptance = new Acceptance(node);
@@ -26,6 +26,7 @@ internal sealed class SwimModules
         var standing = new Standing(node);
         Conflict = new IdConflict(node, Dissemination, standing);
         Probing = new Probing(node, Dissemination, Heartbeats, Suspicions, States, Reachability, standing);
+        SilentMembers = new SilentMembers(node, Reachability, Probing, Suspicions);
         var refutation = new Refutation(node, Dissemination, Heartbeats, Partitions, Interruptions, Conflict, Quorum, standing);
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
@@ -65,6 +66,8 @@ internal sealed class SwimModules
     public IdConflict Conflict { get; }
 
     public Probing Probing { get; }
+
+    public SilentMembers SilentMembers { get; }
 
     public ReceivedUpdates Updates { get; }
 
