@@ -10,6 +10,7 @@ internal sealed class DeadMembers(
     Dissemination dissemination,
     MemberStates states,
     Acceptance acceptance,
+    Votes votes,
     Probations probations,
     Quarantine quarantine,
     Quorum quorum)
@@ -75,6 +76,7 @@ internal sealed class DeadMembers(
 
             node.Members.Remove(entry);
             acceptance.Forget(entry.Id);
+            votes.Forget(entry.Id);
             dissemination.Forget(entry.Id);
             probations.Forget(entry.Id);
             quarantine.Forget(entry.Id);

@@ -27,7 +27,7 @@ internal sealed class LocalNode
     /// <summary>How many milliseconds a member's clock may be ahead of the local one.</summary>
     private const ulong MaxClockError = 24 * 60 * 60 * 1000;
 
-    private readonly RecordFlags _profile;
+    private readonly RecordFlags _fixedFlags;
     private readonly ulong _firstGeneration;
     private uint _sequence;
     private TimeSpan _firstCalledFailed = TimeSpan.FromDays(-1);
@@ -49,14 +49,14 @@ internal sealed class LocalNode
         Members = new MemberTable(random);
         Health = new LocalHealth(settings.MaxLocalHealth);
         ClusterHash = SwimMachine.ClusterHash(settings.ClusterName);
-        _profile = settings.Profile switch
+        _fixedFlags = RecordFlags.Votes | settings.Profile switch
         {
             ClusterProfile.Local => RecordFlags.LocalProfile,
             ClusterProfile.Wan => RecordFlags.WanProfile,
             _ => RecordFlags.None,
         };
         _firstGeneration = identity.Generation;
-        Record = new MemberRecord(identity.Id, identity.Generation, incarnation: 1, address, tags, _profile);
+        Record = new MemberRecord(identity.Id, identity.Generation, incarnation: 1, address, tags, _fixedFlags);
     }
 
     public SwimSettings Settings { get; }
@@ -114,7 +114,7 @@ internal sealed class LocalNode
             incarnation,
             Record.Address,
             tags,
-            _profile | flags | (IsAccepted ? RecordFlags.Accepted : RecordFlags.None));
+            _fixedFlags | flags | (IsAccepted ? RecordFlags.Accepted : RecordFlags.None));
 
     /// <summary>
     /// Notes that a member called the local node failed. They stop when it refutes, unless too little of what it sends arrives.

@@ -1,20 +1,27 @@
 namespace RpcNet.Cluster.Swim;
 
 /// <summary>
-/// Counts whether this side of the cluster reaches a majority. All members count until they leave or are removed, crashed ones
-/// too. Only accepted members can make a majority: nodes that join a cut-off minority can't.
+/// Counts whether this side of the cluster reaches a majority. All members count until they leave, are removed or are retired,
+/// crashed ones too. Only accepted members can make a majority: nodes that join a cut-off minority can't.
 /// </summary>
 /// <remarks>Reads other modules' state for <see cref="Quorum"/>. Has no state and no effects.</remarks>
 internal sealed class Majority(
-    LocalNode node, Acceptance acceptance, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
+    LocalNode node, Acceptance acceptance, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
 {
     public bool IsReached(TimeSpan now)
     {
         var count = Count(now);
-        return IsMajority(count.Reached, count.Members) && IsMajority(count.AcceptedReached, count.Accepted);
+
+        // When all members that count have left, those that are about to count again are all there is.
+        return (count.Accepted == 0 && node.IsAccepted && count.Reached == count.Members)
+            || (IsMajority(count.Reached, count.Members) && IsMajority(count.AcceptedReached, count.Accepted));
 
         bool IsMajority(int reached, int all) => 2 * reached == all ? ReachesLowest(now) : 2 * reached > all;
     }
+
+    /// <summary>The failed members that count.</summary>
+    public IEnumerable<MemberEntry> FindMissing() =>
+        node.Members.Dead.Where(e => e is { State: MemberState.Failed, Record: not null } && votes[e.Id].Counts(isReached: false));
 
     public MemberCount Count(TimeSpan now)
     {
@@ -49,6 +56,20 @@ internal sealed class Majority(
             }
         }
 
+        foreach (var id in votes.Members)
+        {
+            node.Members.TryGet(id, out var entry);
+            var isReached = entry is null || (entry.IsLive && !isCutOff && !IsUnreachable(now, id));
+            if (entry?.State != MemberState.Left && !votes[id].Counts(isReached) && node.Settings.Partition.Quorum == QuorumRule.Majority)
+            {
+                var isAccepted = entry is null ? node.IsAccepted : acceptance.IsAccepted(id);
+                members--;
+                reached -= isReached ? 1 : 0;
+                accepted -= isAccepted ? 1 : 0;
+                acceptedReached -= isAccepted && isReached ? 1 : 0;
+            }
+        }
+
         return node.IsAccepted
             ? new MemberCount(members, reached, accepted, acceptedReached)
             : new MemberCount(members, reached, accepted - 1, acceptedReached - 1);
@@ -58,11 +79,11 @@ internal sealed class Majority(
     private bool ReachesLowest(TimeSpan now)
     {
         var isCutOff = IsCutOff(now);
-        var isReached = node.IsAccepted;
-        NodeId? lowest = node.IsAccepted ? node.Id : null;
+        var isReached = node.IsAccepted && votes[node.Id].Counts(isReached: true);
+        NodeId? lowest = isReached ? node.Id : null;
         foreach (var entry in node.Members.Dead)
         {
-            if (entry.State == MemberState.Failed && !(entry.Id >= lowest) && acceptance.IsAccepted(entry.Id))
+            if (entry.State == MemberState.Failed && !(entry.Id >= lowest) && acceptance.IsAccepted(entry.Id) && votes[entry.Id].Counts(isReached: false))
             {
                 (lowest, isReached) = (entry.Id, false);
             }
@@ -70,9 +91,10 @@ internal sealed class Majority(
 
         foreach (var record in node.Members.LiveRecords())
         {
-            if (!(record.Id >= lowest) && acceptance.IsAccepted(record.Id))
+            var answers = !isCutOff && !IsUnreachable(now, record.Id);
+            if (!(record.Id >= lowest) && acceptance.IsAccepted(record.Id) && votes[record.Id].Counts(answers))
             {
-                (lowest, isReached) = (record.Id, !isCutOff && !IsUnreachable(now, record.Id));
+                (lowest, isReached) = (record.Id, answers);
             }
         }
 

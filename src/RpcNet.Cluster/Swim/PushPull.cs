@@ -1,12 +1,10 @@
 using System.Net;
 using System.Numerics;
-using static RpcNet.Cluster.Swim.Times;
 
 namespace RpcNet.Cluster.Swim;
 
 /// <summary>
-/// Compares whole member tables with other nodes and exchanges the rows that differ (push-pull). Also tries failed members now
-/// and then, which finds the other side of a healed partition.
+/// Compares whole member tables with other nodes and exchanges the rows that differ (push-pull).
 /// </summary>
 /// <remarks>
 /// Tables are compared by hash before rows are sent. A sends a SyncDigest with one hash. When it differs, B answers with
@@ -14,15 +12,11 @@ namespace RpcNet.Cluster.Swim;
 /// own rows of them. Two equal tables cost one small message, whatever their size.
 /// </remarks>
 internal sealed class PushPull(
-    LocalNode node, Dissemination dissemination, Probing probing, TableRows rows, ReceivedUpdates updates, Quorum quorum)
+    LocalNode node, Dissemination dissemination, Probing probing, TableRows rows, ReceivedUpdates updates, Quorum quorum, VoteExchange votes)
 {
-    /// <summary>Members that failed within this time of each other may be one side of a partition.</summary>
-    private static readonly TimeSpan RecentFailures = TimeSpan.FromSeconds(30);
-
     private static readonly TimeSpan StrangerInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly List<MemberEntry> _picked = [];
-    private bool _triesRecent;
     private TimeSpan _nextStranger = TimeSpan.MinValue;
 
     public void SyncPeriodically(TimeSpan now)
@@ -45,42 +39,6 @@ internal sealed class PushPull(
         {
             SendDigest(_picked[0]);
         }
-    }
-
-    /// <summary>Compares tables with one failed member: after a partition, somebody has to try.</summary>
-    public void Reconnect(TimeSpan now)
-    {
-        node.Timers[PeriodicTask.Reconnect] = now + node.Around(node.Settings.ReconnectInterval * Math.Max(1, node.LiveCount / 32.0));
-        var dead = node.Members.Dead;
-        if (!node.IsActive || dead.Count == 0)
-        {
-            return;
-        }
-
-        // The other side of a partition failed lately and together. Members that failed long before, and may never return, get
-        // every other attempt.
-        var last = TimeSpan.MinValue;
-        foreach (var entry in dead)
-        {
-            last = MayReconnect(entry) ? Max(last, entry.StateSince) : last;
-        }
-
-        _triesRecent = !_triesRecent;
-        _picked.Clear();
-        foreach (var entry in dead)
-        {
-            if (MayReconnect(entry) && (!_triesRecent || last - entry.StateSince <= RecentFailures))
-            {
-                _picked.Add(entry);
-            }
-        }
-
-        if (_picked.Count > 0)
-        {
-            SendDigest(_picked[node.Random.Next(_picked.Count)]);
-        }
-
-        static bool MayReconnect(MemberEntry entry) => entry is { State: MemberState.Failed, Record: not null, IsReplaced: false };
     }
 
     /// <summary>Compares tables with a node that isn't a known member but considers the local node one.</summary>
@@ -111,6 +69,7 @@ internal sealed class PushPull(
             }
         }
 
+        votes.OnDigest(message);
         if (message.Hashes[0] != node.TableHash)
         {
             var count = (int)Math.Clamp(BitOperations.RoundUpToPowerOf2((uint)(node.LiveCount / 8)), 1, 1024);
@@ -155,10 +114,11 @@ internal sealed class PushPull(
         }
 
         updates.ApplyRows(now, message);
+        votes.OnRows(message);
         quorum.OnRows(now, message);
     }
 
-    private void SendDigest(MemberEntry receiver) => SendDigest(receiver.Record!.Address, receiver.Identity, dissemination.AccusationOf(receiver));
+    public void SendDigest(MemberEntry receiver) => SendDigest(receiver.Record!.Address, receiver.Identity, dissemination.AccusationOf(receiver));
 
     private void SendDigest(IPEndPoint to, NodeIdentity receiver, MemberUpdate? accusation)
     {
@@ -183,6 +143,7 @@ internal sealed class PushPull(
             From = node.Record.Identity,
             ReplyTo = node.Record.Address,
             Target = receiver,
+            Sequence = kind == MessageKind.SyncDigest ? votes.Hash : 0,
             Hashes = hashes,
             Updates = accusations,
         });

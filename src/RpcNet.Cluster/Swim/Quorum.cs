@@ -39,6 +39,12 @@ internal sealed class Quorum(
     /// <summary>Whether there is a majority again that hasn't lasted long enough.</summary>
     public bool IsReturning => !IsHeld && _majoritySince != TimeSpan.MaxValue;
 
+    /// <summary>Since when this side has been a majority without a gap.</summary>
+    public TimeSpan MajoritySince => _majoritySince;
+
+    /// <summary>How long a side may take to notice that it's no majority. The members of a large cluster don't all ask each other, and take longer.</summary>
+    public TimeSpan NoticeTime => (node.Members.Live.Count > ReachabilityCheck.MaxAsked ? 3 : 1) * node.Settings.Partition.StableViewTime;
+
     /// <summary>What the message with the whole table says about the quorum.</summary>
     public string TableText => !node.IsAccepted ? "" : IsHeld ? Accepted : NoQuorum;
 
@@ -94,9 +100,7 @@ internal sealed class Quorum(
         _hadQuorum = true;
         _majoritySince = Min(_majoritySince, now);
 
-        // The members of a larger cluster don't all ask each other, so the other side needs longer to notice.
-        var wait = (node.Members.Live.Count > ReachabilityCheck.MaxAsked ? 3 : 1) * settings.StableViewTime;
-        if (isNew || now - _majoritySince >= wait)
+        if (isNew || now - _majoritySince >= NoticeTime)
         {
             Set(true);
         }
@@ -173,7 +177,7 @@ internal sealed class Quorum(
         node.Effects.Notify(new SwimEvent(SwimEventKind.QuorumChanged)
         {
             Favourable = isHeld,
-            Far = isHeld ? [] : [.. node.Members.Dead.Where(static e => e is { State: MemberState.Failed, Record: not null }).Select(static e => e.Record!)],
+            Far = isHeld ? [] : [.. majority.FindMissing().Select(static e => e.Record!)],
         });
     }
 

@@ -19,6 +19,7 @@ internal sealed class ReceivedUpdates(
     Suspicions suspicions,
     Dissemination dissemination,
     Acceptance acceptance,
+    Votes votes,
     Probations probations,
     Refutation refutation,
     Probing probing,
@@ -126,10 +127,15 @@ internal sealed class ReceivedUpdates(
                 case MemberState.Failed when entry is { IsLive: true }:
                     VerifyFailedMember(now, entry, row);
                     break;
-                case MemberState.Failed when row.Record is { } record && (record.Flags & (RecordFlags.Accepted | RecordFlags.Counted)) != 0:
+                case MemberState.Failed when row.Record is { } record && ((record.Flags & (RecordFlags.Accepted | RecordFlags.Counted)) != 0 || row.Vote != default):
                     AddFailedMember(now, entry, row);
                     break;
             }
+        }
+
+        foreach (var row in message.Updates)
+        {
+            votes.Merge(now, row.Subject.Id, row.Vote);
         }
     }
 
@@ -425,15 +431,24 @@ internal sealed class ReceivedUpdates(
         {
             entry = new MemberEntry(row.Subject.Id, row.Subject.Generation, row.Incarnation, MemberState.Failed, row.Record, now);
             node.Members.Add(entry);
-            acceptance.Note(now, row.Record!, isNewLife: false, counts: true);
+            acceptance.Note(now, row.Record!, isNewLife: true, counts: false);
             node.Effects.Changed(entry);
         }
         else if (!entry.IsLive && entry.Generation < row.Subject.Generation)
         {
             node.Members.Update(entry, row.Subject.Generation, row.Incarnation, MemberState.Failed, row.Record, now);
             acceptance.Forget(entry.Id);
-            acceptance.Note(now, row.Record!, isNewLife: false, counts: true);
+            acceptance.Note(now, row.Record!, isNewLife: true, counts: false);
             node.Effects.Changed(entry);
+        }
+        else if (entry.State == MemberState.Failed && entry.Generation == row.Subject.Generation)
+        {
+            // The local node may have missed its acceptance, or its last restart.
+            acceptance.Note(now, row.Record!, isNewLife: false, counts: false);
+            if (entry.Record?.Generation != entry.Generation)
+            {
+                node.Members.Update(entry, entry.Generation, Math.Max(entry.Incarnation, row.Incarnation), MemberState.Failed, row.Record, now);
+            }
         }
     }
 

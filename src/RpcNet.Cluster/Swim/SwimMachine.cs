@@ -79,6 +79,9 @@ internal sealed class SwimMachine
 
     public static uint ClusterHash(string name) => (uint)StableHash.Of(name);
 
+    /// <summary>Whether a member counts for the quorum.</summary>
+    public Vote VoteOf(NodeId id) => _modules.Votes[id];
+
     /// <summary>The present φ of a member, or null when it isn't monitored from here.</summary>
     public double? Phi(TimeSpan now, NodeId id) => _modules.Heartbeats.Monitor.Phi(id, now);
 
@@ -154,7 +157,7 @@ internal sealed class SwimMachine
 
         if (timers.IsDue(PeriodicTask.Reconnect, now))
         {
-            _modules.PushPull.Reconnect(now);
+            _modules.Reconnection.Attempt(now);
         }
 
         if (timers.IsDue(PeriodicTask.Seeds, now))
@@ -356,6 +359,14 @@ internal sealed class SwimMachine
         _node.Timers.Repeat(PeriodicTask.Upkeep, UpkeepInterval, now);
         _modules.Quorum.Check(now);
         RepeatReachabilityCheck(now);
+        if (_modules.Quorum.IsReturning)
+        {
+            // Another member may know that this side is no majority any more.
+            _modules.PushPull.SyncWithRandomMember();
+        }
+
+        _modules.Retirement.Check(now);
+        _modules.VoteExchange.SpreadChanges();
         _modules.Partitions.Check(now, HasQuorum);
         _modules.Quarantine.CompareHeartbeats(now);
         _modules.DeadMembers.ForgetOld(now);

@@ -18,11 +18,14 @@ internal sealed class SwimModules
         Partitions = new PartitionDetector(node, Suspicions, Interruptions);
         Probations = new Probations(node, Heartbeats, Partitions);
         var acceptance = new Acceptance(node);
+        Votes = new Votes(node);
         States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, Probations, Reachability, Partitions, Interruptions);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
-        var rows = new TableRows(node, Suspicions, acceptance);
-        var majority = new Majority(node, acceptance, Suspicions, Reachability, Interruptions);
+        var rows = new TableRows(node, Suspicions, acceptance, Votes);
+        var majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
         Quorum = new Quorum(node, majority, acceptance, Heartbeats, rows, States, Dissemination);
+        Retirement = new Retirement(node, Votes, acceptance, majority, Quorum, Interruptions);
+        VoteExchange = new VoteExchange(node, Votes, rows, Reachability);
         var standing = new Standing(node);
         Conflict = new IdConflict(node, Dissemination, standing);
         Probing = new Probing(node, Dissemination, Heartbeats, Suspicions, States, Reachability, standing);
@@ -30,11 +33,12 @@ internal sealed class SwimModules
         var refutation = new Refutation(node, Dissemination, Heartbeats, Partitions, Interruptions, Conflict, Quorum, standing);
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
-            node, States, Suspicions, Dissemination, acceptance, Probations, refutation, Probing, Inquiries, verdicts, Requests);
-        PushPull = new PushPull(node, Dissemination, Probing, rows, Updates, Quorum);
+            node, States, Suspicions, Dissemination, acceptance, Votes, Probations, refutation, Probing, Inquiries, verdicts, Requests);
+        PushPull = new PushPull(node, Dissemination, Probing, rows, Updates, Quorum, VoteExchange);
+        Reconnection = new Reconnection(node, PushPull, majority, Quorum, Partitions);
         Joining = new Joining(node, rows, Updates, Quorum);
         Leaving = new Leaving(node, Dissemination, Probing, Suspicions);
-        DeadMembers = new DeadMembers(node, Dissemination, States, acceptance, Probations, Quarantine, Quorum);
+        DeadMembers = new DeadMembers(node, Dissemination, States, acceptance, Votes, Probations, Quarantine, Quorum);
     }
 
     public LocalNode Node { get; }
@@ -62,6 +66,14 @@ internal sealed class SwimModules
     public Quarantine Quarantine { get; }
 
     public Quorum Quorum { get; }
+
+    public Votes Votes { get; }
+
+    public Retirement Retirement { get; }
+
+    public VoteExchange VoteExchange { get; }
+
+    public Reconnection Reconnection { get; }
 
     public IdConflict Conflict { get; }
 

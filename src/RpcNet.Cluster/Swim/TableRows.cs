@@ -4,9 +4,11 @@ namespace RpcNet.Cluster.Swim;
 
 /// <summary>Writes the member table into messages, as many as it takes.</summary>
 /// <remarks>For <see cref="Joining"/>, <see cref="PushPull"/> and <see cref="Quorum"/>. Has no state of its own.</remarks>
-internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptance acceptance)
+internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptance acceptance, Votes votes)
 {
     private const int MaxBytes = 60_000;
+
+    private MemberUpdate OwnRow => MemberUpdate.Alive(node.Record).With(votes[node.Id]);
 
     /// <summary>Sends the rows of some buckets of the table.</summary>
     /// <param name="to">Where to.</param>
@@ -23,7 +25,7 @@ internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptanc
         var bytes = 0;
         if (isWanted((int)(node.Record.RingHash & mask)))
         {
-            Add(MemberUpdate.Alive(node.Record));
+            Add(OwnRow);
         }
 
         foreach (var entry in node.Members.LiveWhere(hash => isWanted((int)(hash & mask))))
@@ -72,30 +74,39 @@ internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptanc
         }
     }
 
-    /// <summary>Sends the failed members that count for the quorum to a newcomer, which has never met them.</summary>
-    public void SendFailed(MemberEntry newcomer, string text)
+    /// <summary>The failed members that all nodes should know of, also those that have never met them.</summary>
+    public IEnumerable<MemberEntry> FindFailed() => node.Members.Dead.Where(IsShared);
+
+    /// <summary>Sends what decides the quorum to a newcomer.</summary>
+    public void SendFailed(MemberEntry newcomer, string text) => SendVotes(newcomer.Record!.Address, newcomer.Identity, votes.Members, text);
+
+    /// <summary>
+    /// Sends the rows of some members, after those of the failed members that count. A node that learned only who no longer counts would take too few for a
+    /// majority.
+    /// </summary>
+    public void SendVotes(IPEndPoint to, NodeIdentity receiver, IEnumerable<NodeId> members, string text = "")
     {
-        var address = newcomer.Record!.Address;
         var rows = new List<MemberUpdate>();
         var bytes = 0;
-        foreach (var entry in node.Members.Dead)
+        foreach (var id in FindFailed().Select(static e => e.Id).Where(id => votes[id].Counts(isReached: false)).Union(members))
         {
-            if (CountsThoughFailed(entry))
+            if ((id == node.Id ? OwnRow : node.Members.TryGet(id, out var entry) ? RowOf(entry) : null) is not { } row)
             {
-                var row = RowOf(entry);
-                if (bytes + row.WireSize > MaxBytes)
-                {
-                    node.Send(address, MessageKind.SyncRows, updates: [.. rows]);
-                    rows.Clear();
-                    bytes = 0;
-                }
-
-                rows.Add(row);
-                bytes += row.WireSize;
+                continue;
             }
+
+            if (bytes + row.WireSize > MaxBytes)
+            {
+                node.Send(to, MessageKind.SyncRows, target: receiver, updates: [.. rows]);
+                rows.Clear();
+                bytes = 0;
+            }
+
+            rows.Add(row);
+            bytes += row.WireSize;
         }
 
-        node.Send(address, MessageKind.SyncRows, target: newcomer.Identity, text: text, updates: [.. rows]);
+        node.Send(to, MessageKind.SyncRows, target: receiver, replyTo: true, text: text, updates: [.. rows]);
     }
 
     private MemberUpdate RowOf(MemberEntry entry) => MemberUpdate.Row(
@@ -103,10 +114,12 @@ internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptanc
         entry.Identity,
         entry.Incarnation,
         entry.State == MemberState.Suspect ? suspicions.AccuserOf(entry) : node.Id,
-        !entry.IsLive && !CountsThoughFailed(entry) ? null
+        !entry.IsLive && !IsShared(entry) ? null
         : acceptance.IsAccepted(entry.Id) ? entry.Record!.AsCounted()
-        : entry.Record);
+        : entry.Record).With(votes[entry.Id]);
 
-    private bool CountsThoughFailed(MemberEntry entry) =>
-        entry is { State: MemberState.Failed, Record: { } record } && record.Generation == entry.Generation && acceptance.IsAccepted(entry.Id);
+    private bool IsShared(MemberEntry entry) =>
+        entry is { State: MemberState.Failed, Record: { } record }
+        && record.Generation == entry.Generation
+        && (acceptance.IsAccepted(entry.Id) || votes[entry.Id] != default);
 }

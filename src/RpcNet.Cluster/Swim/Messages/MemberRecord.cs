@@ -68,6 +68,8 @@ internal sealed class MemberRecord
         ? this
         : new MemberRecord(Id, Generation, Incarnation, Address, Tags, Flags | RecordFlags.Counted, MinVersion, MaxVersion, Unknown);
 
+    public bool KnowsVotes => Flags.HasFlag(RecordFlags.Votes);
+
     /// <summary>The node's timings.</summary>
     public ClusterProfile Profile => Flags.HasFlag(RecordFlags.WanProfile) ? ClusterProfile.Wan
         : Flags.HasFlag(RecordFlags.LocalProfile) ? ClusterProfile.Local
@@ -125,4 +127,7 @@ internal enum RecordFlags : byte
 
     /// <summary>The node's profile is <see cref="ClusterProfile.Wan"/>.</summary>
     WanProfile = 16,
+
+    /// <summary>The node counts members by their <see cref="Vote"/>, and asks a member before it gives that member's id to another process.</summary>
+    Votes = 32,
 }

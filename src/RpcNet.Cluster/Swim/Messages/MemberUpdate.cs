@@ -29,6 +29,9 @@ internal sealed class MemberUpdate
     /// <summary>Failed: whether most of the member's monitors agreed on it, rather than a suspicion expired.</summary>
     public bool IsVerdict { get; private init; }
 
+    /// <summary>In table rows: whether the member counts for the quorum.</summary>
+    public Vote Vote { get; private init; }
+
     public int WireSize => _wireSize == 0 ? _wireSize = SwimCodec.MeasureUpdate(this) : _wireSize;
 
     public static MemberUpdate Alive(MemberRecord record) =>
@@ -43,6 +46,9 @@ internal sealed class MemberUpdate
     /// <summary>A row of the member table.</summary>
     public static MemberUpdate Row(MemberState state, NodeIdentity subject, ulong incarnation, NodeId accuser, MemberRecord? record, bool isVerdict = false) =>
         new(state, subject, incarnation, accuser, record) { IsVerdict = isVerdict };
+
+    public MemberUpdate With(Vote vote) =>
+        vote == Vote ? this : new(State, Subject, Incarnation, Accuser, Record) { IsVerdict = IsVerdict, Vote = vote };
 
     public override string ToString() => $"{State} {Subject}@{Incarnation}{(Accuser.IsEmpty ? "" : $" by {Accuser}")}";
 }

@@ -135,15 +135,16 @@ internal static partial class SwimCodec
         var accuser = fields > 4 ? ReadNodeId(ref reader) ?? default : default;
         var record = fields > 5 ? ReadRecord(ref reader, subject, maxTagBytes) : null;
         var isVerdict = fields > 6 && reader.ReadBoolean();
-        SkipRest(ref reader, fields - 7);
+        var vote = new Vote(fields > 7 ? ReadCounter(ref reader) : 0);
+        SkipRest(ref reader, fields - 8);
         switch (state)
         {
             case MemberState.Alive when record is null || record.Incarnation != incarnation:
                 throw new InvalidDataException($"the update that {subject} is alive has no record");
             case MemberState.Alive:
-                return MemberUpdate.Alive(record);
+                return MemberUpdate.Alive(record).With(vote);
             case MemberState.Suspect or MemberState.Failed or MemberState.Left when record is null || record.Incarnation <= incarnation:
-                return MemberUpdate.Row(state, subject, incarnation, accuser, record, state == MemberState.Failed && isVerdict);
+                return MemberUpdate.Row(state, subject, incarnation, accuser, record, state == MemberState.Failed && isVerdict).With(vote);
             case > MemberState.Left:
                 return null;
             default:

@@ -12,7 +12,7 @@ namespace RpcNet.Cluster.Swim;
 /// </summary>
 /// <remarks>
 /// Message: [kind, cluster, from id, from generation, sequence, updates, reply-to, target id, target generation, target address,
-/// text, hashes, bucket count, wanted]. Update: [state, id, generation, incarnation, accuser, record, verdict]. Record:
+/// text, hashes, bucket count, wanted]. Update: [state, id, generation, incarnation, accuser, record, verdict, vote]. Record:
 /// [incarnation, address, tags, flags, min version, max version], and further fields are passed on. An address is a binary of 4
 /// or 16 bytes and a big-endian port.
 /// </remarks>
@@ -92,7 +92,8 @@ internal static partial class SwimCodec
         var fields = CountFields(update);
         size += fields > 4 ? update.Accuser.IsEmpty ? 1 : MeasureString(update.Accuser.Value) : 0;
         size += fields > 5 ? update.Record?.WireSize ?? 1 : 0;
-        return size + (fields > 6 ? 1 : 0);
+        size += fields > 6 ? 1 : 0;
+        return size + (fields > 7 ? MessagePackWriter.GetEncodedLength(update.Vote.Number) : 0);
     }
 
     public static int MeasureRecord(MemberRecord record)
@@ -123,6 +124,7 @@ internal static partial class SwimCodec
 
     private static int CountFields(MemberUpdate u) => u switch
     {
+        { Vote.Number: > 0 } => 8,
         { IsVerdict: true } => 7,
         { Record: not null } => 6,
         _ when !u.Accuser.IsEmpty => 5,
@@ -223,6 +225,11 @@ internal static partial class SwimCodec
         if (fields > 6)
         {
             writer.Write(update.IsVerdict);
+        }
+
+        if (fields > 7)
+        {
+            writer.Write(update.Vote.Number);
         }
     }
 

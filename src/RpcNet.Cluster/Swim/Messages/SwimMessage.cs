@@ -69,6 +69,7 @@ internal sealed class SwimMessage
     /// <summary>Where the sender takes answers. Only in messages that are answered.</summary>
     public IPEndPoint? ReplyTo { get; init; }
 
+    /// <summary>Comes back with the answer. SyncDigest: the hash of the votes and the failed members.</summary>
     public uint Sequence { get; init; }
 
     public NodeIdentity Target { get; init; }
