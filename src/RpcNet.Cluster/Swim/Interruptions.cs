@@ -40,7 +40,7 @@ internal sealed class Interruptions(LocalNode node)
 
     public void NoteReceived(TimeSpan now)
     {
-        if (now - LastReceived > LongSilence && node.Members.Live.Count > 0)
+        if (now - LastReceived > LongSilence && node.Members.Live.Count + node.Members.Dead.Count > 0)
         {
             _excusedUntil = now + ExcuseTime;
         }

@@ -46,10 +46,15 @@ internal sealed class Probations(LocalNode node, Heartbeats heartbeats, Partitio
         var settings = node.Settings.Quarantine;
         if (!settings.Enabled
             || !node.Settings.Phi.Enabled
-            || node.LiveCount < MinMembers
-            || partitions.IsBehindPartition(now, record.Id)
             || !_probations.TryGetValue(entry.Id, out var probation)
             || probation.Generation != entry.Generation)
+        {
+            return Readmission.Granted;
+        }
+
+        probation.IsExcused = partitions.IsBehindPartition(now, record.Id)
+            || (record.Flags.HasFlag(RecordFlags.Resumed) && !probation.IsVerdict && probation.Failures <= MaxExcuses);
+        if (probation.IsExcused || node.LiveCount < MinMembers)
         {
             return Readmission.Granted;
         }
@@ -58,11 +63,6 @@ internal sealed class Probations(LocalNode node, Heartbeats heartbeats, Partitio
         {
             // No monitor can have received heartbeats for long enough so soon after a verdict.
             return !probation.IsVerdict || now - probation.LastFailure >= settings.Probation / 2 ? Readmission.Granted : Readmission.RefusedAgain;
-        }
-
-        if (record.Flags.HasFlag(RecordFlags.Resumed) && !probation.IsVerdict && probation.Failures <= MaxExcuses)
-        {
-            return Readmission.Granted;
         }
 
         var required = Min(settings.Probation * Math.Pow(2, Math.Min(probation.Failures - 1, 20)), settings.MaxProbation);
@@ -101,7 +101,7 @@ internal sealed class Probations(LocalNode node, Heartbeats heartbeats, Partitio
         var settings = node.Settings.Quarantine;
         if (!_probations.TryGetValue(entry.Id, out var probation)
             || probation.Generation != entry.Generation
-            || now - probation.LastFailure > 2 * settings.MaxProbation)
+            || now - probation.LastFailure > (probation.IsExcused ? 2 * settings.Probation : 2 * settings.MaxProbation))
         {
             _probations[entry.Id] = probation = new Probation(entry.Generation);
         }
@@ -134,6 +134,9 @@ internal sealed class Probations(LocalNode node, Heartbeats heartbeats, Partitio
 
         /// <summary>Whether its monitors agreed on the last failure.</summary>
         public bool IsVerdict { get; private set; }
+
+        /// <summary>Whether a pause or a partition explains the last failure. Such failures add up only when they follow each other closely.</summary>
+        public bool IsExcused { get; set; }
 
         public TimeSpan LastFailure { get; private set; }
 
