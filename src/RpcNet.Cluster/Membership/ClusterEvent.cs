@@ -75,7 +75,7 @@ public sealed record TagsChanged(
     FrozenDictionary<string, string> PreviousTags) : MemberEvent(Timestamp, Member);
 
 /// <summary>
-/// Two running processes have the same node id. The one with the lower generation stops taking part in the cluster.
+/// Two running processes have the same node id. The member keeps it, and the newcomer takes no part in the cluster until the member is gone.
 /// </summary>
 /// <param name="Timestamp">When the local node learned it.</param>
 /// <param name="Member">The local member.</param>

@@ -74,8 +74,8 @@ public sealed class ClusterOptions
     public int StaticQuorum { get; set; } = 1;
 
     /// <summary>
-    /// How long a failed member counts for the majority when it doesn't come back. Shorten it when machines often disappear for good without
-    /// leaving, such as spot instances.
+    /// How long a failed member is remembered, and the longest time that it counts for the majority. Shorten it when machines often disappear
+    /// for good without leaving, such as spot instances.
     /// </summary>
     /// <value>1 min … 30 days; default 24 h.</value>
     [AllowedRange("00:01:00", "30.00:00:00")]

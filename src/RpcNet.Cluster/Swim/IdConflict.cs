@@ -3,33 +3,58 @@ using System.Net;
 namespace RpcNet.Cluster.Swim;
 
 /// <summary>
-/// Handles a process that has the local node's id but a higher generation. If it runs at another address and answers, two
-/// processes use one id: this one, which the cluster has replaced already, reports the conflict, tells the other, and is silent
-/// until the other is gone. If it doesn't answer, it was an earlier life whose clock was ahead, and this process takes a
-/// generation above it, unless the others consider it a member as it is.
+/// Settles which of two running processes with the local node's id keeps it. A process that has just joined gives way to a member that answers. If both
+/// have been members, as after a partition, the earlier one gives way unless it alone has the quorum. The one that gives way is silent until the other is gone.
+/// A later life that doesn't answer was one whose clock was ahead: this process takes a generation above it, unless the others consider it a member as it is.
 /// </summary>
 /// <remarks>
-/// Called by <see cref="Refutation"/> with what others say, and by the <see cref="SwimMachine"/> with timers and answers. Sends
-/// pings.
+/// Called by <see cref="Refutation"/> with what others say, and by the <see cref="SwimMachine"/> with timers and messages. Sends pings.
+/// <see cref="IdClaims"/> is the side of the other members.
 /// </remarks>
-internal sealed class IdConflict(LocalNode node, Dissemination dissemination, Standing standing)
+internal sealed class IdConflict(LocalNode node, Dissemination dissemination, Standing standing, RecordRequests requests, Quorum quorum)
 {
-    private const int MaxAttempts = 3;
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
+    /// <summary>After this many questions without an answer, the local process uses the id.</summary>
+    private const int AttemptsBeforeTakeover = 3;
 
-    private MemberRecord? _rival;
+    /// <summary>It still gives way if one of this many is answered: a member may stand still for that long without failing.</summary>
+    private const int MaxAttempts = 10;
+
+    private const int MaxAnnouncements = 32;
+    private const int MaxReported = 1024;
+
+    /// <summary>The text of a question from a process that has the quorum.</summary>
+    private const string HasQuorum = "quorum";
+
+    private readonly HashSet<(ulong Generation, bool IsKept)> _reported = [];
+    private (ulong Generation, IPEndPoint Address)? _rival;
     private uint _sequence;
     private int _attempts;
     private TimeSpan _nextCheck;
-    private ulong _reported;
+    private TimeSpan _newUntil = TimeSpan.MinValue;
 
     /// <summary>Where the other process runs.</summary>
     public IPEndPoint? RivalAddress => _rival?.Address;
 
+    /// <summary>Others know the local node's id under a lower generation. That process has usually crashed, but it may still run elsewhere.</summary>
+    public void ReceiveEarlier(TimeSpan now, MemberUpdate update)
+    {
+        if ((IsNewcomer(now) || !quorum.IsHeld)
+            && update is { State: MemberState.Alive or MemberState.Suspect, Record: { } record }
+            && !record.Address.Equals(node.Record.Address)
+            && !record.Address.Equals(RivalAddress))
+        {
+            Contest(now, record.Generation, record.Address);
+        }
+    }
+
     /// <summary>Others know the local node's id under a generation that isn't lower than its own.</summary>
     public void Receive(TimeSpan now, MemberUpdate update)
     {
-        if (update.State is MemberState.Failed or MemberState.Left)
+        if (_reported.Contains((update.Subject.Generation, true)))
+        {
+            Reclaim(now, update.Subject.Generation);
+        }
+        else if (update.State is MemberState.Failed or MemberState.Left)
         {
             BeginGeneration(now, update.Subject.Generation + 1);
         }
@@ -43,69 +68,89 @@ internal sealed class IdConflict(LocalNode node, Dissemination dissemination, St
         }
         else if (record.Generation == node.Record.Generation)
         {
-            // Both started in the same millisecond: the address decides which one takes a higher generation.
-            if (string.CompareOrdinal(node.Record.Address.ToString(), record.Address.ToString()) > 0)
+            // Both started in the same millisecond. They can talk to each other only once their generations differ.
+            if (IsNewcomer(now) || !standing.IsMember(now))
             {
-                BeginGeneration(now, record.Generation + 1);
+                dissemination.Publish(now, incarnation: 1, generation: record.Generation + (ulong)node.Random.Next(1, 100));
+                Contest(now, record.Generation, record.Address);
             }
         }
-        else if (_rival is null || _rival.Generation < record.Generation)
+        else if (!(_rival?.Generation >= record.Generation))
         {
-            _rival = record;
-            _attempts = 0;
-            _nextCheck = now;
-            Check(now);
+            Contest(now, record.Generation, record.Address);
         }
     }
 
     /// <summary>Handles <see cref="TimerKind.ConflictCheck"/>: asks whether the other process runs.</summary>
     public void Check(TimeSpan now)
     {
-        if (_rival is null || node.Phase != NodePhase.Running || now < _nextCheck)
+        if (_rival is not var (generation, address) || node.Phase != NodePhase.Running || now < _nextCheck)
         {
             return;
         }
 
-        if (_attempts >= MaxAttempts)
+        var isLater = generation > node.Record.Generation;
+        if (_attempts == MaxAttempts
+            || (_attempts == AttemptsBeforeTakeover && (isLater || node.IsConflicted) && !TakeOver(now, Math.Max(generation, node.Record.Generation) + 1)))
         {
-            End(now, _rival.Generation + 1);
+            _rival = null;
             return;
         }
 
-        _attempts++;
-        _sequence = node.NextSequence();
-        node.Send(_rival.Address, MessageKind.Ping, _sequence, _rival.Identity, replyTo: true);
-        _nextCheck = now + (2 * node.Settings.ProbeTimeout);
-        node.Timers.Add(_nextCheck, TimerKind.ConflictCheck);
+        if (generation > node.Record.Generation && !node.IsConflicted)
+        {
+            node.Send(address, MessageKind.Ping, _sequence, new NodeIdentity(node.Id, generation), replyTo: true, text: quorum.IsHeld ? HasQuorum : "");
+        }
+        else
+        {
+            node.AskForRecord(address, node.Id, _sequence);
+        }
+
+        if (_attempts++ == 0 && !isLater && !node.IsConflicted)
+        {
+            Announce();
+        }
+
+        quorum.Check(now);
+        CheckAt(now + (2 * node.Settings.ProbeTimeout));
     }
 
-    /// <summary>Handles an Ack that may come from the other process.</summary>
-    public void OnAck(TimeSpan now, SwimMessage message)
+    /// <summary>Handles an Ack or a Mismatch that may come from the other process.</summary>
+    public void OnAnswer(TimeSpan now, SwimMessage message)
     {
-        if (_rival is null || message.Sequence != _sequence || message.From != _rival.Identity)
+        if (_rival is { } rival && message.Sequence == _sequence && message.From.Id == node.Id)
         {
-            return;
+            GiveWay(now, message.From.Generation, rival.Address);
+        }
+    }
+
+    /// <summary>Decides whether a ping is answered. An answer to the other process makes that one give way.</summary>
+    public bool MayAnswer(TimeSpan now, SwimMessage ping)
+    {
+        if (node.IsActive
+            && ping.From.Id == node.Id
+            && ping.From.Generation < node.Record.Generation
+            && ping.Target == node.Record.Identity
+            && ping.ReplyTo is { } address
+            && (address.Equals(RivalAddress) || (ping.Text == HasQuorum && !quorum.IsHeld)))
+        {
+            GiveWay(now, ping.From.Generation, address);
         }
 
-        _attempts = 0;
-        _sequence = 0;
-        node.Send(_rival.Address, MessageKind.Conflict, replyTo: true);
-        if (!node.IsConflicted)
-        {
-            node.IsConflicted = true;
-            Report(_rival.Generation, _rival.Address);
-        }
-
-        _nextCheck = now + RetryInterval;
-        node.Timers.Add(_nextCheck, TimerKind.ConflictCheck);
+        return !node.IsConflicted;
     }
 
     /// <summary>The other process says that it has the same id.</summary>
-    public void OnConflict(SwimMessage message)
+    public void OnConflict(TimeSpan now, SwimMessage message)
     {
-        if (message.From.Id == node.Id && message.ReplyTo is { } address && !address.Equals(node.Record.Address))
+        if (node.IsActive && message.From.Id == node.Id && message.ReplyTo is { } address && !address.Equals(node.Record.Address))
         {
-            Report(message.From.Generation, address);
+            Report(message.From.Generation, address, isKept: true);
+            if (address.Equals(RivalAddress))
+            {
+                _rival = null;
+                Reclaim(now, message.From.Generation);
+            }
         }
     }
 
@@ -126,28 +171,84 @@ internal sealed class IdConflict(LocalNode node, Dissemination dissemination, St
         return true;
     }
 
-    /// <summary>The other process is gone, or never was.</summary>
-    private void End(TimeSpan now, ulong generation)
+    private bool IsNewcomer(TimeSpan now) => requests.IsNewcomer(now) || now < _newUntil || node.Members.Live.Count + node.Members.Dead.Count == 0;
+
+    private void Contest(TimeSpan now, ulong generation, IPEndPoint address)
     {
-        _rival = null;
-        if (BeginGeneration(now, generation))
+        Watch(generation, address);
+        if (IsNewcomer(now))
         {
-            node.Timers[PeriodicTask.Seeds] = now;
-            node.Timers.Add(now, TimerKind.EarlySync);
+            node.ContestedUntil = now + (2 * node.Settings.ProbeTimeout);
+        }
+
+        // By then the rest of the message has been read.
+        CheckAt(now);
+    }
+
+    private void GiveWay(TimeSpan now, ulong generation, IPEndPoint address)
+    {
+        Watch(generation, address);
+        node.IsConflicted = true;
+        node.Send(address, MessageKind.Conflict, replyTo: true);
+        Report(generation, address, isKept: false);
+        quorum.Check(now);
+
+        // Processes that have both given way must not both come back at once.
+        CheckAt(now + node.Settings.ProbeInterval + node.Jitter(2 * node.Settings.ProbeInterval));
+    }
+
+    /// <summary>The other process is gone, or never was.</summary>
+    private bool TakeOver(TimeSpan now, ulong generation)
+    {
+        if (!BeginGeneration(now, generation))
+        {
+            return false;
+        }
+
+        _newUntil = now + node.Settings.Partition.StableViewTime;
+        node.Timers[PeriodicTask.Seeds] = now;
+        node.Timers.Add(now, TimerKind.EarlySync);
+        return true;
+    }
+
+    /// <summary>The other process has given way, but members have taken it for a restart.</summary>
+    private void Reclaim(TimeSpan now, ulong generation)
+    {
+        if (generation >= node.Record.Generation && !node.IsFromFuture(now, generation))
+        {
+            dissemination.Publish(now, incarnation: 1, generation: generation + 1);
         }
     }
 
-    private void Report(ulong generation, IPEndPoint address)
+    /// <summary>Each member waits for the earlier process before it passes the restart on. Told at once, they all wait at the same time.</summary>
+    private void Announce()
     {
-        if (_reported != generation)
+        var members = new List<MemberEntry>();
+        node.Members.PickLive(MaxAnnouncements, members);
+        foreach (var member in members.Where(static m => m.Record!.KnowsVotes))
         {
-            _reported = generation;
-            node.Effects.Notify(new SwimEvent(SwimEventKind.Conflict)
-            {
-                Record = node.Record,
-                Address = address,
-                Favourable = generation < node.Record.Generation,
-            });
+            node.Send(member.Record!.Address, MessageKind.Gossip, target: member.Identity, updates: [MemberUpdate.Alive(node.Record)]);
+        }
+    }
+
+    private void Watch(ulong generation, IPEndPoint address) => (_rival, _attempts, _sequence) = ((generation, address), 0, node.NextSequence());
+
+    private void CheckAt(TimeSpan time)
+    {
+        _nextCheck = time;
+        node.Timers.Add(time, TimerKind.ConflictCheck);
+    }
+
+    private void Report(ulong generation, IPEndPoint address, bool isKept)
+    {
+        if (_reported.Count == MaxReported)
+        {
+            _reported.Clear();
+        }
+
+        if (_reported.Add((generation, isKept)))
+        {
+            node.Effects.Notify(new SwimEvent(SwimEventKind.Conflict) { Record = node.Record, Address = address, Favourable = isKept });
         }
     }
 }

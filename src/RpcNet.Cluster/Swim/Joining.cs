@@ -8,7 +8,7 @@ namespace RpcNet.Cluster.Swim;
 /// Called by the <see cref="SwimMachine"/>. Asks the driver for the seeds' addresses, sends joins, and answers joins with the
 /// whole member table or the reason for a refusal.
 /// </remarks>
-internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates updates, Quorum quorum)
+internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates updates, ReceivedRows received, Quorum quorum)
 {
     /// <summary>
     /// A name may stand for all nodes. Each answers a join with its whole table, so only a few are asked at once.
@@ -89,7 +89,12 @@ internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates up
             }
         }
 
-        updates.Apply(now, message);
+        // A process with the local node's id finds that out from the table, and gives way.
+        if (message.From.Id != node.Id)
+        {
+            updates.Apply(now, message);
+        }
+
         rows.Send(joiner, message.From, MessageKind.JoinReply, bucketCount: 1, static _ => true, wanted: [], quorum.TableText);
     }
 
@@ -101,7 +106,7 @@ internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates up
     {
         // Others may have found this node before the seed answered it.
         var isFirst = !_hasAnswer || node.Members.Live.Count == 0;
-        updates.ApplyRows(now, message);
+        received.Apply(now, message);
         quorum.OnTable(now, message);
         if (!_hasAnswer)
         {

@@ -96,9 +96,15 @@ internal sealed class LocalNode
     public bool IsAccepted { get; set; }
 
     /// <summary>
-    /// Whether another process took over the local node's id, so that this one is silent; see <see cref="IdConflict"/>.
+    /// Whether another process has the local node's id, so that this one is silent; see <see cref="IdConflict"/>.
     /// </summary>
     public bool IsConflicted { get; set; }
+
+    /// <summary>Whether this side may act for the cluster. <see cref="Quorum"/> decides.</summary>
+    public bool HasQuorum { get; set; }
+
+    /// <summary>Until when another process that may have the local node's id is expected to answer.</summary>
+    public TimeSpan ContestedUntil { get; set; } = TimeSpan.MinValue;
 
     /// <summary>When the local node started. Earlier by the time that the computer was suspended.</summary>
     public TimeSpan Started { get; set; }
@@ -178,6 +184,12 @@ internal sealed class LocalNode
             Text = text,
             Updates = updates ?? SwimMessage.NoUpdates,
         });
+
+    /// <summary>
+    /// Asks a process for its record. Asked for another generation than its own, it answers with a Mismatch that has the record, unless it has given up its id.
+    /// </summary>
+    public void AskForRecord(IPEndPoint address, NodeId id, uint sequence) =>
+        Send(address, MessageKind.Ping, sequence, new NodeIdentity(id, Generation: 0), replyTo: true);
 
     /// <summary>Asks a member for its table's row of another one. A few others come with it.</summary>
     public void SendRowRequest(MemberEntry receiver, NodeId subject) => SendRowRequest(receiver, 1024, (int)(StableHash.Of(subject.Value) & 1023));

@@ -20,7 +20,7 @@ internal sealed class MessageDispatcher(SwimModules modules)
             return;
         }
 
-        if (message.From == _node.Record.Identity && message.Kind != MessageKind.Conflict)
+        if (message.From == _node.Record.Identity && (message.ReplyTo is null || message.ReplyTo.Equals(_node.Record.Address)))
         {
             return;
         }
@@ -51,7 +51,7 @@ internal sealed class MessageDispatcher(SwimModules modules)
                     && !modules.Reachability.OnAck(message)
                     && !modules.Probing.OnAck(now, message))
                 {
-                    modules.Conflict.OnAck(now, message);
+                    modules.Conflict.OnAnswer(now, message);
                 }
 
                 break;
@@ -62,6 +62,8 @@ internal sealed class MessageDispatcher(SwimModules modules)
                 modules.Probing.OnNack(message);
                 break;
             case MessageKind.Mismatch:
+                modules.Claims.OnAnswer(message);
+                modules.Conflict.OnAnswer(now, message);
                 modules.Probing.OnMismatch(now, message);
                 break;
             case MessageKind.Heartbeat:
@@ -87,7 +89,7 @@ internal sealed class MessageDispatcher(SwimModules modules)
                 modules.PushPull.OnRows(now, message);
                 break;
             case MessageKind.Conflict:
-                modules.Conflict.OnConflict(message);
+                modules.Conflict.OnConflict(now, message);
                 break;
             case MessageKind.Complaint:
                 modules.Quarantine.OnComplaint(now, message);
@@ -117,7 +119,7 @@ internal sealed class MessageDispatcher(SwimModules modules)
 
     private void Answer(TimeSpan now, SwimMessage message)
     {
-        if (modules.Probing.OnPing(now, message))
+        if (modules.Conflict.MayAnswer(now, message) && modules.Probing.OnPing(now, message))
         {
             modules.PushPull.SyncWithStranger(now, message);
         }

@@ -12,7 +12,7 @@ namespace RpcNet.Cluster.Swim;
 /// own rows of them. Two equal tables cost one small message, whatever their size.
 /// </remarks>
 internal sealed class PushPull(
-    LocalNode node, Dissemination dissemination, Probing probing, TableRows rows, ReceivedUpdates updates, Quorum quorum, VoteExchange votes)
+    LocalNode node, Dissemination dissemination, Probing probing, TableRows rows, ReceivedRows received, Quorum quorum, VoteExchange votes)
 {
     private static readonly TimeSpan StrangerInterval = TimeSpan.FromMilliseconds(100);
 
@@ -113,7 +113,7 @@ internal sealed class PushPull(
             rows.Send(peer, message.From, MessageKind.SyncRows, message.BucketCount, new HashSet<int>(message.Wanted).Contains, wanted: []);
         }
 
-        updates.ApplyRows(now, message);
+        received.Apply(now, message);
         votes.OnRows(message);
         quorum.OnRows(now, message);
     }

@@ -13,7 +13,14 @@ namespace RpcNet.Cluster.Swim;
 /// changes of the quorum, tells newcomers that they are accepted, and removes failed members that others have replaced.
 /// </remarks>
 internal sealed class Quorum(
-    LocalNode node, Majority majority, Acceptance acceptance, Heartbeats heartbeats, TableRows rows, MemberStates states, Dissemination dissemination)
+    LocalNode node,
+    Majority majority,
+    ReachabilityCheck reachability,
+    Acceptance acceptance,
+    Heartbeats heartbeats,
+    TableRows rows,
+    MemberStates states,
+    Dissemination dissemination)
 {
     /// <summary>
     /// The text of a message from a member that has the quorum: it accepts the receiver, or has sent it the whole table.
@@ -34,7 +41,7 @@ internal sealed class Quorum(
     private long _membersVersion = -1;
 
     /// <summary>Whether this side may act for the cluster.</summary>
-    public bool IsHeld { get; private set; }
+    public bool IsHeld => node.HasQuorum;
 
     /// <summary>Whether there is a majority again that hasn't lasted long enough.</summary>
     public bool IsReturning => !IsHeld && _majoritySince != TimeSpan.MaxValue;
@@ -68,7 +75,7 @@ internal sealed class Quorum(
             _membersChanged = now;
         }
 
-        if (node.Phase != NodePhase.Running)
+        if (node.Phase != NodePhase.Running || (!IsHeld && now < node.ContestedUntil))
         {
             return;
         }
@@ -100,7 +107,7 @@ internal sealed class Quorum(
         _hadQuorum = true;
         _majoritySince = Min(_majoritySince, now);
 
-        if (isNew || now - _majoritySince >= NoticeTime)
+        if (isNew || (now - _majoritySince >= NoticeTime && (reachability.IsFresh(now) || rule == QuorumRule.None)))
         {
             Set(true);
         }
@@ -173,7 +180,7 @@ internal sealed class Quorum(
             return;
         }
 
-        IsHeld = isHeld;
+        node.HasQuorum = isHeld;
         node.Effects.Notify(new SwimEvent(SwimEventKind.QuorumChanged)
         {
             Favourable = isHeld,

@@ -26,6 +26,7 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
     private readonly List<MemberEntry> _sample = [];
     private bool _isWide;
     private uint _sequence;
+    private TimeSpan _ended = TimeSpan.MinValue;
     private TimeSpan _end = TimeSpan.MaxValue;
 
     /// <summary>Whether so many of a sample are unreachable that it can't be by chance among a reachable majority.</summary>
@@ -42,11 +43,14 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
 
     private bool IsMajorityInDoubt => node.Members.Live.Count <= MaxAsked && suspicions.Count >= node.Members.Live.Count / 8;
 
+    /// <summary>Whether a check has just ended, and leaves no reason to ask more members.</summary>
+    public bool IsFresh(TimeSpan now) => now == _ended && (!_isWide || _sample.Count >= Math.Min(node.Members.Live.Count, LargeSample));
+
     /// <summary>How many checks in a row a member has missed.</summary>
     public int CountMissed(NodeId member) => _missed.GetValueOrDefault(member);
 
-    /// <summary>Whether a member has missed more checks than a lost message or a slow handshake explains.</summary>
-    public bool IsUnreachable(NodeId member) => CountMissed(member) >= 2;
+    /// <summary>Whether a member has missed too many checks. One lost message doesn't cost a side the quorum, but it does keep a side from gaining it.</summary>
+    public bool IsUnreachable(NodeId member) => CountMissed(member) > (node.HasQuorum ? 1 : 0);
 
     /// <summary>Picks live members at random, and silent ones only when there are no others.</summary>
     public void PickReachable(int count, List<MemberEntry> into, MemberEntry? excluded = null)
@@ -107,7 +111,7 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
             return false;
         }
 
-        _end = TimeSpan.MaxValue;
+        (_ended, _end) = (now, TimeSpan.MaxValue);
         var silent = _sample.Where(m => m.IsLive && _waiting.Contains(m.Id)).Select(m => (m.Id, Missed: CountMissed(m.Id) + 1)).ToList();
         _missed.Clear();
         silent.ForEach(m => _missed.Add(m.Id, m.Missed));

@@ -9,7 +9,7 @@ namespace RpcNet.Cluster.Swim;
 /// and <see cref="Verdicts"/>.
 /// </summary>
 /// <remarks>
-/// Called by the <see cref="SwimMachine"/>, <see cref="Joining"/> and <see cref="PushPull"/> with each message. Passes what is
+/// Called by the <see cref="SwimMachine"/>, <see cref="Joining"/> and <see cref="ReceivedRows"/> with each message. Passes what is
 /// new on to others and reports it. What others say about the local node goes to <see cref="Refutation"/>. Has no state of its
 /// own.
 /// </remarks>
@@ -19,13 +19,12 @@ internal sealed class ReceivedUpdates(
     Suspicions suspicions,
     Dissemination dissemination,
     Acceptance acceptance,
-    Votes votes,
     Probations probations,
     Refutation refutation,
-    Probing probing,
     Inquiries inquiries,
     Verdicts verdicts,
-    RecordRequests requests)
+    RecordRequests requests,
+    IdClaims claims)
 {
     /// <summary>
     /// The monitors reach a verdict over seconds, in which its subject goes on refuting other accusations. It counts against
@@ -76,66 +75,16 @@ internal sealed class ReceivedUpdates(
         }
     }
 
-    /// <summary>
-    /// Applies rows of another node's table. They may be old: a member that the other node considers failed may only have been
-    /// cut off from it. So nobody fails because of a row; the member is asked, and may refute. What members said of their own
-    /// departure counts.
-    /// </summary>
-    public void ApplyRows(TimeSpan now, SwimMessage message)
+    /// <summary>Applies a confirmed record of a member's known life, or of a later one.</summary>
+    public void ApplyRecord(TimeSpan now, MemberEntry entry, MemberUpdate update, NodeId source)
     {
-        var source = message.From;
-        foreach (var row in message.Updates)
+        if (update.Subject.Generation > entry.Generation)
         {
-            if (row.Subject.Id == node.Id)
-            {
-                refutation.Receive(now, row, source.Id);
-                continue;
-            }
-
-            node.Members.TryGet(row.Subject.Id, out var entry);
-            if (!IsPlausible(now, entry, row, source))
-            {
-                node.Statistics.ClaimsIgnored++;
-                continue;
-            }
-
-            switch (row.State)
-            {
-                case MemberState.Alive:
-                    ApplyAlive(now, entry, row, source);
-                    break;
-                case MemberState.Suspect:
-                    if (row.Record is { } described)
-                    {
-                        ApplyAlive(now, entry, MemberUpdate.Alive(described), source);
-                        node.Members.TryGet(row.Subject.Id, out entry);
-                    }
-
-                    ApplySuspect(now, entry, MemberUpdate.Accuse(MemberState.Suspect, row.Subject, row.Incarnation, row.Accuser));
-                    break;
-                case MemberState.Left when entry is not null:
-                    ApplyDead(now, entry, row, source);
-                    break;
-                case MemberState.Failed when entry is { IsLive: true } && row.Subject == entry.Identity && verdicts.OnRow(now, entry, source.Id):
-                    states.MarkDead(
-                        now,
-                        entry,
-                        entry.Generation,
-                        Math.Max(row.Incarnation, entry.Incarnation),
-                        MemberUpdate.Accuse(MemberState.Failed, row.Subject, row.Incarnation, source.Id, isVerdict: true));
-                    break;
-                case MemberState.Failed when entry is { IsLive: true }:
-                    VerifyFailedMember(now, entry, row);
-                    break;
-                case MemberState.Failed when row.Record is { } record && ((record.Flags & (RecordFlags.Accepted | RecordFlags.Counted)) != 0 || row.Vote != default):
-                    AddFailedMember(now, entry, row);
-                    break;
-            }
+            ApplyRestart(now, entry, update);
         }
-
-        foreach (var row in message.Updates)
+        else
         {
-            votes.Merge(now, row.Subject.Id, row.Vote);
+            ApplyNewIncarnation(now, entry, update, source);
         }
     }
 
@@ -163,14 +112,14 @@ internal sealed class ReceivedUpdates(
     /// Whether a member can have published this. Nobody but the member itself may raise its counters so far that it can't go above
     /// them any more.
     /// </summary>
-    private bool IsPlausible(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source) =>
+    public bool IsPlausible(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source) =>
         source == update.Subject
         || (!node.IsFromFuture(now, update.Subject.Generation)
             && (entry is null
                 || update.Subject.Generation != entry.Generation
                 || update.Incarnation <= entry.Incarnation + Refutation.MaxLeap));
 
-    private void ApplyAlive(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source)
+    public void ApplyAlive(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source)
     {
         var record = update.Record!;
         var isOwnWord = source == record.Identity;
@@ -196,18 +145,24 @@ internal sealed class ReceivedUpdates(
             acceptance.Note(now, record, isNewLife: true, counts: false);
             ReportJoined(now, entry, update);
         }
-        else if (record.Generation > entry.Generation)
+        else if (record.Generation >= entry.Generation)
         {
-            ApplyRestart(now, entry, update);
+            if (!claims.Hold(now, entry, update, source.Id))
+            {
+                ApplyRecord(now, entry, update, source.Id);
+            }
         }
-        else if (record.Generation == entry.Generation)
+        else if (!entry.IsLive && now - entry.StateSince > LongestDelay)
         {
-            ApplyNewIncarnation(now, entry, update, source.Id);
-        }
-        else if (isOwnWord && !entry.IsLive && now - entry.StateSince > LongestDelay)
-        {
-            // The member never had the later life that others told of.
-            ApplyRestart(now, entry, update);
+            // The later life may have been invented, or that of a second process with this id.
+            if (isOwnWord)
+            {
+                ApplyRestart(now, entry, update);
+            }
+            else
+            {
+                requests.Ask(now, record, source.Id);
+            }
         }
     }
 
@@ -315,7 +270,7 @@ internal sealed class ReceivedUpdates(
         return readmission == Readmission.Granted;
     }
 
-    private void ApplySuspect(TimeSpan now, MemberEntry? entry, MemberUpdate update)
+    public void ApplySuspect(TimeSpan now, MemberEntry? entry, MemberUpdate update)
     {
         if (entry is null
             || !entry.IsLive
@@ -335,7 +290,7 @@ internal sealed class ReceivedUpdates(
         dissemination.Spread(now, update);
     }
 
-    private void ApplyDead(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source)
+    public void ApplyDead(TimeSpan now, MemberEntry? entry, MemberUpdate update, NodeIdentity source)
     {
         var subject = update.Subject;
         if (entry is null)
@@ -407,49 +362,6 @@ internal sealed class ReceivedUpdates(
 
         suspicions.Shorten(suspicion);
         return true;
-    }
-
-    /// <summary>
-    /// Another node's table says that a live member has failed: tells the member, so that it can refute, and probes it.
-    /// </summary>
-    private void VerifyFailedMember(TimeSpan now, MemberEntry entry, MemberUpdate row)
-    {
-        if (row.Subject.Generation != entry.Generation || row.Incarnation < entry.Incarnation)
-        {
-            return;
-        }
-
-        var accusation = MemberUpdate.Accuse(MemberState.Failed, row.Subject, row.Incarnation, row.Accuser);
-        node.Send(entry.Record!.Address, MessageKind.Gossip, target: entry.Identity, updates: [accusation]);
-        probing.ProbeNow(now, entry);
-    }
-
-    /// <summary>A member that failed before the local node joined still counts for the quorum.</summary>
-    private void AddFailedMember(TimeSpan now, MemberEntry? entry, MemberUpdate row)
-    {
-        if (entry is null)
-        {
-            entry = new MemberEntry(row.Subject.Id, row.Subject.Generation, row.Incarnation, MemberState.Failed, row.Record, now);
-            node.Members.Add(entry);
-            acceptance.Note(now, row.Record!, isNewLife: true, counts: false);
-            node.Effects.Changed(entry);
-        }
-        else if (!entry.IsLive && entry.Generation < row.Subject.Generation)
-        {
-            node.Members.Update(entry, row.Subject.Generation, row.Incarnation, MemberState.Failed, row.Record, now);
-            acceptance.Forget(entry.Id);
-            acceptance.Note(now, row.Record!, isNewLife: true, counts: false);
-            node.Effects.Changed(entry);
-        }
-        else if (entry.State == MemberState.Failed && entry.Generation == row.Subject.Generation)
-        {
-            // The local node may have missed its acceptance, or its last restart.
-            acceptance.Note(now, row.Record!, isNewLife: false, counts: false);
-            if (entry.Record?.Generation != entry.Generation)
-            {
-                node.Members.Update(entry, entry.Generation, Math.Max(entry.Incarnation, row.Incarnation), MemberState.Failed, row.Record, now);
-            }
-        }
     }
 
     private void SetAlive(TimeSpan now, MemberEntry entry, MemberRecord record) =>

@@ -5,10 +5,13 @@ namespace RpcNet.Cluster.Swim;
 /// tries one at a time, and a side that may be cut off tries all that it misses.
 /// </summary>
 /// <remarks>Called by the <see cref="SwimMachine"/>. Starts comparisons of tables.</remarks>
-internal sealed class Reconnection(LocalNode node, PushPull pushPull, Majority majority, Quorum quorum, PartitionDetector partitions)
+internal sealed class Reconnection(LocalNode node, PushPull pushPull, Votes votes, Quorum quorum, PartitionDetector partitions)
 {
     /// <summary>The most attempts of a node in one interval. Each is a handshake.</summary>
     private const int MaxAttempts = 64;
+
+    /// <summary>The most attempts for retired members besides those. They look for the cluster themselves, unless they have restarted without a seed.</summary>
+    private const int MaxAttemptsForRetired = 8;
 
     /// <summary>Members that failed within this time of each other may be one side of a partition.</summary>
     private static readonly TimeSpan RecentFailures = TimeSpan.FromSeconds(30);
@@ -16,8 +19,7 @@ internal sealed class Reconnection(LocalNode node, PushPull pushPull, Majority m
     /// <summary>Without a quorum rule, how long after the last failure a side that misses most members takes that for a partition.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromHours(1);
 
-    private bool _triesRecent;
-    private int _next;
+    private long _round;
 
     public void Attempt(TimeSpan now)
     {
@@ -33,8 +35,8 @@ internal sealed class Reconnection(LocalNode node, PushPull pushPull, Majority m
         }
 
         // The other side of a partition usually failed last. Members that failed long before get every other attempt.
-        _triesRecent = !_triesRecent;
-        failed.RemoveAll(e => _triesRecent && last - e.StateSince > RecentFailures);
+        _round++;
+        failed.RemoveAll(e => _round % 2 == 1 && last - e.StateSince > RecentFailures);
         foreach (var member in (mayBeCutOff ? TakeOwnShare() : []).Union([failed[node.Random.Next(failed.Count)]]))
         {
             pushPull.SendDigest(member);
@@ -47,8 +49,12 @@ internal sealed class Reconnection(LocalNode node, PushPull pushPull, Majority m
     private IEnumerable<MemberEntry> TakeOwnShare()
     {
         var rank = (ulong)node.Members.LiveRecords().Count(r => r.Id < node.Id);
-        var own = majority.FindMissing().Where(e => MayAnswer(e) && e.Record!.RingHash % (ulong)node.LiveCount == rank).ToList();
-        _next = (_next + MaxAttempts) % Math.Max(1, own.Count);
-        return own.Concat(own).Skip(_next).Take(Math.Min(own.Count, MaxAttempts));
+        var byCounting = node.Members.Dead
+            .Where(e => MayAnswer(e) && e.Record!.RingHash % (ulong)node.LiveCount == rank)
+            .ToLookup(e => votes[e.Id].Counts(isReached: false));
+        return TakeInTurn([.. byCounting[true]], MaxAttempts).Concat(TakeInTurn([.. byCounting[false]], MaxAttemptsForRetired));
     }
+
+    private IEnumerable<MemberEntry> TakeInTurn(MemberEntry[] members, int count) =>
+        Enumerable.Range(0, Math.Min(count, members.Length)).Select(i => members[((_round * count) + i) % members.Length]);
 }

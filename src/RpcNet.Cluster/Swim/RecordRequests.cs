@@ -78,9 +78,8 @@ internal sealed class RecordRequests(LocalNode node)
             return;
         }
 
-        // A process that's asked for another generation than its own answers with a Mismatch, which has its record.
         request.Questions++;
-        node.Send(record.Address, MessageKind.Ping, node.NextSequence(), new NodeIdentity(record.Id, Generation: 0), replyTo: true);
+        node.AskForRecord(record.Address, record.Id, node.NextSequence());
         node.Timers.Add(now + node.Settings.ProbeTimeout, TimerKind.RecordRequest, request);
     }
 

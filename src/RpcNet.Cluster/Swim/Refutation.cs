@@ -28,8 +28,14 @@ internal sealed class Refutation(
     public void Receive(TimeSpan now, MemberUpdate update, NodeId source)
     {
         var own = node.Record;
-        if (node.Phase != NodePhase.Running || update.Subject.Generation < own.Generation || node.IsFromFuture(now, update.Subject.Generation))
+        if (!node.IsActive || node.IsFromFuture(now, update.Subject.Generation))
         {
+            return;
+        }
+
+        if (update.Subject.Generation < own.Generation)
+        {
+            conflict.ReceiveEarlier(now, update);
             return;
         }
 

@@ -29,7 +29,9 @@ internal sealed class SilentMembers(LocalNode node, ReachabilityCheck reachabili
             }
 
             var suspicion = suspicions.Find(member.Id);
-            if (missed >= ChecksBeforeDecidingAlone && suspicion is not null)
+
+            // A member that is still listed long after that has refuted, so only the link to it is broken.
+            if (missed is >= ChecksBeforeDecidingAlone and < 2 * ChecksBeforeDecidingAlone && suspicion is not null)
             {
                 suspicions.Shorten(suspicion);
             }

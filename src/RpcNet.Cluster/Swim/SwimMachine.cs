@@ -62,6 +62,9 @@ internal sealed class SwimMachine
     /// <summary>Whether the local node is one of those that can make a quorum.</summary>
     public bool IsAccepted => _node.IsAccepted;
 
+    /// <summary>Equal on nodes that agree on which failed members count.</summary>
+    public uint VoteHash => _modules.VoteExchange.Hash;
+
     public bool IsPartitioned => _modules.Partitions.IsPartitioned;
 
     /// <summary>Whether this process lost its id to another one and is silent.</summary>
@@ -320,14 +323,15 @@ internal sealed class SwimMachine
             case TimerKind.ConflictCheck:
                 _modules.Conflict.Check(now);
                 break;
+            case TimerKind.IdClaim when owner is IdClaim claim && _modules.Claims.Continue(now, claim):
+                _modules.Updates.ApplyRecord(now, claim.Member, claim.Restart, claim.Source);
+                break;
             case TimerKind.EarlySync:
             case TimerKind.GossipSettled when _modules.Dissemination.HasSettled(now):
                 _modules.PushPull.SyncWithRandomMember();
                 break;
             case TimerKind.ReachabilityCheckEnd when _modules.Reachability.End(now):
-                _modules.Quorum.Check(now);
-                _modules.SilentMembers.Probe(now);
-                RepeatReachabilityCheck(now);
+                OnReachabilityChecked(now);
                 break;
         }
     }
@@ -359,17 +363,24 @@ internal sealed class SwimMachine
         _node.Timers.Repeat(PeriodicTask.Upkeep, UpkeepInterval, now);
         _modules.Quorum.Check(now);
         RepeatReachabilityCheck(now);
+        _modules.Retirement.Check(now);
+        _modules.VoteExchange.SpreadChanges();
+        _modules.Partitions.Check(now, HasQuorum);
+        _modules.Quarantine.CompareHeartbeats(now);
+        _modules.DeadMembers.ForgetOld(now);
+    }
+
+    private void OnReachabilityChecked(TimeSpan now)
+    {
+        _modules.Quorum.Check(now);
         if (_modules.Quorum.IsReturning)
         {
             // Another member may know that this side is no majority any more.
             _modules.PushPull.SyncWithRandomMember();
         }
 
-        _modules.Retirement.Check(now);
-        _modules.VoteExchange.SpreadChanges();
-        _modules.Partitions.Check(now, HasQuorum);
-        _modules.Quarantine.CompareHeartbeats(now);
-        _modules.DeadMembers.ForgetOld(now);
+        _modules.SilentMembers.Probe(now);
+        RepeatReachabilityCheck(now);
     }
 
     private void RepeatReachabilityCheck(TimeSpan now)

@@ -14,6 +14,7 @@ internal sealed class SwimModules
         Dissemination = new Dissemination(node, Suspicions, Reachability);
         Inquiries = new Inquiries(node, Suspicions, Dissemination);
         Requests = new RecordRequests(node);
+        Claims = new IdClaims(node);
         Heartbeats = new Heartbeats(node);
         Partitions = new PartitionDetector(node, Suspicions, Interruptions);
         Probations = new Probations(node, Heartbeats, Partitions);
@@ -23,20 +24,21 @@ internal sealed class SwimModules
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
         var majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
-        Quorum = new Quorum(node, majority, acceptance, Heartbeats, rows, States, Dissemination);
+        Quorum = new Quorum(node, majority, Reachability, acceptance, Heartbeats, rows, States, Dissemination);
         Retirement = new Retirement(node, Votes, acceptance, majority, Quorum, Interruptions);
         VoteExchange = new VoteExchange(node, Votes, rows, Reachability);
         var standing = new Standing(node);
-        Conflict = new IdConflict(node, Dissemination, standing);
+        Conflict = new IdConflict(node, Dissemination, standing, Requests, Quorum);
         Probing = new Probing(node, Dissemination, Heartbeats, Suspicions, States, Reachability, standing);
         SilentMembers = new SilentMembers(node, Reachability, Probing, Suspicions);
         var refutation = new Refutation(node, Dissemination, Heartbeats, Partitions, Interruptions, Conflict, Quorum, standing);
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
-            node, States, Suspicions, Dissemination, acceptance, Votes, Probations, refutation, Probing, Inquiries, verdicts, Requests);
-        PushPull = new PushPull(node, Dissemination, Probing, rows, Updates, Quorum, VoteExchange);
-        Reconnection = new Reconnection(node, PushPull, majority, Quorum, Partitions);
-        Joining = new Joining(node, rows, Updates, Quorum);
+            node, States, Suspicions, Dissemination, acceptance, Probations, refutation, Inquiries, verdicts, Requests, Claims);
+        var received = new ReceivedRows(node, Updates, States, acceptance, Votes, refutation, Probing, verdicts);
+        PushPull = new PushPull(node, Dissemination, Probing, rows, received, Quorum, VoteExchange);
+        Reconnection = new Reconnection(node, PushPull, Votes, Quorum, Partitions);
+        Joining = new Joining(node, rows, Updates, received, Quorum);
         Leaving = new Leaving(node, Dissemination, Probing, Suspicions);
         DeadMembers = new DeadMembers(node, Dissemination, States, acceptance, Votes, Probations, Quarantine, Quorum);
     }
@@ -52,6 +54,8 @@ internal sealed class SwimModules
     public Inquiries Inquiries { get; }
 
     public RecordRequests Requests { get; }
+
+    public IdClaims Claims { get; }
 
     public Heartbeats Heartbeats { get; }
 

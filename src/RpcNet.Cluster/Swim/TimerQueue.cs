@@ -12,6 +12,7 @@ internal enum TimerKind : byte
     InquiryEnd,
     RecordRequest,
     ConflictCheck,
+    IdClaim,
     EarlySync,
     GossipSettled,
     ReachabilityCheckEnd,
