@@ -290,10 +290,11 @@ public class ClusterNodeTests
         Assert.True(await harness.RunUntilAsync(
             () => first.EventsOf<NodeIdConflict>().Any() && second.EventsOf<NodeIdConflict>().Any(),
             TimeSpan.FromSeconds(10)));
-        Assert.False(first.EventsOf<NodeIdConflict>().First().LocalWins);
-        Assert.True(second.EventsOf<NodeIdConflict>().First().LocalWins);
+        Assert.True(first.EventsOf<NodeIdConflict>().First().LocalWins);
+        Assert.False(second.EventsOf<NodeIdConflict>().First().LocalWins);
         await harness.RunAsync(TimeSpan.FromSeconds(5));
-        Assert.Equal(7003, a.Cluster.Find(new NodeId("b"))!.Address.Port);
+        Assert.Equal(7002, a.Cluster.Find(new NodeId("b"))!.Address.Port);
+        Assert.Contains(":7002 has the same node id", second.Cluster.Exclusion);
     }
 
     [Fact]

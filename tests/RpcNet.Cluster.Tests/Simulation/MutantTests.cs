@@ -6,7 +6,7 @@ namespace RpcNet.Cluster.Tests.Simulation;
 /// <summary>Tests the invariant checks: each mutant breaks one rule of the protocol and must be caught.</summary>
 public class MutantTests
 {
-    private const int MaxSeeds = 40;
+    private const int MaxSeeds = 200;
 
     public static TheoryData<string> Names => [.. Mutants.Keys];
 

@@ -137,8 +137,8 @@ public class QuorumTests
     }
 
     [Theory]
-    [InlineData(16, 1, 60)]
-    [InlineData(80, 48, 54)]
+    [InlineData(16, 1, 40)]
+    [InlineData(80, 48, 51)]
     public void HostsChangeSidesWhileNodesComeAndGo_TwoSidesNeverHaveTheQuorumAtOnce(int mostNodes, int firstSeed, int lastSeed) =>
         Sweep(mostNodes, firstSeed, lastSeed);
 

@@ -64,7 +64,7 @@ public class MembershipRulesTests
         for (var i = 0; i < 100; i++)
         {
             h.Receive(B, MessageKind.Gossip, updates: MemberUpdate.Alive(record));
-            h.Run(TimeSpan.FromMilliseconds(100));
+            h.Run(TimeSpan.FromMilliseconds(30));
         }
 
         Assert.False(h.Machine.Table.TryGet(record.Id, out var entry) && entry.Record == record);
@@ -72,6 +72,7 @@ public class MembershipRulesTests
         Assert.Equal(record.Address, to);
 
         h.Receive(record, MessageKind.Mismatch, question.Sequence, question.Target, updates: MemberUpdate.Alive(record));
+        h.Run(what == "another address" ? 2 * h.Options.ProbeTimeout : TimeSpan.Zero);
 
         Assert.Same(record, h.Entry(record.Id.Value).Record);
     }
@@ -352,11 +353,12 @@ public class MembershipRulesTests
         var h = new MachineHarness(generation: 100).Start(A);
         var rival = Peer("local", 7, generation: 500);
         h.Receive(A, MessageKind.Gossip, updates: MemberUpdate.Alive(rival));
+        h.Run(TimeSpan.Zero);
         var question = h.SentOf(MessageKind.Ping).Last(s => s.Message.Target == rival.Identity).Message;
 
         h.Receive(rival, MessageKind.Ack, question.Sequence, rival.Identity);
         h.Sent.Clear();
-        h.Run(TimeSpan.FromSeconds(5));
+        h.Run(TimeSpan.FromSeconds(1.5));
 
         Assert.True(h.Machine.IsConflicted);
         Assert.Equal(1, h.CountOf(SwimEventKind.Conflict));

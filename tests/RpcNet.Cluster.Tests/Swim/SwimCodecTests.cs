@@ -23,6 +23,8 @@ public class SwimCodecTests
             MemberUpdate.Accuse(MemberState.Suspect, Peer("b", 2).Identity, 70_000, new NodeId("c")),
             MemberUpdate.Accuse(MemberState.Failed, Peer("b", 2).Identity, 7, new NodeId("c"), isVerdict: true),
             MemberUpdate.Left(Peer("b", 2).Identity, 9),
+            MemberUpdate.Left(Peer("e", 2).Identity, 9).With(new Vote(2)),
+            MemberUpdate.Alive(Peer("f", 2)).With(new Vote(70_003)),
             MemberUpdate.Row(MemberState.Suspect, Peer("d", 2).Identity, 4, new NodeId("c"), Peer("d", 2, tags: [("k", new string('v', 300))])),
         ]),
         new SwimMessage { Kind = MessageKind.SyncBuckets, Cluster = 5, From = Peer("a", 1).Identity, ReplyTo = Address(1), Hashes = [1, ulong.MaxValue, 3, 4] },
@@ -47,7 +49,7 @@ public class SwimCodecTests
         for (var i = 0; i < message.Updates.Length; i++)
         {
             var (expected, actual) = (message.Updates[i], decoded.Updates[i]);
-            Assert.Equal(expected.IsVerdict, actual.IsVerdict);
+            Assert.Equal((expected.IsVerdict, expected.Vote), (actual.IsVerdict, actual.Vote));
             Assert.Equal(expected.Record?.Fingerprint, actual.Record?.Fingerprint);
             Assert.Equal(expected.Record?.Address, actual.Record?.Address);
             Assert.Equal(expected.Record?.Flags, actual.Record?.Flags);
@@ -96,7 +98,7 @@ public class SwimCodecTests
         writer.Write(1ul);
         writer.Write(9u);
         writer.WriteArrayHeader(2);
-        writer.WriteArrayHeader(9);
+        writer.WriteArrayHeader(10);
         writer.Write((byte)MemberState.Failed);
         writer.Write("b");
         writer.Write(1ul);
@@ -104,6 +106,7 @@ public class SwimCodecTests
         writer.Write("c");
         writer.WriteNil();
         writer.Write(false);
+        writer.Write(0);
         writer.WriteMapHeader(1);
         writer.Write("future");
         writer.Write(1.5);

@@ -20,10 +20,10 @@ public sealed class ExclusionTests
         await cluster.StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
 
-        var old = await CheckAsync(cluster, "old");
-        Assert.Equal(HealthStatus.Unhealthy, old.Status);
-        Assert.Contains("RpcNet:Cluster:NodeId", old.Description);
-        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(cluster, "new")).Status);
+        var newcomer = await CheckAsync(cluster, "new");
+        Assert.Equal(HealthStatus.Unhealthy, newcomer.Status);
+        Assert.Contains("RpcNet:Cluster:NodeId", newcomer.Description);
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(cluster, "old")).Status);
     }
 
     private static async Task<HealthReportEntry> CheckAsync(RpcTestCluster cluster, string node)

@@ -4,19 +4,23 @@ using RpcNet.Simulator.Simulation;
 namespace RpcNet.Simulator.Scenarios;
 
 /// <summary>
-/// The network splits in changing ways while nodes crash, leave and are replaced. At most one side may have the quorum.
+/// The network splits in changing ways while nodes crash, leave and are replaced. At most one side may have the quorum, and a
+/// connected majority must get it.
 /// </summary>
 internal sealed class QuorumScenario : Scenario
 {
     /// <summary>How long a side may take to notice that it has lost the quorum.</summary>
     private const double Notice = 10;
 
+    /// <summary>How long after the last fault the member lists are true, and a majority has the quorum.</summary>
+    private const double RecoveryTime = 45;
+
     public override string Name => "quorum";
 
     public override string Description =>
         "clusters of 2 and more nodes split, hosts change sides, nodes crash, leave, restart and are replaced; two sides never have the quorum at once";
 
-    public override ScenarioParameters Defaults => new(16, 5, 0);
+    public override ScenarioParameters Defaults => new(16, 8, 0);
 
     public override void Run(int seed, ScenarioParameters parameters, Samples samples)
     {
@@ -30,11 +34,20 @@ internal sealed class QuorumScenario : Scenario
         while (simulation.Now < end)
         {
             story.Strike();
-            story.Watch(random.Next(1, 40));
+
+            // Some states last until failed members no longer count.
+            story.Watch(random.Next(8) == 0 ? random.Next(110, 170) : random.Next(1, 40));
         }
 
+        MeasureRecovery("as the network is");
         simulation.Heal();
         story.RestartSeeds();
+        MeasureRecovery("after healing");
+        if (Recovery.Measure(simulation, Recovery.FindDisagreement) > RecoveryTime)
+        {
+            samples.Note($"seed {seed}: the nodes don't agree on who counts");
+        }
+
         story.RemoveDead();
         story.Watch(60);
         samples.Add("both", story.LongestBoth);
@@ -51,6 +64,17 @@ internal sealed class QuorumScenario : Scenario
         }
 
         Finish(simulation, samples);
+
+        void MeasureRecovery(string when)
+        {
+            string? last = null;
+            var seconds = Recovery.Measure(simulation, s => Recovery.FindFault(s) is { } fault ? last = fault : null);
+            samples.Add("recovery", seconds);
+            if (seconds > RecoveryTime)
+            {
+                samples.Note($"seed {seed}, {when}, for {seconds} s: {last}");
+            }
+        }
     }
 
     public override IEnumerable<Figure> Summarize(ScenarioParameters parameters, Samples samples)
@@ -58,6 +82,8 @@ internal sealed class QuorumScenario : Scenario
         yield return new Figure("two sides with the quorum, this long after a split, max", samples.Max("both"), "s", Figure.AtMost(Notice));
         yield return new Figure("sides that took the quorum while another one had it", samples.Sum("takeovers"), "", Figure.AtMost(0));
         yield return new Figure("nodes without the quorum 60 s after the last fault", samples.Sum("none"), "", Figure.AtMost(0));
+        yield return new Figure("until member lists are true and a majority has the quorum, p99", samples.Percentile("recovery", 0.99), "s");
+        yield return new Figure("until member lists are true and a majority has the quorum, max", samples.Max("recovery"), "s", Figure.AtMost(RecoveryTime));
         yield return Violations(samples);
     }
 

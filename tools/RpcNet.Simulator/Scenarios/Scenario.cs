@@ -10,10 +10,12 @@ public abstract class Scenario
     [
         new SteadyScenario(),
         new CrashScenario(),
+        new OutageScenario(),
         new PausesScenario(),
         new FlakyScenario(),
         new PartitionScenario(),
         new QuorumScenario(),
+        new TurnoverScenario(),
         new RestartScenario(),
         new ChurnScenario(),
         new ScaleScenario(),

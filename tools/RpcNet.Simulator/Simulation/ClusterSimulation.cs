@@ -143,6 +143,24 @@ public sealed partial class ClusterSimulation
         node.WakeAt = TimeSpan.MaxValue;
     }
 
+    /// <summary>Starts a process with another node's id at a new address.</summary>
+    /// <param name="id">The id.</param>
+    /// <param name="clockError">How far the clock of its host is ahead.</param>
+    internal SimulatedNode AddNode(NodeId id, TimeSpan clockError = default)
+    {
+        var node = Create(id, clockError);
+        node.IsRunning = true;
+        Step(node, m => m.Start(Now));
+        return node;
+    }
+
+    /// <summary>Changes the nodes that the seeds' names resolve to.</summary>
+    internal void SetSeeds(IEnumerable<SimulatedNode> seeds)
+    {
+        _seedAddresses.Clear();
+        _seedAddresses.AddRange(seeds.Select(static n => n.Address));
+    }
+
     /// <summary>Starts a new process with the same id at the same address.</summary>
     public void Restart(SimulatedNode node)
     {
@@ -281,18 +299,18 @@ public sealed partial class ClusterSimulation
 
     internal void Refused(SimulatedNode node, string reason) => Note(9, node.Index, StableHash.Of(reason));
 
-    private SimulatedNode Create()
+    private SimulatedNode Create(NodeId? id = null, TimeSpan clockError = default)
     {
         var index = _nodes.Count;
         var address = new IPEndPoint(new IPAddress([10, (byte)(index >> 16), (byte)(index >> 8), (byte)index]), 7000);
-        var node = new SimulatedNode(this, index, new NodeId($"node-{index:d4}"), address);
+        var node = new SimulatedNode(this, index, id ?? new NodeId($"node-{index:d4}"), address);
         _nodes.Add(node);
         _byAddress.Add(address, node);
-        Begin(node);
+        Begin(node, clockError);
         return node;
     }
 
-    private void Begin(SimulatedNode node)
+    private void Begin(SimulatedNode node, TimeSpan clockError = default)
     {
         node.Starts++;
         var tags = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -303,7 +321,7 @@ public sealed partial class ClusterSimulation
 
         node.Machine = new SwimMachine(
             Settings,
-            new NodeIdentity(node.Id, 1_700_000_000_000UL + (ulong)(Now.TotalMilliseconds + node.Starts)),
+            new NodeIdentity(node.Id, (ulong)(1_700_000_000_000 + (long)(Now + clockError).TotalMilliseconds + node.Starts)),
             node.Address,
             tags.ToFrozenDictionary(StringComparer.Ordinal),
             new Random(_random.Next()),

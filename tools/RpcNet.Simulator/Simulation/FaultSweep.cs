@@ -60,7 +60,7 @@ public static class FaultSweep
         simulation.Nodes.FirstOrDefault(n => n.IsRunning && !n.Machine.IsConflicted)?.SetTags(new Dictionary<string, string> { ["last"] = "word" });
         simulation.Run(LastWord);
         var violations = simulation.Violations.ToList();
-        if (simulation.Divergence() is { } divergence)
+        if ((simulation.Divergence() ?? Recovery.FindMissingQuorum(simulation)) is { } divergence)
         {
             violations.Add($"seed {seed}, at the end: {divergence}");
         }

@@ -29,7 +29,7 @@ internal sealed class HostileMember(ClusterSimulation simulation, SimulatedNode 
     public static IReadOnlyList<string> Attacks { get; } =
     [
         "suspect", "failed", "verdict", "left", "later life failed", "later life left", "later life here", "later life there", "other address",
-        "other tags", "huge incarnation", "huge generation", "invented members", "complaint", "mismatch", "old table",
+        "other tags", "huge incarnation", "huge generation", "invented members", "complaint", "mismatch", "old table", "votes",
     ];
 
     /// <summary>The attacks that it chooses from.</summary>
@@ -51,7 +51,7 @@ internal sealed class HostileMember(ClusterSimulation simulation, SimulatedNode 
         {
             "complaint" => MessageKind.Complaint,
             "mismatch" => MessageKind.Mismatch,
-            "old table" => MessageKind.SyncRows,
+            "old table" or "votes" => MessageKind.SyncRows,
             _ => random.Next(4) == 0 ? MessageKind.SyncRows : MessageKind.Gossip,
         };
 
@@ -88,6 +88,7 @@ internal sealed class HostileMember(ClusterSimulation simulation, SimulatedNode 
             "invented members" => [.. Enumerable.Range(0, 20).Select(_ => Alive(new NodeIdentity(new NodeId($"invented-{node.Index}-{_invented++ % 500}"), 1), 1, new IPEndPoint(random.Next(), 7000)))],
             "old table" => [.. victims.Select(v => MemberUpdate.Row(
                 random.Next(2) == 0 ? MemberState.Failed : MemberState.Left, v.Machine.Local.Identity, v.Machine.Local.Incarnation, node.Id, record: null))],
+            "votes" => [.. victims.Select(v => MemberUpdate.Alive(v.Machine.Local).With(new Vote(random.Next(8) == 0 ? Huge() : v.Machine.VoteOf(v.Id).Number + 2)))],
             _ => [],
         };
 

@@ -1,0 +1,32 @@
+using RpcNet.Cluster.Swim;
+using static RpcNet.Cluster.Tests.Swim.MachineHarness;
+
+namespace RpcNet.Cluster.Tests.Swim;
+
+public class VoteTests
+{
+    /// <summary>A member of 0.1 or 0.2 ignores votes, so it would count in another way than the rest.</summary>
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("a", false)]
+    [InlineData("lost", false)]
+    public void LostMember_IsRetiredOnlyIfAllKnowVotes(string? ofEarlierRelease, bool isRetired)
+    {
+        string[] ids = ["lost", "a", "b"];
+        var members = ids.Select((id, i) => new MemberRecord(
+            new NodeId(id), 1, 1, Address(i + 2), Peer(id, 0).Tags, RecordFlags.Accepted | (id == ofEarlierRelease ? RecordFlags.None : RecordFlags.Votes))).ToArray();
+        var h = new MachineHarness().Start(members);
+
+        while (h.Now < TimeSpan.FromMinutes(4))
+        {
+            h.Run(TimeSpan.FromMilliseconds(100));
+            var pings = h.Sent.Select(s => s.Message).Where(m => m.Kind is MessageKind.Ping or MessageKind.Heartbeat && m.Target != members[0].Identity).ToList();
+            h.Sent.Clear();
+            pings.ForEach(ping => h.Receive(members.Single(m => m.Identity == ping.Target), MessageKind.Ack, ping.Sequence, ping.Target));
+        }
+
+        Assert.True(h.Machine.HasQuorum);
+        Assert.Equal(MemberState.Failed, h.Entry("lost").State);
+        Assert.Equal(isRetired ? VoteState.Retired : VoteState.Active, h.Machine.VoteOf(members[0].Id).State);
+    }
+}
