@@ -22,7 +22,6 @@ internal sealed class Heartbeats(LocalNode node)
     private readonly List<MemberEntry> _nearest = [];
     private long _ringVersion = -1;
     private uint _sequence;
-    private int _next;
 
     /// <summary>The members whose heartbeats this node judges.</summary>
     public List<MemberEntry> Monitored
@@ -51,7 +50,9 @@ internal sealed class Heartbeats(LocalNode node)
             node.Timers[PeriodicTask.Heartbeat] = now;
         }
 
-        return _following.Count == 0 ? null : _following[_next++ % _following.Count];
+        // All nodes probe at the same distance in the same period, so each member is probed once in it.
+        var period = node.TimeOfDay(node.Timers[PeriodicTask.Probe]) * TimeSpan.TicksPerMillisecond / (ulong)node.Settings.ProbeInterval.Ticks;
+        return _following.Count == 0 ? null : _following[(int)(period % (ulong)_following.Count)];
     }
 
     /// <summary>The members that judge another one's heartbeats, without the local node.</summary>

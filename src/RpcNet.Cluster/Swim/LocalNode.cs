@@ -139,9 +139,12 @@ internal sealed class LocalNode
     public bool IsCalledFailed(TimeSpan now) =>
         now - _lastCalledFailed <= ExclusionMemory && _lastCalledFailed - _firstCalledFailed >= ExclusionDelay;
 
+    /// <summary>A time in milliseconds since 1970, by the clock as it was at the start.</summary>
+    public ulong TimeOfDay(TimeSpan time) => _firstGeneration + (ulong)(time - Started).TotalMilliseconds;
+
     /// <summary>Whether a generation, the time at which a process started, is later than clocks can be wrong.</summary>
     public bool IsFromFuture(TimeSpan now, ulong generation) =>
-        generation > _firstGeneration + (ulong)(now - Started).TotalMilliseconds + MaxClockError;
+        generation > TimeOfDay(now) + MaxClockError;
 
     /// <summary>Whether a timer fires so late that answers may be waiting to be read.</summary>
     public bool IsLate(TimeSpan now, TimeSpan due) => Settings.PauseThreshold > TimeSpan.Zero && now - due > Settings.PauseThreshold / 2;

@@ -122,7 +122,6 @@ internal sealed class Probing(
         }
 
         node.Statistics.ProbesFailed++;
-        reachability.Start(now);
 
         // Helpers that don't even answer with a Nack suggest that the local node's network is at fault.
         node.Health.Adjust(probe.HelpersAsked > 0 ? probe.HelpersAsked - probe.Nacks : 1);
@@ -130,6 +129,8 @@ internal sealed class Probing(
         {
             states.Accuse(now, probe.Target);
         }
+
+        reachability.Start(now);
     }
 
     /// <returns>Whether the sender isn't a known member, so that its table should be compared.</returns>

@@ -82,10 +82,15 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
         node.Members.Nearest(node.Record.RingHash, forwards: true, count, _sample);
         _sequence = node.NextSequence();
         _waiting.Clear();
+
+        // These members needn't wait for gossip, and so their suspicions end at the same time.
+        MemberUpdate[] news = suspicions.All.FirstOrDefault(s => s.Started == now && s.FirstAccuser == node.Id)?.Suspect is { } suspect
+            ? [MemberUpdate.Accuse(MemberState.Suspect, suspect.Identity, suspect.Incarnation, node.Id)]
+            : [];
         foreach (var member in _sample)
         {
             _waiting.Add(member.Id);
-            node.Send(member.Record!.Address, MessageKind.Ping, _sequence, member.Identity, replyTo: true);
+            node.Send(member.Record!.Address, MessageKind.Ping, _sequence, member.Identity, replyTo: true, updates: news);
         }
 
         _end = now + (2 * node.Settings.ProbeInterval);

@@ -18,7 +18,7 @@ public class ProbeTests
 
         h.Run(TimeSpan.FromSeconds(3.1));
 
-        Assert.Equal(["b", "a", "c", "b", "a", "c"], h.Probes.Take(6).Select(static p => p.Message.Target.Id.Value));
+        Assert.Equal(["a", "c", "b", "a", "c", "b"], h.Probes.Take(6).Select(static p => p.Message.Target.Id.Value));
     }
 
     [Fact]
