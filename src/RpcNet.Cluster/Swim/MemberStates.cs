@@ -36,7 +36,9 @@ internal sealed class MemberStates(
         }
 
         node.Statistics.SuspicionsOriginated++;
-        Suspect(now, entry, incarnation, node.Id, phi);
+
+        // If gossip of its failure has missed the local node, nobody is left to confirm the suspicion.
+        Suspect(now, entry, incarnation, node.Id, phi, isShort: entry.CalledFailed == (entry.Generation, entry.Incarnation));
         dissemination.Spread(now, update);
     }
 

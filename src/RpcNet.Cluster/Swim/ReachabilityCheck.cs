@@ -26,6 +26,7 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
     private readonly List<MemberEntry> _sample = [];
     private bool _isWide;
     private uint _sequence;
+    private long _membersVersion;
     private TimeSpan _ended = TimeSpan.MinValue;
     private TimeSpan _end = TimeSpan.MaxValue;
 
@@ -44,7 +45,10 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
     private bool IsMajorityInDoubt => node.Members.Live.Count <= MaxAsked && suspicions.Count >= node.Members.Live.Count / 8;
 
     /// <summary>Whether a check has just ended, and leaves no reason to ask more members.</summary>
-    public bool IsFresh(TimeSpan now) => now == _ended && (!_isWide || _sample.Count >= Math.Min(node.Members.Live.Count, LargeSample));
+    public bool IsFresh(TimeSpan now) =>
+        now == _ended
+        && (_membersVersion == node.Members.Version || node.Members.Live.Count > MaxAsked)
+        && (!_isWide || _sample.Count >= Math.Min(node.Members.Live.Count, LargeSample));
 
     /// <summary>How many checks in a row a member has missed.</summary>
     public int CountMissed(NodeId member) => _missed.GetValueOrDefault(member);
@@ -81,6 +85,7 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
         var count = !_isWide && !IsMajorityInDoubt ? SmallSample : node.Members.Live.Count <= MaxAsked ? MaxAsked : LargeSample;
         node.Members.Nearest(node.Record.RingHash, forwards: true, count, _sample);
         _sequence = node.NextSequence();
+        _membersVersion = node.Members.Version;
         _waiting.Clear();
 
         // These members needn't wait for gossip, and so their suspicions end at the same time.
@@ -120,7 +125,9 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
         var silent = _sample.Where(m => m.IsLive && _waiting.Contains(m.Id)).Select(m => (m.Id, Missed: CountMissed(m.Id) + 1)).ToList();
         _missed.Clear();
         silent.ForEach(m => _missed.Add(m.Id, m.Missed));
-        _isWide = silent.Count >= SmallSample / 4;
+
+        // The last of many lost members stay in the sample until they have failed. Lost messages and broken links don't keep it large.
+        _isWide = 4 * silent.Count >= Math.Max(_sample.Count, SmallSample) || (_sample.Count > SmallSample && silent.Exists(static m => m.Missed is > 2 and < 10));
         IsMostSilent = _sample.Count == LargeSample && 4 * silent.Count(m => IsUnreachable(m.Id)) >= 3 * LargeSample;
         return true;
     }

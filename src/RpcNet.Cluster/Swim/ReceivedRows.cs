@@ -79,6 +79,7 @@ internal sealed class ReceivedRows(
 
         var accusation = MemberUpdate.Accuse(MemberState.Failed, row.Subject, row.Incarnation, row.Accuser);
         node.Send(entry.Record!.Address, MessageKind.Gossip, target: entry.Identity, updates: [accusation]);
+        entry.CalledFailed = (entry.Generation, entry.Incarnation);
         probing.ProbeNow(now, entry);
     }
 

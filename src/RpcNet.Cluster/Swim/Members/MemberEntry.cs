@@ -36,6 +36,9 @@ internal sealed class MemberEntry
     /// <summary>When the local node has learned of this life of the member.</summary>
     public TimeSpan Joined { get; set; }
 
+    /// <summary>The last incarnation that another node's table has called failed while the member was live here.</summary>
+    public (ulong Generation, ulong Incarnation) CalledFailed { get; set; }
+
     /// <summary>Whether another process answers at the address of this failed member.</summary>
     public bool IsReplaced { get; set; }
 
