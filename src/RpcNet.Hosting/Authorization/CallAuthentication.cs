@@ -12,7 +12,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
     public bool MayHaveToken(RpcCallContext context) => AcceptsTokens && context.RequestMetadataOrNull is { Count: > 0 };
 
     /// <summary>Sets the call's user.</summary>
-    public async ValueTask<Caller> AuthenticateAsync(ServerCallContext context)
+    public async ValueTask<CallerIdentity> AuthenticateAsync(ServerCallContext context)
     {
         string? failure = null;
         foreach (var authenticator in MayHaveToken(context) ? authenticators : [])
@@ -37,7 +37,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
 
             context.User = user;
             audit.TokenAccepted(context);
-            return new Caller(user, result.Scheme);
+            return new CallerIdentity(user, result.Scheme);
         }
 
         if (failure is not null)
@@ -46,7 +46,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
             context.User = new ClaimsPrincipal(new ClaimsIdentity());
         }
 
-        return new Caller(context.User, Failure: failure);
+        return new CallerIdentity(context.User, Failure: failure);
     }
 
     /// <summary>Why a caller without invalid credentials has no identity.</summary>

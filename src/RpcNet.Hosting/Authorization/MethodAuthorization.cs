@@ -35,7 +35,7 @@ internal sealed class MethodAuthorization(
             throw Denied(rule, context, problem);
         }
 
-        var caller = (Caller?)context.Call.Caller ?? new Caller(context.Call.Connection.CreateUser());
+        var caller = (CallerIdentity?)context.Call.Caller ?? new CallerIdentity(context.Call.Connection.CreateUser());
         if (rule.NeedsUser && !caller.IsAuthenticated)
         {
             throw Unauthenticated(rule, context, caller.Failure);
