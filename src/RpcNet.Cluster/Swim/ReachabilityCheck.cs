@@ -44,9 +44,12 @@ internal sealed class ReachabilityCheck(LocalNode node, Suspicions suspicions)
 
     private bool IsMajorityInDoubt => node.Members.Live.Count <= MaxAsked && suspicions.Count >= node.Members.Live.Count / 8;
 
-    /// <summary>Whether a check has just ended, and leaves no reason to ask more members.</summary>
+    /// <summary>
+    /// Whether a check has just ended, and leaves no reason to ask more members or to wait. Members that were just cut off may not have noticed it yet.
+    /// </summary>
     public bool IsFresh(TimeSpan now) =>
         now == _ended
+        && _missed.Values.All(static missed => missed > 4)
         && (_membersVersion == node.Members.Version || node.Members.Live.Count > MaxAsked)
         && (!_isWide || _sample.Count >= Math.Min(node.Members.Live.Count, LargeSample));
 

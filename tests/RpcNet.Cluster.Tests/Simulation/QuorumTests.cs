@@ -138,7 +138,7 @@ public class QuorumTests
 
     [Theory]
     [InlineData(16, 1, 40)]
-    [InlineData(16, 434, 434)]
+    [InlineData(16, 2433, 2433)]
     [InlineData(80, 48, 51)]
     public void HostsChangeSidesWhileNodesComeAndGo_TwoSidesNeverHaveTheQuorumAtOnce(int mostNodes, int firstSeed, int lastSeed) =>
         Sweep(mostNodes, firstSeed, lastSeed);
