@@ -72,13 +72,13 @@ internal sealed class ReceivedRows(
     /// </summary>
     private void VerifyFailedMember(TimeSpan now, MemberEntry entry, MemberUpdate row)
     {
-        if (row.Subject.Generation != entry.Generation || row.Incarnation < entry.Incarnation)
+        if (row.Subject.Generation == entry.Generation && row.Incarnation >= entry.Incarnation)
         {
-            return;
+            var accusation = MemberUpdate.Accuse(MemberState.Failed, row.Subject, row.Incarnation, row.Accuser);
+            node.Send(entry.Record!.Address, MessageKind.Gossip, target: entry.Identity, updates: [accusation]);
         }
 
-        var accusation = MemberUpdate.Accuse(MemberState.Failed, row.Subject, row.Incarnation, row.Accuser);
-        node.Send(entry.Record!.Address, MessageKind.Gossip, target: entry.Identity, updates: [accusation]);
+        // Also if the row is about another life: the local node may be the only one that still lists this one.
         entry.CalledFailed = (entry.Generation, entry.Incarnation);
         probing.ProbeNow(now, entry);
     }
