@@ -73,25 +73,6 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void Member_ThatMissedARestartAndACrash_StopsListingTheOldProcess()
-    {
-        for (var victim = 1; victim < 12; victim++)
-        {
-            var simulation = Clusters.Form(12);
-            simulation.Pause(simulation.Nodes[0], TimeSpan.FromSeconds(15));
-            simulation.Nodes[0].Group = 1;
-            simulation.Restart(simulation.Nodes[victim]);
-            simulation.Wait(1);
-            simulation.Crash(simulation.Nodes[victim]);
-            simulation.Wait(13);
-
-            simulation.Heal();
-
-            Assert.InRange(Recovery.Measure(simulation, Recovery.FindWrongList), 0, 25);
-        }
-    }
-
-    [Fact]
     public void Member_CutOffNowAndThen_IsBackInSecondsEachTime()
     {
         var simulation = Clusters.Form(6);

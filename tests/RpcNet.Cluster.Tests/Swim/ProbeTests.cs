@@ -21,6 +21,20 @@ public class ProbeTests
         Assert.Equal(["a", "c", "b", "a", "c", "b"], h.Probes.Take(6).Select(static p => p.Message.Target.Id.Value));
     }
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void Member_ThatAnotherTableCallsFailedInAnyLife_IsProbed(ulong generation)
+    {
+        var member = Peer("d", 5, generation: 5);
+        var h = new MachineHarness().Start(A, B, C, member);
+
+        h.Receive(A, MessageKind.SyncRows, updates: MemberUpdate.Row(MemberState.Failed, new NodeIdentity(member.Id, generation), 1, A.Id, record: null));
+
+        Assert.Contains(h.SentOf(MessageKind.Ping), s => s.Message.Target == member.Identity);
+    }
+
     [Fact]
     public void Probe_Unanswered_TheMemberBehindIsProbedToo()
     {
