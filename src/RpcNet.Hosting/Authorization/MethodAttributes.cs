@@ -32,12 +32,15 @@ internal static class MethodAttributes
         var declarations = FindDeclarations(contract, method);
         var own = declarations.SelectMany(d => new MemberInfo[] { contract, d.DeclaringType!, implementation, d, FindTarget(implementation, d) }).Distinct().ToList();
 
+        // A proxy that's generated at run time may implement the interface again, and pass its calls to the class that it derives from.
+        var proxied = implementation is { Assembly.IsDynamic: true, BaseType: { } parent } && parent.IsAssignableTo(contract) ? Read(contract, method, parent) : [];
+
         // Interfaces that inherit the method, and those that only carry attributes. The class's other contracts have their own rules.
         var otherContracts = implementation.GetInterfaces().Where(i => !i.IsAssignableFrom(contract) && i.IsDefined(typeof(RpcServiceAttribute), inherit: false)).ToList();
         var related = implementation.GetInterfaces()
             .Where(i => i.IsAssignableFrom(contract) || !otherContracts.Exists(i.IsAssignableFrom))
             .Where(i => declarations.Exists(d => d.DeclaringType!.IsAssignableFrom(i)) || !GetMethods(i).Any());
-        return [.. Read(own, canOpen: declarations.Count == 1), .. Read(related.Except(own), canOpen: false)];
+        return [.. Read(own, canOpen: declarations.Count == 1), .. Read(related.Except(own), canOpen: false), .. proxied.Where(p => !own.Contains(p.Member))];
     }
 
     /// <summary>Returns the attributes of a delegate's methods. A method group also has those of its class.</summary>

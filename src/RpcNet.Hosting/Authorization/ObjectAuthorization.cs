@@ -12,18 +12,18 @@ namespace RpcNet.Hosting.Authorization;
 /// </summary>
 internal sealed class ObjectAuthorization
 {
-    private readonly ConcurrentDictionary<Type, ClassRule> _classes = new();
+    private readonly ConcurrentDictionary<(Type Type, bool IsInner), ClassRule> _classes = new();
     private readonly ServedObject _served;
     private readonly MethodAuthorization _method;
-    private readonly Func<List<PlacedAttribute>, Task<MethodRule?>> _createRule;
+    private readonly Func<MethodRules> _rules;
     private readonly ServiceDescriptor? _descriptor;
 
     /// <summary>The class that the registration names; null for a factory.</summary>
     private readonly Type? _known;
 
-    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<List<PlacedAttribute>, Task<MethodRule?>> createRule)
+    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<MethodRules> rules)
     {
-        (_served, _method, _createRule) = (served, method, createRule);
+        (_served, _method, _rules) = (served, method, rules);
         _descriptor = served.FindDescriptor();
         _known = served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
     }
@@ -101,10 +101,10 @@ internal sealed class ObjectAuthorization
 
     private async ValueTask CheckAsync(RpcCallContext context, object service, HashSet<object>? seen)
     {
-        var type = service.GetType();
-        if (!_classes.TryGetValue(type, out var found))
+        var key = (Type: service.GetType(), IsInner: seen is not null);
+        if (!_classes.TryGetValue(key, out var found))
         {
-            _classes[type] = found = await CreateRuleAsync(type).ConfigureAwait(false);
+            _classes[key] = found = new ClassRule(await CreateRuleAsync(key.Type, key.IsInner).ConfigureAwait(false), FindInnerServices(key.Type));
         }
 
         if (found.Rule is { } rule)
@@ -121,24 +121,33 @@ internal sealed class ObjectAuthorization
         }
     }
 
-    private async Task<ClassRule> CreateRuleAsync(Type type)
+    /// <summary>Returns what an object adds to the method's rule; null for nothing. An [AllowAnonymous] speaks only for the object that has it.</summary>
+    private async Task<MethodRule?> CreateRuleAsync(Type type, bool isInner)
     {
         try
         {
-            var attributes = Read(type);
+            var (attributes, known) = (Read(type), ReadKnownAttributes());
             if (attributes.Exists(static a => a.Opens))
             {
-                return new ClassRule(Rule: null, []);
+                return null;
             }
 
-            var known = ReadKnownAttributes();
-            var isApplied = !known.Exists(static k => k.Opens) && attributes.TrueForAll(a => known.Exists(k => k.Member == a.Member));
-            return new ClassRule(isApplied ? null : await _createRule(attributes).ConfigureAwait(false), FindInnerServices(type));
+            if (!isInner && !Includes(attributes, known))
+            {
+                // The method's rule came from another class, whose attributes have replaced the default and the fallback policy.
+                return await _rules().CreateAsync(_method.Method.FullName, attributes).ConfigureAwait(false);
+            }
+
+            // The contract's own attributes are decided by the outermost object.
+            var decided = known.Exists(static k => k.Opens) ? Read(_served.Contract) : known;
+            return Includes(decided, attributes) ? null : await _rules().ReadAttributesAsync(attributes).ConfigureAwait(false);
         }
         catch (Exception e) when (e is InvalidOperationException or RpcNetStartupException)
         {
-            return new ClassRule(MethodRule.Unknown(e.Message), []);
+            return MethodRule.Unknown(e.Message);
         }
+
+        static bool Includes(List<PlacedAttribute> all, List<PlacedAttribute> some) => some.TrueForAll(s => all.Exists(a => a.Member == s.Member));
     }
 
     private List<PlacedAttribute> Read(Type type) => MethodAttributes.Read(_served.Contract, _method.Method, type);

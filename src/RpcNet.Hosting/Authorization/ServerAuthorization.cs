@@ -78,7 +78,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             return authorization.AuthorizeAsync;
         }
 
-        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, attributes => Rules.ReadAttributesAsync(attributes));
+        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules);
         return objects.Protect(method, hasFilters: registration.Filters.Count > 0);
     }
 

@@ -88,12 +88,12 @@ public static class Places
     [Authorize(Roles = "admin")]
     public class OnClass : Plain;
 
-    public sealed class OnBaseClass : OnClass;
+    public class OnBaseClass : OnClass;
 
-    public sealed class OnOwnInterface : Plain, IMiddle;
+    public class OnOwnInterface : Plain, IMiddle;
 
     [NeedsRole("admin")]
-    public sealed class WithRequirement : Plain;
+    public class WithRequirement : Plain;
 
     public class OnOverride : Plain
     {
@@ -110,7 +110,7 @@ public static class Places
         public override IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => One;
     }
 
-    public sealed class OnOverridden : OnOverride
+    public class OnOverridden : OnOverride
     {
         public override ValueTask<int> UnaryAsync(CancellationToken token) => new(1);
 
@@ -121,7 +121,7 @@ public static class Places
         public override IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => One;
     }
 
-    public sealed class OnExplicit : Plain, IWork
+    public class OnExplicit : Plain, IWork
     {
         [Authorize(Roles = "admin")]
         ValueTask<int> IKinds.UnaryAsync(CancellationToken token) => new(1);
@@ -136,7 +136,7 @@ public static class Places
         IAsyncEnumerable<int> IKinds.ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => One;
     }
 
-    public sealed class OnNew : Plain, IWork
+    public class OnNew : Plain, IWork
     {
         [Authorize(Roles = "admin")]
         public new ValueTask<int> UnaryAsync(CancellationToken token) => new(1);
@@ -151,7 +151,7 @@ public static class Places
         public new IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => One;
     }
 
-    public sealed class OnDefault : IWork, IDefaults;
+    public class OnDefault : IWork, IDefaults;
 
     [AllowAnonymous]
     public sealed class Opened : OnClass;
@@ -159,7 +159,7 @@ public static class Places
     [Authorize("Missing")]
     public sealed class WithUnknownPolicy : Plain;
 
-    public sealed class Decorator(IKinds inner) : IWork
+    public class Decorator(IKinds inner) : IWork
     {
         public ValueTask<int> UnaryAsync(CancellationToken token) => inner.UnaryAsync(token);
 
@@ -169,6 +169,12 @@ public static class Places
 
         public IAsyncEnumerable<int> ExchangeAsync(IAsyncEnumerable<int> items, CancellationToken token) => inner.ExchangeAsync(items, token);
     }
+
+    [AllowAnonymous]
+    public sealed class OpenDecorator(IKinds inner) : Decorator(inner), IOnMethods;
+
+    [Authorize]
+    public sealed class ForAllUsers : Plain;
 
     public class Proxy : DispatchProxy
     {

@@ -1,4 +1,7 @@
 using System.Reflection;
+using Autofac;
+using Autofac.Extensions.DependencyInjection;
+using Castle.DynamicProxy;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Client;
@@ -15,6 +18,7 @@ public sealed class RegistrationMatrixTests
     private const string Everyone = "Ok Ok Ok";
 
     private static readonly string?[] Callers = [null, "user", "admin"];
+    private static readonly ProxyGenerator Castle = new();
 
     private static readonly Type[] Guarded =
     [
@@ -45,6 +49,11 @@ public sealed class RegistrationMatrixTests
         ["decorator"] = static (rpc, type, lifetime) => Serve<Decorator>(rpc, new(typeof(IKinds), type, lifetime)),
         ["decorator as an instance"] = static (rpc, type, _) => rpc.AddService<IWork>(new Decorator(Create(type))),
         ["decorators from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new Decorator(new Decorator(Create(type))), lifetime)),
+        ["open decorator"] = static (rpc, type, lifetime) => Serve<OpenDecorator>(rpc, new(typeof(IKinds), type, lifetime)),
+        ["open decorator from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new OpenDecorator(Create(type)), lifetime)),
+        ["Castle's interface proxy"] = static (rpc, type, _) => rpc.AddService(Castle.CreateInterfaceProxyWithTarget(Create(type))),
+        ["Castle's class proxy"] = static (rpc, type, lifetime) =>
+            Serve<IWork>(rpc, new(typeof(IWork), _ => Castle.CreateClassProxy(type, [typeof(IWork)], new StandardInterceptor()), lifetime)),
         ["proxy"] = static (rpc, type, _) =>
         {
             var proxy = DispatchProxy.Create<IWork, Proxy>();
@@ -103,6 +112,36 @@ public sealed class RegistrationMatrixTests
     {
         await using var host = await StartAsync(rpc => Ways[way](rpc, typeof(Opened), ServiceLifetime.Scoped), "Production");
         Assert.Equal(expected, await CallAsync<IWork>(host.Connect(name: null)));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task AllowAnonymous_OnADecorator_CancelsTheContractsAttributes()
+    {
+        await using var host = await StartAsync(static rpc => rpc.AddService<IOnMethods>(new OpenDecorator(new OfContracts())), "Production");
+        Assert.Equal(Everyone, await CallAsync<IOnMethods>(host.Connect(name: null)));
+    }
+
+    [Theory(Timeout = 60_000)]
+    [InlineData(typeof(Opened))]
+    [InlineData(typeof(ForAllUsers))]
+    public async Task Class_ThatAnotherContainerReplaces_DoesNotLendItsAttributes(Type replaced)
+    {
+        await using var host = await RpcTestHost.StartAsync(
+            builder =>
+            {
+                builder.ConfigureContainer(new AutofacServiceProviderFactory(), static c => c.RegisterType<Plain>().As<IWork>());
+                builder.Services.AddAuthorizationCore(static o => o.FallbackPolicy = new AuthorizationPolicyBuilder().RequireRole("admin").Build());
+                builder.Services.AddSingleton<IRpcAuthenticator, NameAuthenticator>().AddScoped(typeof(IWork), replaced).AddRpcNet().AddService<IWork, IWork>();
+            },
+            cancellationToken: Token);
+        Assert.Equal("PermissionDenied PermissionDenied Ok", await CallAsync<IWork>(host.Channel));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task ClassProxy_ThatImplementsTheContractAgain_HasTheAttributesOfItsClass()
+    {
+        await using var host = await StartAsync(static rpc => Ways["Castle's class proxy"](rpc, typeof(OnExplicit), ServiceLifetime.Scoped));
+        Assert.Equal(OnlyAdmins, await CallAsync<IWork>(host.Connect(name: null)));
     }
 
     [Fact(Timeout = 60_000)]
