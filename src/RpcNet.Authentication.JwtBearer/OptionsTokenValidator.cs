@@ -65,6 +65,8 @@ internal sealed class OptionsTokenValidator : ITokenValidator
         }
     }
 
+    public string Scheme => JwtBearerAuthenticator.Scheme;
+
     public async ValueTask<RpcAuthenticationResult> ValidateAsync(string token, RpcCallContext context)
     {
         string? outage = null;

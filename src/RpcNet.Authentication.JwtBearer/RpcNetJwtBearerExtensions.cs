@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using RpcNet.Authentication.JwtBearer;
@@ -13,32 +14,42 @@ public static class RpcNetJwtBearerExtensions
     /// certificate.
     /// </summary>
     /// <remarks>
-    /// If the application has ASP.NET Core's JwtBearer handler for the scheme "Bearer", that handler validates the tokens, unless code sets
-    /// <see cref="RpcJwtBearerOptions"/>.
+    /// If the application has ASP.NET Core's JwtBearer handler, that handler validates the tokens, unless code sets <see cref="RpcJwtBearerOptions"/>.
+    /// It's that of the scheme "Bearer". If there's neither such a scheme nor its configuration section, it's that of the default scheme.
     /// </remarks>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
-    /// <param name="configure">Sets the options, after the configuration section <c>Authentication:Schemes:Bearer</c>.</param>
+    /// <param name="configure">
+    /// Sets the options, after the configuration section <c>Authentication:Schemes:Bearer</c>. They apply to the builder's server, and to servers
+    /// that have none of their own.
+    /// </param>
     /// <returns>The builder.</returns>
-    public static IRpcNetBuilder AddJwtBearer(this IRpcNetBuilder builder, Action<RpcJwtBearerOptions>? configure = null)
+    public static IRpcNetBuilder AddJwtBearer(this IRpcNetBuilder builder, Action<RpcJwtBearerOptions>? configure = null) => Add(builder, scheme: null, configure);
+
+    /// <summary>
+    /// Accepts the JSON Web Tokens of one of the web application's authentication schemes, on the builder's server and on servers that have no
+    /// options of their own. The host doesn't start if the scheme is missing.
+    /// </summary>
+    /// <param name="builder">The builder that AddRpcNet returned.</param>
+    /// <param name="authenticationScheme">The name of a JwtBearer scheme, or of a policy scheme that forwards to such schemes.</param>
+    /// <returns>The builder.</returns>
+    [OverloadResolutionPriority(-1)]
+    public static IRpcNetBuilder AddJwtBearer(this IRpcNetBuilder builder, string authenticationScheme)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(authenticationScheme);
+        return Add(builder, authenticationScheme, configure: null);
+    }
+
+    private static IRpcNetBuilder Add(IRpcNetBuilder builder, string? scheme, Action<RpcJwtBearerOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigureOptions<RpcJwtBearerOptions>, JwtBearerSection>());
-        if (configure is not null)
+        if (scheme is not null || configure is not null)
         {
-            builder.Services.Configure(configure);
+            builder.Services.AddSingleton<IConfigureOptions<RpcJwtBearerOptions>>(new ServerTokens(builder.Name, scheme, configure));
         }
 
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IRpcAuthenticator, JwtBearerAuthenticator>(
-            static p => new JwtBearerAuthenticator(CreateValidator(p))));
+            static p => new JwtBearerAuthenticator(new TokenValidators(p))));
         return builder;
-    }
-
-    private static ITokenValidator CreateValidator(IServiceProvider services)
-    {
-        var isSetInCode = services.GetServices<IConfigureOptions<RpcJwtBearerOptions>>().Any(static c => c is not JwtBearerSection)
-            || services.GetServices<IPostConfigureOptions<RpcJwtBearerOptions>>().Any();
-        return !isSetInCode && WebTokenValidator.IsAvailable(services)
-            ? new WebTokenValidator()
-            : new OptionsTokenValidator(services.GetRequiredService<IOptions<RpcJwtBearerOptions>>().Value);
     }
 }

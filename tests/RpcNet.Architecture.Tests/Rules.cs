@@ -36,7 +36,7 @@ internal static class Rules
         ["RpcNet.AspNetCore"] = ["Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Net.Http.Headers"],
         ["RpcNet.Batching"] = ["Microsoft.Extensions.DependencyInjection.Abstractions"],
         ["RpcNet.AI"] = ["PolyType", "Nerdbank.MessagePack", "Microsoft.Extensions."],
-        ["RpcNet.Authentication.JwtBearer"] = ["Microsoft.Extensions.", "Microsoft.IdentityModel.", "Microsoft.AspNetCore.Authentication.Abstractions", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Http."],
+        ["RpcNet.Authentication.JwtBearer"] = ["Microsoft.Extensions.", "Microsoft.IdentityModel.", "Microsoft.AspNetCore.Authentication", "Microsoft.AspNetCore.Authentication.Abstractions", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Http."],
         ["RpcNet.OpenTelemetry"] = ["OpenTelemetry.Api"],
         ["RpcNet.ServiceDiscovery"] = ["Microsoft.Extensions."],
         ["RpcNet.Aspire.Hosting"] = ["Microsoft.Extensions.", "Aspire.Hosting"],

@@ -23,6 +23,13 @@ internal static partial class AuthorizationLog
     [LoggerMessage(2104, LogLevel.Warning, "Refused the call of '{User}' at {RemoteEndPoint} to {Method}: {Reason} Rule: {Rule} ({Suppressed} similar messages suppressed)")]
     public static partial void Denied(ILogger logger, string user, IPEndPoint? remoteEndPoint, string method, string reason, string rule, long suppressed);
 
+    [LoggerMessage(
+        2106,
+        LogLevel.Warning,
+        "Calls don't use the application's authentication scheme '{Scheme}', so its options and events don't apply to them. Their tokens are validated by "
+            + "{Validator}. To choose a scheme, pass its name to RpcNet's AddJwtBearer and set no options there")]
+    public static partial void SchemeUnused(ILogger logger, string scheme, string validator);
+
     [LoggerMessage(2120, LogLevel.Information, "Closed the connection of the client at {RemoteEndPoint}, which needs a renewed certificate to reconnect: {Reason}")]
     public static partial void CertificateExpired(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 

@@ -12,12 +12,16 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
     public bool MayHaveToken(RpcCallContext context) => AcceptsTokens && context.RequestMetadataOrNull is { Count: > 0 };
 
     /// <summary>Sets the call's user.</summary>
-    public async ValueTask<CallerIdentity> AuthenticateAsync(ServerCallContext context)
+    /// <param name="context">The call.</param>
+    /// <param name="schemes">The authentication schemes that its method asks for.</param>
+    public async ValueTask<CallerIdentity> AuthenticateAsync(ServerCallContext context, IReadOnlyList<string> schemes)
     {
         string? failure = null;
         foreach (var authenticator in MayHaveToken(context) ? authenticators : [])
         {
-            var result = await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
+            var result = authenticator is ISchemeAuthenticator named
+                ? await named.AuthenticateAsync(context, schemes).ConfigureAwait(false)
+                : await authenticator.AuthenticateAsync(context).ConfigureAwait(false);
             if (result.User is not { } user)
             {
                 failure ??= result.Failure;

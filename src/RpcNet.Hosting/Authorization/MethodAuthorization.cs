@@ -59,7 +59,7 @@ internal sealed class MethodAuthorization(
 
     private async ValueTask AuthenticateAsync(ServerCallContext context)
     {
-        var caller = await authentication.AuthenticateAsync(context).ConfigureAwait(false);
+        var caller = await authentication.AuthenticateAsync(context, Rule.Schemes).ConfigureAwait(false);
         if (Rule.Exempt is { } exempt && exempt.Judge(context) is null)
         {
             return;

@@ -12,6 +12,9 @@ internal sealed record MethodRule(string Source, bool NeedsUser, params Authoriz
     /// <summary>Why nobody may call the method; null if the rule is known.</summary>
     public string? Problem { get; private init; }
 
+    /// <summary>The authentication schemes that callers can use besides the default one. A rule that's added names no further ones.</summary>
+    public IReadOnlyList<string> Schemes { get; init; } = [];
+
     /// <summary>Who is admitted even if the policies refuse them; null for nobody.</summary>
     public ControlRequirement? Exempt { get; init; }
 
@@ -22,11 +25,11 @@ internal sealed record MethodRule(string Source, bool NeedsUser, params Authoriz
     public string Advice { get; init; } = "See the server's log for the reason.";
 
     public static MethodRule From(string source, AuthorizationPolicy policy) =>
-        new(source, policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy);
+        new(source, policy.Requirements.Any(static r => r is DenyAnonymousAuthorizationRequirement), policy) { Schemes = policy.AuthenticationSchemes };
 
     public static MethodRule Unknown(string problem) => new("methods with unknown attributes are refused", NeedsUser: false) { Problem = problem };
 
     /// <summary>Admits only the callers that both rules admit.</summary>
     public MethodRule And(MethodRule other) =>
-        new($"{Source} and {other.Source}", NeedsUser || other.NeedsUser, [.. Policies.Union(other.Policies)]) { Problem = Problem ?? other.Problem };
+        new($"{Source} and {other.Source}", NeedsUser || other.NeedsUser, [.. Policies.Union(other.Policies)]) { Problem = Problem ?? other.Problem, Schemes = Schemes };
 }

@@ -11,7 +11,7 @@ namespace RpcNet.Hosting.Authorization;
 internal sealed class ServerAuthorization(ServerRegistration registration, IServiceProvider services)
 {
     private readonly CallAuthentication _authentication = new(
-        [.. services.GetServices<IRpcAuthenticator>()],
+        [.. services.GetServices<IRpcAuthenticator>().Select(a => (a as ISchemeAuthenticator)?.ForServer(registration.Name) ?? a)],
         services.GetRequiredService<RpcNetSettings>().Options.Authorization,
         services.GetRequiredService<AuthorizationAudit>(),
         services.GetRequiredService<TimeProvider>());
