@@ -103,6 +103,14 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                 return;
             }
 
+            if (target is not null && !CertificateFiles.Allows(identity.Certificate, CertificateIssuer.ServerAuthentication))
+            {
+                problems.Add(
+                    $"{Key}:Path = '{options.Path}': the certificate '{identity.Certificate.Subject}' lacks the server authentication usage, as those of clients "
+                    + "and operators do. A member needs both usages. With `rpcnet certs issue`, leave out --client and --operator.");
+                return;
+            }
+
             if (set.Identify(new(identity.Certificate, identity.Intermediates, target, null)).Refusal is { } complaint)
             {
                 problems.Add(name is not null && !identity.Certificate.MatchesHostname(name, allowWildcards: true)

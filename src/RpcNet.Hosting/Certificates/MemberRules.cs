@@ -30,7 +30,7 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
         if (trust.Complaint is { } complaint)
         {
             return trust.IsOfCallers
-                ? new(PeerRole.Caller, $"{complaint}. Its authority is that of callers, and isn't in {Key}:TrustedCaPath")
+                ? new(PeerRole.Caller, $"the certificate '{context.Certificate.Subject}' isn't trusted: its authority is that of callers, and isn't in {Key}:TrustedCaPath")
                 : new(PeerRole.Nobody, complaint);
         }
 
@@ -97,8 +97,9 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
 
         // A client outside the cluster can't know which wildcard certificate the members share.
         var isOutside = isReported && !_own.Exists(o => o.Lists(name));
-        return peer.Lists(name) || _own.Exists(peer.HasSameOwner) || isOutside || options.AllowAnonymous
-            ? Member($"{Key}:TargetHost = '{name}'")
+        var isOwn = _own.Exists(peer.HasSameOwner);
+        return peer.Lists(name) || isOwn || isOutside || options.AllowAnonymous
+            ? new(PeerRole.Member, $"{Key}:TargetHost = '{name}'", IsInferred: !isOwn && ServiceNames.IsOfMachine(name.TrimEnd('.'), machine))
             : Caller(
                 peer,
                 $"matches '{name}' ({Key}:TargetHost) only by a wildcard or its common name, so it may be that of a caller. "

@@ -19,7 +19,7 @@ internal enum PeerRole
 /// <summary>Who a certificate is, and why.</summary>
 /// <param name="Role">Who it is.</param>
 /// <param name="Reason">For a member, the rule that admits it. For all others, why they aren't members and what to set.</param>
-/// <param name="IsInferred">Whether it's a member only because of a name that no setting reserves for members.</param>
+/// <param name="IsInferred">Whether it's a member only because of a name that callers may have too.</param>
 internal sealed record PeerVerdict(PeerRole Role, string Reason, bool IsInferred = false)
 {
     /// <summary>Why the peer isn't a member; null if it is one.</summary>

@@ -16,7 +16,8 @@ internal static partial class ServiceNames
     public static string? FindCommon(CertificateNames own, CertificateNames peer, string machine) => own.Dns.FirstOrDefault(name =>
         peer.Dns.Contains(name) && !IsOfMachine(name, machine) && !IsOfDomain(name, own) && !IsOfDomain(name, peer));
 
-    private static bool IsOfMachine(string name, string machine) =>
+    /// <summary>Whether a name stands for a machine, so that the certificate of any service on it may have the name.</summary>
+    public static bool IsOfMachine(string name, string machine) =>
         IPAddress.TryParse(name, out _)
         || s_localLabels.Append(PatternOf(machine)).Contains(PatternOf(name), StringComparer.OrdinalIgnoreCase)
         || s_localDomains.Any(domain => name.EndsWith(domain, StringComparison.OrdinalIgnoreCase));

@@ -66,7 +66,7 @@ public sealed class RpcNetClusterCertificateOptions
     /// <summary>
     /// A name that the certificate of every member is valid for. Set it when the authority also issues certificates to processes that aren't
     /// members: without the name, a process can neither join nor answer calls as a worker, unless its certificate names a node of this cluster.
-    /// A wildcard or a common name counts only if the members share that certificate.
+    /// Among members, a wildcard or a common name counts only if they share that certificate.
     /// </summary>
     /// <value>
     /// A DNS name. Default null: a member's certificate names a node, or has a DNS name in common with this node's certificate, as replicas have.

@@ -147,6 +147,11 @@ internal sealed class RpcNetOptionsRules
     {
         CheckIdentity(o, "Certificates");
         CheckCertificateName(o.Client, "Certificates:Client", o);
+        if (o.Cluster.TargetHost is { Length: > 0 } host && Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        {
+            Complain("Certificates:Cluster:TargetHost", host, "must be one DNS name, without a port. For a wildcard certificate, set a name that it's valid for");
+        }
+
         if (o.Client is { Length: > 0 } && o.Names.TryGetValue(o.Client, out var client) && !client.HasIdentity)
         {
             Complain("Certificates:Client", o.Client, $"{_section}:Certificates:Names:{o.Client} has no certificate, only TrustedCaPath");

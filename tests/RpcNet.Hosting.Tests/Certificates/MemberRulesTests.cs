@@ -109,6 +109,26 @@ public sealed class MemberRulesTests
         Assert.Equal(isMember ? PeerRole.Member : PeerRole.Caller, verdict.Role);
     }
 
+    [Theory]
+    [InlineData("localhost", "CN=web web localhost", true)]
+    [InlineData("127.0.0.1", "CN=web web 127.0.0.1", true)]
+    [InlineData("app1.company.example", "CN=web app1.company.example", true)]
+    [InlineData("localhost", "CN=a orders localhost 127.0.0.1", false)]
+    [InlineData("orders", "CN=b orders localhost", false)]
+    public void TargetHost_ThatNamesAMachine_AdmitsOthersWithAWarning(string name, string peer, bool warns)
+    {
+        var verdict = CreateRules("CN=a orders localhost 127.0.0.1", new() { TargetHost = name }).Identify(new(Get(peer, isOwn: false).Certificate, [], null, null), default);
+        Assert.Equal((PeerRole.Member, warns), (verdict.Role, verdict.IsInferred));
+    }
+
+    [Fact]
+    public void CallersAuthority_IsNotRecommendedForMembers()
+    {
+        var verdict = CreateRules(s_named[0], s_settings[1])
+            .Identify(new(Get(s_named[0], isOwn: false).Certificate, [], null, null), new PeerTrust("Trust this authority", IsOfCallers: true));
+        Assert.Equal((PeerRole.Caller, false), (verdict.Role, verdict.Reason.Contains("Trust this", StringComparison.Ordinal)));
+    }
+
     private static TlsIdentity Get(string shape, bool isOwn) => s_certificates.GetOrAdd((shape, isOwn), static k => CertificateShape.Issue(k.Shape, issuer: null));
 
     private static MemberRules CreateRules(string own, RpcNetClusterCertificateOptions options) => new("rpcnet", options, [Get(own, isOwn: true).Certificate], "app1");

@@ -30,6 +30,17 @@ public sealed class CallerCertificateTests : IAsyncDisposable
         Assert.Equal((true, RpcStatusCode.PermissionDenied), (_cluster.Log.Has(2021), (drain as RpcFaultException)?.Status));
     }
 
+    [Theory]
+    [InlineData("CN=web spiffe://rpcnet/client/web +client", "", "lacks the server authentication usage")]
+    [InlineData("CN=alice spiffe://rpcnet/operator/alice +client", "Cluster:TargetHost=orders", "lacks the server authentication usage")]
+    [InlineData("CN=company *.company.example", "Cluster:TargetHost=*.company.example", "TargetHost = '*.company.example': must be one DNS name")]
+    [InlineData("CN=orders orders", "Cluster:TargetHost=orders:61000", "TargetHost = 'orders:61000': must be one DNS name")]
+    public async Task Member_ThatOthersWouldRefuse_SaysWhyAtTheStart(string shape, string settings, string reason)
+    {
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => _cluster.StartAsync("a", Issue(shape, _cluster.Root), settings));
+        Assert.Contains(reason, e.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Caller_AtTheAddressOfASeed_IsNotJoined()
     {

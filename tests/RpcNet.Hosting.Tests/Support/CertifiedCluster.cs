@@ -69,8 +69,17 @@ internal sealed class CertifiedCluster : IAsyncDisposable
             o.NodeId = o.Tags["id"] = id;
             seeds.ForEach(o.Seeds.Add);
         });
-        _hosts.Add(builder.Build());
-        await _hosts[^1].StartAsync(Token);
+        var host = builder.Build();
+        try
+        {
+            await host.StartAsync(Token);
+            _hosts.Add(host);
+        }
+        catch (RpcNetStartupException)
+        {
+            host.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Lets all members read their files now.</summary>
