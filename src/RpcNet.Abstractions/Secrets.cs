@@ -22,6 +22,10 @@ internal static partial class Secrets
     [GeneratedRegex(Lines)]
     private static partial Regex Base64 { get; }
 
+    /// <summary>Without one of its own two characters, it may be a part of ordinary Base64.</summary>
+    [GeneratedRegex("(?<![A-Za-z0-9_-])(?=(?>[A-Za-z0-9]*)[_-])(?>[A-Za-z0-9_-]{43,})")]
+    private static partial Regex Base64Url { get; }
+
     [GeneratedRegex(Break)]
     private static partial Regex LineBreak { get; }
 
@@ -32,8 +36,9 @@ internal static partial class Secrets
     [GeneratedRegex(@"(://[^\s/:\[]{0,256}:)(?![0-9]{1,5}[/?,;'""])(?:(?!://)\S){1,512}(?=@)")]
     private static partial Regex UrlPassword { get; }
 
-    /// <summary>A password in a connection string, in a query, or in an address without a scheme.</summary>
-    [GeneratedRegex(@"(?<name>(?i:password|pwd|secret|token|accountkey|accesskey)=)[^\s;&']+|(?<name>(?:^|')[\w.-]+:)[^\s/:?=']+(?=@)")]
+    /// <summary>A password in a connection string, in a query, or in an address without a scheme. "': " ends the value that an error quotes.</summary>
+    [GeneratedRegex("""(?<name>(?i:password|pwd|secret|token|accountkey|accesskey)=)(?:"[^"]{0,256}"|(?:(?!': )[^;&]){1,256}(?=;|': )|[^\s;&']+)"""
+        + @"|(?<name>(?:^|')[\w.-]+:)[^\s/:?=']+(?=@)")]
     private static partial Regex OtherPassword { get; }
 
     /// <summary>Says what kind of secret a text contains, such as "a token"; null if it has none.</summary>
@@ -55,8 +60,13 @@ internal static partial class Secrets
     /// Also replaces what only may be a secret, such as random bytes in Base64. For errors about the user's own input, which the user can look
     /// up. In a peer's text, the same form is often a hash or an id.
     /// </summary>
-    public static string HideSuspected(string text) =>
-        Base64.Replace(OtherPassword.Replace(Hide(text), $"${{name}}{Hidden}"), static m => LooksRandom(m.Value) ? Hidden : m.Value);
+    public static string HideSuspected(string text)
+    {
+        text = OtherPassword.Replace(Hide(text), $"${{name}}{Hidden}");
+        return Base64.Replace(Base64Url.Replace(text, HideRandom), HideRandom);
+
+        static string HideRandom(Match found) => LooksRandom(found.Value) ? Hidden : found.Value;
+    }
 
     private static bool IsKey(string lines)
     {
@@ -85,9 +95,14 @@ internal static partial class Secrets
     /// <summary>A path consists of the same characters, but has words and no padding. Only the end counts, since a folder may come first.</summary>
     private static bool LooksRandom(string text)
     {
-        var end = text[Math.Max(0, text.Length - 64)..];
-        var rarerCase = Math.Min(end.Count(char.IsAsciiLetterUpper), end.Count(char.IsAsciiLetterLower));
-        var changes = end.Zip(end.Skip(1)).Count(static pair => char.GetUnicodeCategory(pair.First) != char.GetUnicodeCategory(pair.Second));
-        return text.EndsWith('=') ? text.Length >= 43 && rarerCase >= 5 : rarerCase >= 13 && changes >= 29;
+        const int Shortest = 43;
+        return text.Length >= Shortest && (IsMixed(text[Math.Max(0, text.Length - 64)..]) || (text.Length > Shortest && text[^(Shortest + 1)] == '/' && IsMixed(text[^Shortest..])));
+
+        static bool IsMixed(string end)
+        {
+            var rarerCase = Math.Min(end.Count(char.IsAsciiLetterUpper), end.Count(char.IsAsciiLetterLower));
+            var changes = end.Zip(end.Skip(1)).Count(static pair => char.GetUnicodeCategory(pair.First) != char.GetUnicodeCategory(pair.Second));
+            return end.EndsWith('=') ? rarerCase >= 5 : rarerCase >= 0.2 * end.Length && changes >= 0.45 * end.Length;
+        }
     }
 }

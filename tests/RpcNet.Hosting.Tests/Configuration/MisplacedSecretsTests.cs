@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -91,7 +92,30 @@ public sealed class MisplacedSecretsTests
     }
 
     [Theory]
+    [InlineData(32)]
+    [InlineData(48)]
+    [InlineData(64)]
+    public void RandomKeys_InEverySpelling_AreNearlyAlwaysHidden(int length)
+    {
+        var keys = Enumerable.Range(0, 500).Select(i => SHA512.HashData(BitConverter.GetBytes(i))[..length]).ToList();
+        Assert.All<Func<byte[], string>>([Convert.ToBase64String, static k => Convert.ToBase64String(k).TrimEnd('='), static k => Base64Url.EncodeToString(k)], encode =>
+            Assert.InRange(keys.Select(encode).Count(static key => Explain(key).Contains(key[8..24], StringComparison.Ordinal)), 0, 10));
+    }
+
+    [Theory]
+    [InlineData("Server=db;Password=\"ab;Zq8vLm2xPw7\"")]
+    [InlineData("Server=db;Password=ab Zq8vLm2xPw7;")]
+    [InlineData("Server=db;Pwd=ab'Zq8vLm2xPw7;User=a")]
+    [InlineData("Server=db;Password=Zq8vLm2xPw7")]
+    public void Password_InAConnectionString_IsHidden(string text)
+    {
+        Assert.DoesNotContain("Zq8v", Explain(text), StringComparison.Ordinal);
+        Assert.Contains("': there is no file /srv/orders/Server=db", Explain(text), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("certs/missing.pem")]
+    [InlineData("/srv/Contoso-Orders-Service-Production-WestEurope-Blue_2026/tls.key")]
     [InlineData("/Users/Alice/Projects/MyCompany/OrdersService2/MIGRATIONS/Certificates/Production/WestEurope/Server")]
     [InlineData("/var/lib/kubelet/pods/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08/volumes/secret/tls.key")]
     [InlineData("https://vault.example:8200/keys/alice@company.example")]
@@ -116,6 +140,8 @@ public sealed class MisplacedSecretsTests
         Assert.NotNull(new RpcNetStartupException("a", new IOException("b")).InnerException);
         Assert.Null(new RpcNetStartupException("a", new IOException("b", new IOException(PastedSecret.All["PEM"].Text))).InnerException);
     }
+
+    private static string Explain(string path) => new RpcNetStartupException($"KeyPath = '{path}': there is no file /srv/orders/{path}").Message;
 
     private static IEnumerable<string> ListKeys(OptionsModel model, string key) => (model.Kind switch
     {
