@@ -16,7 +16,6 @@ namespace RpcNet.AspNetCore;
 internal sealed class Dashboard
 {
     private readonly IAdminService _admin;
-    private readonly IHostEnvironment _environment;
     private readonly ClusterFeed _feed;
     private readonly CallConsole _calls;
     private readonly CancellationToken _stopping;
@@ -25,7 +24,6 @@ internal sealed class Dashboard
     {
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         _admin = admin;
-        _environment = services.GetRequiredService<IHostEnvironment>();
         _feed = new ClusterFeed(admin, time);
         _calls = new CallConsole(connect, _feed.FindAddress, time);
         _stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
@@ -36,18 +34,23 @@ internal sealed class Dashboard
     /// <param name="pattern">The page's path.</param>
     /// <param name="admin">Shows the cluster and changes it.</param>
     /// <param name="connect">Connects to members to call their methods; null if users can't do that.</param>
-    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, IAdminService admin, MemberConnector? connect = null)
+    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, IAdminService admin, MemberConnector? connect = null) =>
+        Map(endpoints, pattern, () => admin, connect);
+
+    /// <summary>Maps a dashboard whose admin service is created for the first request.</summary>
+    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect)
     {
-        var dashboard = new Dashboard(admin, connect, endpoints.ServiceProvider);
+        var environment = endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>();
+        var dashboard = new Lazy<Dashboard>(() => new Dashboard(admin(), connect, endpoints.ServiceProvider));
         var group = endpoints.MapGroup(pattern);
         group.WithDisplayName("RpcNet dashboard");
         group.ExcludeFromDescription();
-        group.MapMethods("", [HttpMethods.Get, HttpMethods.Head], dashboard.Guard(SendIndexAsync));
-        group.MapMethods("{file}", [HttpMethods.Get, HttpMethods.Head], dashboard.Guard(static context => PageFiles.SendAsync(context, (string)context.GetRouteValue("file")!)));
-        group.MapGet("stream", dashboard.Guard(dashboard.StreamAsync));
-        group.MapPost("actions", dashboard.Guard(dashboard.ApplyAsync));
-        group.MapGet("services", dashboard.Guard(dashboard._calls.DescribeAsync));
-        group.MapPost("calls", dashboard.Guard(dashboard._calls.CallAsync));
+        group.MapMethods("", [HttpMethods.Get, HttpMethods.Head], Guard(environment, SendIndexAsync));
+        group.MapMethods("{file}", [HttpMethods.Get, HttpMethods.Head], Guard(environment, static context => PageFiles.SendAsync(context, (string)context.GetRouteValue("file")!)));
+        group.MapGet("stream", Guard(environment, context => dashboard.Value.StreamAsync(context)));
+        group.MapPost("actions", Guard(environment, context => dashboard.Value.ApplyAsync(context)));
+        group.MapGet("services", Guard(environment, context => dashboard.Value._calls.DescribeAsync(context)));
+        group.MapPost("calls", Guard(environment, context => dashboard.Value._calls.CallAsync(context)));
         return group;
     }
 
@@ -66,10 +69,10 @@ internal sealed class Dashboard
     }
 
     /// <summary>Refuses requests from those who may not, and those that another site has sent.</summary>
-    private RequestDelegate Guard(RequestDelegate next) => async context =>
+    private static RequestDelegate Guard(IHostEnvironment environment, RequestDelegate next) => async context =>
     {
         PageHeaders.Add(context.Response);
-        var problem = LocalDevelopment.Refuse(context, _environment);
+        var problem = LocalDevelopment.Refuse(context, environment);
         if (problem is null && HttpMethods.IsPost(context.Request.Method) && !PageHeaders.IsFromPage(context.Request))
         {
             problem = $"Only the page itself can ask for changes. It sends the header {PageHeaders.Change}: 1.";

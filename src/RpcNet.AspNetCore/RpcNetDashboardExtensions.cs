@@ -26,17 +26,22 @@ public static class RpcNetDashboardExtensions
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(pattern);
-        var admin = endpoints.ServiceProvider.GetService<IAdminService>() ?? throw new InvalidOperationException(
-            "MapRpcNetDashboard() shows the cluster that this process is a member of, and it isn't one. Add builder.Services.AddRpcNet().AddCluster(), or run 'rpcnet dashboard' instead.");
+
+        // Nothing is created here: that would read the settings, and report a wrong one before the host starts.
+        var services = endpoints.ServiceProvider;
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IAdminService)) == false)
+        {
+            throw new InvalidOperationException(
+                "MapRpcNetDashboard() shows the cluster that this process is a member of, and it isn't one. Add builder.Services.AddRpcNet().AddCluster(), or run 'rpcnet dashboard' instead.");
+        }
 
         // In Development, everyone may call all services anyway. Elsewhere, this member may call more than the page's users.
-        var channels = endpoints.ServiceProvider.GetRequiredService<IRpcChannelFactory>();
-        var isDevelopment = endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>().IsDevelopment();
-        return Dashboard.Map(endpoints, pattern, admin, isDevelopment ? new MemberConnector(ConnectAsync) : null);
+        var isDevelopment = services.GetRequiredService<IHostEnvironment>().IsDevelopment();
+        return Dashboard.Map(endpoints, pattern, services.GetRequiredService<IAdminService>, isDevelopment ? new MemberConnector(ConnectAsync) : null);
 
         async ValueTask<MemberChannel> ConnectAsync(string address, CancellationToken cancellationToken)
         {
-            var channel = channels.Create(address);
+            var channel = services.GetRequiredService<IRpcChannelFactory>().Create(address);
             try
             {
                 await channel.ConnectAsync(cancellationToken: cancellationToken).ConfigureAwait(false);

@@ -122,6 +122,21 @@ public sealed class AccessTests
         Assert.Contains("AddRpcNet().AddCluster()", e.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Setting_Wrong_IsReportedByTheHostsStart()
+    {
+        var isMapped = false;
+        var e = await Assert.ThrowsAsync<Hosting.RpcNetStartupException>(() => WebHost.StartAsync(
+            static builder =>
+            {
+                builder.Configuration["RpcNet:Server:MaxConnections"] = "x";
+                builder.Services.AddRpcNet().AddCluster();
+            },
+            app => isMapped = app.MapRpcNetDashboard() is not null));
+        Assert.True(isMapped);
+        Assert.Contains("MaxConnections", e.Message, StringComparison.Ordinal);
+    }
+
     private static async Task AssertRefusedAsync(WebHost host, string path, string reason, params (string, string)[] headers)
     {
         var response = await SendAsync(host, path, headers);
