@@ -22,7 +22,7 @@ try
 }
 catch (RpcFaultException e) when (e.Status == RpcStatusCode.InvalidArgument)
 {
-    Console.WriteLine($"1 / 0: {e.Status}: {e.Message}");
+    Console.WriteLine($"1 / 0: {e.Status}: {RpcText.ToPrintable(e.Message)}");
 }
 
 // With a deadline, the caller doesn't wait longer than that, and the server stops working.
@@ -32,7 +32,7 @@ try
 }
 catch (RpcFaultException e) when (e.Status == RpcStatusCode.DeadlineExceeded)
 {
-    Console.WriteLine($"Primes below {int.MaxValue}: {e.Status}: {e.Message}");
+    Console.WriteLine($"Primes below {int.MaxValue}: {e.Status}: {RpcText.ToPrintable(e.Message)}");
 }
 
 await host.StopAsync();
