@@ -6,7 +6,7 @@ namespace RpcNet.Cluster.Swim;
 /// </summary>
 /// <remarks>Reads other modules' state for <see cref="Quorum"/>. Has no state and no effects.</remarks>
 internal sealed class Majority(
-    LocalNode node, Acceptance acceptance, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
+    LocalNode node, Acceptance acceptance, WatchedNewcomers watched, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
 {
     public bool IsReached(TimeSpan now)
     {
@@ -14,7 +14,7 @@ internal sealed class Majority(
 
         // When all members that count have left, those that are about to count again are all there is.
         return (count.Accepted == 0 && node.IsAccepted && count.Reached == count.Members)
-            || (IsMajority(count.Reached, count.Members) && IsMajority(count.AcceptedReached, count.Accepted));
+            || (IsMajority(count.Reached, count.Members - CountNeverAccepted(now)) && IsMajority(count.AcceptedReached, count.Accepted));
 
         bool IsMajority(int reached, int all) => 2 * reached == all ? ReachesLowest(now) : 2 * reached > all;
     }
@@ -74,6 +74,13 @@ internal sealed class Majority(
             ? new MemberCount(members, reached, accepted, acceptedReached)
             : new MemberCount(members, reached, accepted - 1, acceptedReached - 1);
     }
+
+    /// <summary>Counts the lost newcomers that can't help another side to the quorum.</summary>
+    private int CountNeverAccepted(TimeSpan now) => watched.Members.Count == 0 ? 0 : watched.Members.Count(id =>
+        !acceptance.IsAccepted(id)
+        && votes[id].Counts(isReached: false)
+        && node.Members.TryGet(id, out var entry)
+        && (entry.State == MemberState.Failed || (entry.IsLive && IsUnreachable(now, id))));
 
     /// <summary>Of two equal halves, the one with the lowest accepted id is the majority.</summary>
     private bool ReachesLowest(TimeSpan now)

@@ -14,6 +14,7 @@ internal sealed class MemberStates(
     Dissemination dissemination,
     Heartbeats heartbeats,
     Acceptance acceptance,
+    WatchedNewcomers watched,
     Probations probations,
     ReachabilityCheck reachability,
     PartitionDetector partitions,
@@ -65,6 +66,7 @@ internal sealed class MemberStates(
                 Accuser = accuser,
                 Phi = phi ?? heartbeats.Monitor.Phi(entry.Id, now),
             });
+            watched.NoteLoss(now, entry.Id);
             partitions.NoteSuspicion(now);
             if (reachability.IsDue)
             {
@@ -133,6 +135,11 @@ internal sealed class MemberStates(
         var wasLive = entry.IsLive;
         var isNew = wasLive || generation != entry.Generation;
         var record = entry.Record;
+        if (state == MemberState.Failed && entry.State == MemberState.Alive)
+        {
+            watched.NoteLoss(now, entry.Id);
+        }
+
         suspicions.End(entry);
         node.Members.Update(entry, generation, incarnation, state, record, now);
         if (state == MemberState.Failed)

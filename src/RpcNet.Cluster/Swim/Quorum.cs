@@ -17,6 +17,7 @@ internal sealed class Quorum(
     Majority majority,
     ReachabilityCheck reachability,
     Acceptance acceptance,
+    WatchedNewcomers watched,
     Heartbeats heartbeats,
     TableRows rows,
     MemberStates states,
@@ -80,6 +81,7 @@ internal sealed class Quorum(
             return;
         }
 
+        watched.Check(now);
         var settings = node.Settings.Partition;
         var rule = settings.Quorum;
         if (rule == QuorumRule.Majority && !node.IsAccepted && MayBeginCluster(now))

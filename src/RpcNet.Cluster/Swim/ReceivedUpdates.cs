@@ -19,6 +19,7 @@ internal sealed class ReceivedUpdates(
     Suspicions suspicions,
     Dissemination dissemination,
     Acceptance acceptance,
+    WatchedNewcomers watched,
     Probations probations,
     Refutation refutation,
     Inquiries inquiries,
@@ -143,6 +144,7 @@ internal sealed class ReceivedUpdates(
             entry = new MemberEntry(record.Id, record.Generation, record.Incarnation, MemberState.Alive, record, now);
             node.Members.Add(entry);
             acceptance.Note(now, record, isNewLife: true, counts: false);
+            watched.NoteJoin(now, record.Id);
             ReportJoined(now, entry, update);
         }
         else if (record.Generation >= entry.Generation)
@@ -182,6 +184,7 @@ internal sealed class ReceivedUpdates(
     {
         var record = update.Record!;
         acceptance.Note(now, record, isNewLife: true, counts: entry.State != MemberState.Left && acceptance.IsAccepted(entry.Id));
+        watched.NoteJoin(now, record.Id);
         states.EndOldLife(now, entry);
         SetAlive(now, entry, record);
         ReportJoined(now, entry, update);

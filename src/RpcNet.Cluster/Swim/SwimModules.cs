@@ -19,12 +19,13 @@ internal sealed class SwimModules
         Partitions = new PartitionDetector(node, Suspicions, Interruptions);
         Probations = new Probations(node, Heartbeats, Partitions);
         var acceptance = new Acceptance(node);
+        var watched = new WatchedNewcomers(node, acceptance);
         Votes = new Votes(node);
-        States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, Probations, Reachability, Partitions, Interruptions);
+        States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
-        var majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
-        Quorum = new Quorum(node, majority, Reachability, acceptance, Heartbeats, rows, States, Dissemination);
+        var majority = new Majority(node, acceptance, watched, Votes, Suspicions, Reachability, Interruptions);
+        Quorum = new Quorum(node, majority, Reachability, acceptance, watched, Heartbeats, rows, States, Dissemination);
         Retirement = new Retirement(node, Votes, acceptance, majority, Quorum, Interruptions);
         VoteExchange = new VoteExchange(node, Votes, rows, Reachability);
         var standing = new Standing(node);
@@ -34,7 +35,7 @@ internal sealed class SwimModules
         var refutation = new Refutation(node, Dissemination, Heartbeats, Partitions, Interruptions, Conflict, Quorum, standing);
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
-            node, States, Suspicions, Dissemination, acceptance, Probations, refutation, Inquiries, verdicts, Requests, Claims);
+            node, States, Suspicions, Dissemination, acceptance, watched, Probations, refutation, Inquiries, verdicts, Requests, Claims);
         var received = new ReceivedRows(node, Updates, States, acceptance, Votes, refutation, Probing, verdicts);
         PushPull = new PushPull(node, Dissemination, Probing, rows, received, Quorum, VoteExchange);
         Reconnection = new Reconnection(node, PushPull, Votes, Quorum, Partitions);
