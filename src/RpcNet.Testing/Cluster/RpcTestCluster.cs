@@ -208,7 +208,8 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
     {
         try
         {
-            await AdvanceUntilAsync(RunAsync(EndAsync), StartLimit).ConfigureAwait(false);
+            // The hosts end one after the other, and each killed one waits in vain for answers to its leave.
+            await AdvanceUntilAsync(RunAsync(EndAsync), (1 + _nodes.Count + _detachedHosts.Count) * StartLimit).ConfigureAwait(false);
         }
         finally
         {

@@ -59,6 +59,27 @@ public sealed class RecoveryTests
         }
     }
 
+    [Fact]
+    public async Task Replacements_CrashSoonAfterTheirStart_TheQuorumStays()
+    {
+        await using var cluster = new RpcTestCluster();
+        Array.ForEach(["n0", "n1", "n2"], name => cluster.Add(name, Configure));
+        await cluster.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        await cluster.KillAsync("n0");
+
+        // A hundred killed hosts also take longer to end than any single step may.
+        foreach (var name in Enumerable.Range(3, Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? 105 : 5).Select(i => $"n{i}"))
+        {
+            cluster.Add(name, Configure, new RpcTestNodeOptions { Settings = { ["RpcNet:Cluster:Seeds:0"] = "n1:61000" } });
+            await cluster.StartAsync(name);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+            await cluster.KillAsync(name);
+
+            Assert.True(MembershipOf(cluster, "n1").HasQuorum && MembershipOf(cluster, "n2").HasQuorum, name);
+        }
+    }
+
     private static IClusterMembership MembershipOf(RpcTestCluster cluster, string name) => cluster[name].Services.GetRequiredService<IClusterMembership>();
 
     private static void Configure(HostApplicationBuilder builder) => builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddCluster();
