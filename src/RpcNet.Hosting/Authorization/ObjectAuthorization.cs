@@ -104,7 +104,7 @@ internal sealed class ObjectAuthorization
         var key = (Type: service.GetType(), IsInner: seen is not null);
         if (!_classes.TryGetValue(key, out var found))
         {
-            _classes[key] = found = new ClassRule(await CreateRuleAsync(key.Type, key.IsInner).ConfigureAwait(false), FindInnerServices(key.Type));
+            _classes[key] = found = await CreateRuleAsync(key.Type, key.IsInner).ConfigureAwait(false);
         }
 
         if (found.Rule is { } rule)
@@ -121,30 +121,27 @@ internal sealed class ObjectAuthorization
         }
     }
 
-    /// <summary>Returns what an object adds to the method's rule; null for nothing. An [AllowAnonymous] speaks only for the object that has it.</summary>
-    private async Task<MethodRule?> CreateRuleAsync(Type type, bool isInner)
+    private async Task<ClassRule> CreateRuleAsync(Type type, bool isInner)
     {
         try
         {
             var (attributes, known) = (Read(type), ReadKnownAttributes());
+            var isOpened = known.Exists(static k => k.Opens);
             if (attributes.Exists(static a => a.Opens))
             {
-                return null;
+                // The class that the registration names can open the method. Others cancel only their own attributes.
+                return new ClassRule(Rule: null, isOpened && !isInner ? [] : FindInnerServices(type));
             }
 
-            if (!isInner && !Includes(attributes, known))
-            {
-                // The method's rule came from another class, whose attributes have replaced the default and the fallback policy.
-                return await _rules().CreateAsync(_method.Method.FullName, attributes).ConfigureAwait(false);
-            }
-
-            // The contract's own attributes are decided by the outermost object.
-            var decided = known.Exists(static k => k.Opens) ? Read(_served.Contract) : known;
-            return Includes(decided, attributes) ? null : await _rules().ReadAttributesAsync(attributes).ConfigureAwait(false);
+            // If the method's rule came from another class, that one's attributes have replaced the default and the fallback policy.
+            var rule = !isInner && !Includes(attributes, known) ? await _rules().CreateAsync(_method.Method.FullName, attributes).ConfigureAwait(false)
+                : !isOpened && Includes(known, attributes) ? null
+                : await _rules().ReadAttributesAsync(attributes).ConfigureAwait(false);
+            return new ClassRule(rule, FindInnerServices(type));
         }
         catch (Exception e) when (e is InvalidOperationException or RpcNetStartupException)
         {
-            return MethodRule.Unknown(e.Message);
+            return new ClassRule(MethodRule.Unknown(e.Message), []);
         }
 
         static bool Includes(List<PlacedAttribute> all, List<PlacedAttribute> some) => some.TrueForAll(s => all.Exists(a => a.Member == s.Member));

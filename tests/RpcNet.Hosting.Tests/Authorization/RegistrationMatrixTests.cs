@@ -49,7 +49,7 @@ public sealed class RegistrationMatrixTests
         ["decorator"] = static (rpc, type, lifetime) => Serve<Decorator>(rpc, new(typeof(IKinds), type, lifetime)),
         ["decorator as an instance"] = static (rpc, type, _) => rpc.AddService<IWork>(new Decorator(Create(type))),
         ["decorators from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new Decorator(new Decorator(Create(type))), lifetime)),
-        ["open decorator"] = static (rpc, type, lifetime) => Serve<OpenDecorator>(rpc, new(typeof(IKinds), type, lifetime)),
+        ["open decorator in the middle"] = static (rpc, type, _) => rpc.AddService<IWork>(new Decorator(new OpenDecorator(Create(type)))),
         ["open decorator from a factory"] = static (rpc, type, lifetime) => Serve<IWork>(rpc, new(typeof(IWork), _ => new OpenDecorator(Create(type)), lifetime)),
         ["Castle's interface proxy"] = static (rpc, type, _) => rpc.AddService(Castle.CreateInterfaceProxyWithTarget(Create(type))),
         ["Castle's class proxy"] = static (rpc, type, lifetime) =>
@@ -115,10 +115,11 @@ public sealed class RegistrationMatrixTests
     }
 
     [Fact(Timeout = 60_000)]
-    public async Task AllowAnonymous_OnADecorator_CancelsTheContractsAttributes()
+    public async Task AllowAnonymous_OnTheDecoratorThatIsRegistered_OpensTheMethod()
     {
-        await using var host = await StartAsync(static rpc => rpc.AddService<IOnMethods>(new OpenDecorator(new OfContracts())), "Production");
-        Assert.Equal(Everyone, await CallAsync<IOnMethods>(host.Connect(name: null)));
+        await using var host = await StartAsync(
+            static rpc => rpc.AddService<IOnMethods>(new OpenDecorator(new OfContracts())).AddService<IWork>(new OpenDecorator(new OnClass())), "Production");
+        Assert.Equal((Everyone, Everyone), (await CallAsync<IOnMethods>(host.Connect(name: null)), await CallAsync<IWork>(host.Connect(name: null))));
     }
 
     [Theory(Timeout = 60_000)]
