@@ -5,9 +5,11 @@ namespace RpcNet.Cluster.Tests.Simulation;
 /// <summary>Processes that crash soon after they have joined, each under a new id, don't count against the majority that saw them crash.</summary>
 public class CrashLoopTests
 {
-    public static MatrixTheoryData<ClusterProfile, int> Splits { get; } = new(Enum.GetValues<ClusterProfile>(), [1, 2, 4]);
+    public static MatrixTheoryData<ClusterProfile, int> Splits { get; } = IsSlowTier ? new(Enum.GetValues<ClusterProfile>(), [1, 2, 4]) : new([ClusterProfile.Lan], [1]);
 
-    private static int Seeds => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? 50 : 1;
+    private static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+
+    private static int Seeds => IsSlowTier ? 50 : 1;
 
     [Theory]
     [InlineData(1, 0)]
@@ -17,7 +19,7 @@ public class CrashLoopTests
     [InlineData(5, 2)]
     public void Newcomers_ThatCrashAgainAndAgain_TheQuorumStays(int nodes, int crashed)
     {
-        foreach (var (life, gap, seed) in from life in (int[])[1, 5] from gap in (int[])[0, 4, 25] from seed in Enumerable.Range(1, Seeds) select (life, gap, seed))
+        foreach (var (life, gap, seed) in from life in (int[])[1, 7] from gap in (int[])[0, 4, 25] from seed in Enumerable.Range(1, Seeds) select (life, gap, seed))
         {
             var simulation = Clusters.Form(nodes, seed: seed);
 
