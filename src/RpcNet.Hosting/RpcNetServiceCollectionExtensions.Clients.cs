@@ -15,7 +15,7 @@ public static partial class RpcNetServiceCollectionExtensions
     /// <param name="services">The host's services.</param>
     /// <param name="target">
     /// The target, such as <c>"orders.example:61000"</c> or <c>"cluster:role=worker"</c> (see <see cref="RpcClientOptions.Target"/>). Null
-    /// uses the setting <c>RpcNet:Clients:&lt;name&gt;:Target</c>.
+    /// uses the setting <c>RpcNet:Clients:&lt;name&gt;:Target</c>. A text without a colon is taken as <paramref name="name"/>.
     /// </param>
     /// <param name="name">
     /// The client's key in <c>RpcNet:Clients</c>. Null uses the name of the interface. Needed for a second client of the same contract,
@@ -26,10 +26,16 @@ public static partial class RpcNetServiceCollectionExtensions
     public static IRpcClientBuilder AddRpcClient<TService>(this IServiceCollection services, string? target = null, string? name = null)
         where TService : class
     {
+        if (name is null && target is { Length: > 0 } && !target.Contains(':', StringComparison.Ordinal))
+        {
+            // In programs of 0.1, this argument is the name.
+            (target, name) = (null, target);
+        }
+
         if (target is not null && !target.Contains(':', StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"'{target}' isn't a target: it {TargetText.Forms}. If it's the name of the client, write name: \"{target}\".", nameof(target));
+                $"'{target}' isn't a target: it {TargetText.Forms}.", nameof(target));
         }
 
         var key = name ?? typeof(TService).Name;

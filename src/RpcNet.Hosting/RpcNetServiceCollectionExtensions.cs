@@ -129,6 +129,7 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<RpcNetRegistration>(), p.GetService<IHostEnvironment>(), p.GetRequiredService<TimeProvider>()));
         services.AddSingleton<IValidateOptions<RpcNetOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton<IConfigureOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
+        services.AddSingleton<IPostConfigureOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton<IValidateOptions<RpcClientOptions>>(static p => p.GetRequiredService<RpcNetOptionsSetup>());
         services.AddSingleton(static p => new RpcNetSettings(
             () => p.GetRequiredService<IOptions<RpcNetOptions>>().Value,
@@ -172,6 +173,7 @@ public static partial class RpcNetServiceCollectionExtensions
     private static RpcServer CreateServer(IServiceProvider provider, ServerRegistration registration, ServerAuthorization authorization)
     {
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
+        var serving = options.GetServer(registration.Name);
         var scopes = provider.GetRequiredService<IServiceScopeFactory>();
         var map = new RpcServiceMap();
         foreach (var add in registration.Services)
@@ -184,13 +186,13 @@ public static partial class RpcNetServiceCollectionExtensions
             map,
             new RpcServerOptions
             {
-                Limits = options.Server.ToLimits(),
+                Limits = serving.ToLimits(),
                 Compression = new RpcNet.RpcCompressionOptions { Algorithm = options.Compression },
-                MaxConcurrentCalls = options.Server.MaxConcurrentCalls,
+                MaxConcurrentCalls = serving.MaxConcurrentCalls,
                 MaxConnections = options.Server.MaxConnections,
                 MaxArrivingBytes = options.Server.MaxArrivingBytes,
                 PauseTimeout = options.Transport.GetPauseTimeout(provider.GetService<IHostEnvironment>()),
-                EnableDetailedErrors = options.Server.EnableDetailedErrors,
+                EnableDetailedErrors = serving.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
                 Authorize = authorization.Protect(map),

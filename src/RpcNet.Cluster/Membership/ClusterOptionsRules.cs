@@ -29,8 +29,16 @@ internal sealed class ClusterOptionsRules
             o.AdvertiseAddress is null || (HostPort.TryParse(o.AdvertiseAddress, out var address, allowPortZero: true) && address is IPEndPoint),
             "AdvertiseAddress", o.AdvertiseAddress, "must be \"ip:port\", such as \"10.0.0.5:61000\"");
         rules._mistakes.AddRange(OptionRules.Check(o, section));
+        rules.CheckLimits(o.CreateProtocolSettings());
         rules.CheckTags(o);
         return rules._mistakes;
+    }
+
+    private void CheckLimits(Swim.SwimSettings o)
+    {
+        Require(o.MaxMembers is >= 2 and <= 1_000_000, "MaxMembers", o.MaxMembers, "must be from 2 to 1000000");
+        Require(o.MaxTagBytes is >= 0 and <= 8192, "MaxTagBytes", o.MaxTagBytes, "must be from 0 to 8192");
+        Require(o.MaxMessageBytes >= o.MaxTagBytes + 512L && o.MaxMessageBytes <= 65_536, "MaxMessageBytes", o.MaxMessageBytes, "must be from MaxTagBytes + 512 to 65536");
     }
 
     private void CheckTags(ClusterOptions o)

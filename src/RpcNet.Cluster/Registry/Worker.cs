@@ -40,7 +40,7 @@ public sealed class Worker : RpcEndpoint
     /// <summary>Same as <see cref="InFlight"/>.</summary>
     public int ActiveConnections => InFlight;
 
-    internal override bool IsLogged => WorkerRegistry.IsWorker(this);
+    internal override bool IsLogged => _registry.IsWorker(this);
 
     internal ClusterMember Member => ((ResolvedMember)Resolved).Member;
 

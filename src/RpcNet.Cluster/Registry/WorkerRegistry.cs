@@ -22,11 +22,12 @@ namespace RpcNet.Cluster;
 /// </remarks>
 public sealed partial class WorkerRegistry : IAsyncDisposable
 {
+    internal const string WorkerTags = "role=worker";
+
     private const int MaxSelectors = 1024;
-    private const string WorkerTags = "role=worker";
 
-    private static readonly TagExpression s_workers = TagExpression.Parse(WorkerTags);
-
+    private readonly TagExpression _workerTags;
+    private readonly TagExpression? _filter;
     private readonly IClusterMembership _membership;
     private readonly ConcurrentDictionary<string, EndpointSelector> _selectors = new(StringComparer.Ordinal);
     private readonly EndpointSelector _workers;
@@ -57,9 +58,22 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         ILoggerFactory? loggerFactory = null,
         TimeProvider? timeProvider = null,
         int? seed = null)
-        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed), balancing, loggerFactory, timeProvider, seed)
+        : this(membership, transport, connections, balancing, loggerFactory, timeProvider, seed, filter: null)
     {
     }
+
+    /// <param name="filter">A tag expression that defines the workers and narrows every other expression; null for none.</param>
+    internal WorkerRegistry(
+        IClusterMembership membership,
+        ITransport? transport,
+        RpcChannelOptions? connections,
+        RpcBalancingOptions? balancing,
+        ILoggerFactory? loggerFactory,
+        TimeProvider? timeProvider,
+        int? seed,
+        string? filter)
+        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed), balancing, loggerFactory, timeProvider, seed, filter) =>
+        Transport = transport;
 
     internal WorkerRegistry(
         IClusterMembership membership,
@@ -67,9 +81,12 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         RpcBalancingOptions? balancing,
         ILoggerFactory? loggerFactory,
         TimeProvider? timeProvider,
-        int? seed)
+        int? seed,
+        string? filter = null)
     {
         ArgumentNullException.ThrowIfNull(membership);
+        _filter = filter is null ? null : TagExpression.Parse(filter);
+        _workerTags = _filter ?? TagExpression.Parse(WorkerTags);
         balancing ??= new RpcBalancingOptions();
         if (balancing.Validate("RpcNet:Cluster:Balancing").FirstOrDefault() is { } complaint)
         {
@@ -84,7 +101,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         Endpoints = new EndpointPool(
             "the cluster", balancing, time, random, _logger, resolved => new Worker(this, resolved), () => membership.Local.GetTag("zone"));
         _members = Endpoints.CreateSelector("the cluster's members");
-        _workers = AddSelector(s_workers);
+        _workers = AddSelector(_workerTags);
         _subchannels = subchannels;
         _subchannels?.Follow(Endpoints);
         Endpoints.Removed += (change, _) => Remove((Worker)change.Endpoint, change.Reason);
@@ -125,6 +142,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     internal ILogger Logger => _logger;
 
+    /// <summary>The engine of the connections to workers; null if there are none.</summary>
+    internal ITransport? Transport { get; }
+
     /// <summary>The host of the local member.</summary>
     internal LocalHost? Host { get; init; }
 
@@ -137,11 +157,11 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <exception cref="TagExpressionException">The expression is malformed.</exception>
     public RpcTarget Target(string? tags = null, bool shareConnections = true)
     {
-        var expression = string.IsNullOrEmpty(tags) ? s_workers : TagExpression.Parse(tags);
+        var expression = string.IsNullOrEmpty(tags) ? _workerTags : TagExpression.Parse(tags);
         AddSelector(expression);
         StartWatchingLoad();
         var name = $"cluster:{expression}";
-        return new RpcTarget(name, balancing => Endpoints.CreateSelector(name, e => expression.Matches(e.Tags), balancing), shareConnections ? _subchannels : null);
+        return new RpcTarget(name, balancing => Endpoints.CreateSelector(name, e => Matches(expression, e), balancing), shareConnections ? _subchannels : null);
     }
 
     /// <summary>Returns the members that match a tag expression, in any state, ordered by id.</summary>
@@ -229,7 +249,10 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     internal SubchannelLease Use(Worker member) =>
         _subchannels?.Use(member) ?? throw new InvalidOperationException("The registry was created without a transport.");
 
-    internal static bool IsWorker(RpcEndpoint endpoint) => s_workers.Matches(endpoint.Tags);
+    /// <summary>Narrows a tag expression to the workers.</summary>
+    internal string AmongWorkers(string? tags) => TargetParts.AmongWorkers(tags, hasFilter: _filter is not null);
+
+    internal bool IsWorker(RpcEndpoint endpoint) => _workerTags.Matches(endpoint.Tags);
 
     /// <summary>
     /// Called when clients of this director couldn't reach a worker. The worker is ejected once enough clients have reported it.
@@ -245,7 +268,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         RoutingLog.Reported(_logger, worker.Label, reporters, quorum, reason);
     }
 
-    private static SubchannelPool? CreateSubchannels(
+    internal static SubchannelPool? CreateSubchannels(
         ITransport? transport, RpcChannelOptions? options, ILoggerFactory? loggerFactory, TimeProvider? time, int? seed)
     {
         if (transport is null)
@@ -264,6 +287,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     }
 
     private static ImmutableArray<Worker> ToWorkers(ImmutableArray<RpcEndpoint> endpoints) => [.. endpoints.Cast<Worker>()];
+
+    private bool Matches(TagExpression expression, RpcEndpoint member) => expression.Matches(member.Tags) && _filter?.Matches(member.Tags) != false;
 
     /// <summary>Reports members that have become workers, and those that are no longer workers. Handles one list at a time.</summary>
     private void OnListChanged()
@@ -327,7 +352,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
             var text = expression.ToString();
             if (!_selectors.TryGetValue(text, out var selector))
             {
-                selector = Endpoints.CreateSelector($"cluster:{text}", e => expression.Matches(e.Tags), keep: _selectors.Count < MaxSelectors);
+                selector = Endpoints.CreateSelector($"cluster:{text}", e => Matches(expression, e), keep: _selectors.Count < MaxSelectors);
                 if (_selectors.Count < MaxSelectors)
                 {
                     _selectors[text] = selector;

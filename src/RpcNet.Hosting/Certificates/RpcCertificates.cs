@@ -56,7 +56,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
     public TlsIdentity? ClientIdentity => Current.Client;
 
-    public TlsIdentity? ClusterIdentity => Current.Client;
+    public TlsIdentity? ClusterIdentity => Current.Member;
 
     public bool AllowAnonymousCluster => _configured.Cluster.AllowAnonymous;
 
@@ -177,6 +177,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
             TrustedCaPath = made.AuthorityPath,
             Names = options.Names,
             Client = options.Client,
+            CallerIdentity = options.CallerIdentity,
             Cluster = options.Cluster,
             DevelopmentDirectory = options.DevelopmentDirectory,
             RevocationListPath = options.RevocationListPath,

@@ -29,6 +29,8 @@ internal sealed class ClientChannels(
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
     private bool _disposed;
 
+    private bool SeparatesMembers => settings.Options.Certificates.SeparatesMembers;
+
     /// <summary>Creates the client of a contract.</summary>
     /// <param name="name">The client's name.</param>
     public TService CreateClient<TService>(string name)
@@ -58,7 +60,7 @@ internal sealed class ClientChannels(
         var options = new RpcClientOptions();
         configure?.Invoke(options);
         options.Target = target;
-        if (options.Certificate is { Length: > 0 })
+        if (options.HasCertificate)
         {
             throw new ArgumentException(
                 "Certificate: certificates are loaded when the host starts. To use a different certificate, add the client with AddRpcClient.", nameof(configure));
@@ -71,7 +73,7 @@ internal sealed class ClientChannels(
     }
 
     /// <summary>Returns the options for connections to the members of this process's cluster.</summary>
-    public RpcChannelOptions MemberOptions() => Options(null!, new RpcClientOptions(), name: null, isMember: true);
+    public RpcChannelOptions MemberOptions() => Options(null!, new RpcClientOptions(), name: null, isMember: true, callsAsMember: SeparatesMembers);
 
     public async ValueTask DisposeAsync()
     {
@@ -93,7 +95,7 @@ internal sealed class ClientChannels(
 
     private RpcChannel GetOrCreate(string name, RpcClientOptions client)
     {
-        var key = client.Filters.Count > 0 || client.Certificate is { Length: > 0 } ? null : ChannelKey.Of(client);
+        var key = client.Filters.Count > 0 || client.HasCertificate ? null : ChannelKey.Of(client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
@@ -116,7 +118,7 @@ internal sealed class ClientChannels(
         var target = text.Scheme switch
         {
             "" => RpcTarget.Parse(text.Value),
-            TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections),
+            TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
             TargetText.Director => DirectorTarget.Create(
                 text.Directors, text.Tags, transport, director => Options(director, ForDirectors(client), name, isMember: false), loggers, time),
             _ => services.GetServices<IRpcTargetProvider>()
@@ -135,8 +137,9 @@ internal sealed class ClientChannels(
     /// <param name="name">The client's name, for its certificates; null uses those of the process.</param>
     /// <param name="isMember">Whether the servers are members of the cluster, whose certificates may all have the same name.</param>
     /// <param name="isReported">Whether a director reports the members.</param>
+    /// <param name="callsAsMember">Whether to present the certificate of gossip.</param>
     private RpcChannelOptions Options(
-        RpcTarget target, RpcClientOptions client, string? name, bool isMember, bool isReported = false) => new()
+        RpcTarget target, RpcClientOptions client, string? name, bool isMember, bool isReported = false, bool callsAsMember = false) => new()
     {
         Target = target,
         Tls = new TlsClientOptions
@@ -146,7 +149,7 @@ internal sealed class ClientChannels(
                 : !string.IsNullOrEmpty(client.TargetHost) ? client.TargetHost
                 : isMember ? certificates.ClusterTargetHost
                 : null,
-            SelectIdentity = () => name is null ? certificates.ClientIdentity : certificates.GetClientIdentity(name),
+            SelectIdentity = () => callsAsMember ? certificates.ClusterIdentity : name is null ? certificates.ClientIdentity : certificates.GetClientIdentity(name),
             ValidateServer = isMember ? context => certificates.GetWorkerValidator(name, isReported)(context)
                 : name is null ? certificates.ValidateServer
                 : certificates.GetServerValidator(name),

@@ -59,7 +59,9 @@ public static class RpcNetClusterExtensions
             p.GetRequiredService<ClientChannels>().MemberOptions(),
             Balancing(p),
             p.GetRequiredService<ILoggerFactory>(),
-            p.GetRequiredService<TimeProvider>())
+            p.GetRequiredService<TimeProvider>(),
+            seed: null,
+            p.GetRequiredService<RpcNetSettings>().Options.Cluster.WorkerFilter)
         {
             Host = p.GetRequiredService<LocalHost>(),
         });

@@ -12,9 +12,10 @@ internal sealed class ConfigurationInspector
     private readonly List<string> _complaints = [];
     private readonly Dictionary<string, string?> _sound = new(StringComparer.OrdinalIgnoreCase);
 
-    private ConfigurationInspector()
-    {
-    }
+    private ConfigurationInspector(FormerSection former) => Former = former;
+
+    /// <summary>The keys that only version 0.1 had.</summary>
+    public FormerSection Former { get; }
 
     /// <summary>What is wrong, each naming key, value and what is accepted.</summary>
     public IReadOnlyList<string> Complaints => _complaints;
@@ -24,11 +25,13 @@ internal sealed class ConfigurationInspector
 
     /// <param name="section">The section; its path begins every complaint.</param>
     /// <param name="model">What the section holds; null takes all of RpcNet.</param>
-    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null)
+    /// <param name="place">Where the section would be below RpcNet, such as "Servers:admin:"; empty for RpcNet itself.</param>
+    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, string place = "")
     {
-        var inspector = new ConfigurationInspector();
         var path = (section as IConfigurationSection)?.Path ?? string.Empty;
-        inspector.Visit(section, model ?? OptionsModel.Root, path, relative: string.Empty);
+        var inspector = new ConfigurationInspector(new FormerSection(section, path, place));
+        inspector._complaints.AddRange(inspector.Former.Complaints);
+        inspector.Visit(inspector.Former.Rest, model ?? OptionsModel.Root, path, relative: string.Empty);
         inspector.Sound = new ConfigurationBuilder().AddInMemoryCollection(inspector._sound).Build();
         return inspector;
     }

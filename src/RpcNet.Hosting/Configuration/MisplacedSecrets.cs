@@ -16,10 +16,14 @@ internal static class MisplacedSecrets
         var pasted = found.Where(s => !found.Exists(folder => s.Value.Length > folder.Value.Length && s.Value.StartsWith(folder.Value, StringComparison.Ordinal)));
         return
         [
-            .. pasted.Select(static s => OptionRules.Explain(s.Key, Secrets.Hidden, $"the value looks like {Secrets.Describe(s.Value)}. {Advise(s.Key)}")),
+            .. pasted.Select(static s => Complain(s.Key, s.Value)!),
             .. complaints.Where(c => !found.Exists(s => c.StartsWith($"{s.Key} = ", StringComparison.Ordinal))).Select(Secrets.HideSuspected),
         ];
     }
+
+    /// <summary>Returns the complaint about a value that looks like a secret; null for other values.</summary>
+    public static string? Complain(string key, string value) =>
+        Secrets.Describe(value) is { } kind ? OptionRules.Explain(key, Secrets.Hidden, $"the value looks like {kind}. {Advise(key)}") : null;
 
     private static string Advise(string key) =>
         key.EndsWith("Path", StringComparison.Ordinal) ? "This setting takes the path of a file, not its contents. Save them in a file and set its path"

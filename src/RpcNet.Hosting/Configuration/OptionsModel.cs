@@ -58,6 +58,9 @@ internal sealed class OptionsModel
 
     public IReadOnlyCollection<OptionsModel> Children => _children.Values;
 
+    /// <summary>Returns the model of a value that no public property holds.</summary>
+    public static OptionsModel Of(Type type) => new(type.Name, type, property: null);
+
     public OptionsModel? Find(string name) => _children.GetValueOrDefault(name);
 
     /// <summary>What is wrong with a value, as "must be …"; null when it can be read.</summary>
@@ -98,6 +101,11 @@ internal sealed class OptionsModel
             ? null
             : "must be a whole number";
     }
+
+    /// <summary>Reads a value that has no <see cref="Complaint"/>.</summary>
+    public object Read(string text) => Type.IsEnum ? Enum.Parse(Type, text, ignoreCase: true)
+        : Type == typeof(TimeSpan) ? TimeSpan.Parse(text, CultureInfo.InvariantCulture)
+        : Convert.ChangeType(text, Type, CultureInfo.InvariantCulture);
 
     private static Type? ElementOf(Type type, Type definition, int argument) =>
         type.IsGenericType && type.GetGenericTypeDefinition() == definition ? type.GetGenericArguments()[argument] : null;

@@ -1,5 +1,6 @@
 using RpcNet.Balancing;
 using RpcNet.Client;
+using RpcNet.Cluster;
 using RpcNet.Serialization;
 using RpcNet.Validation;
 
@@ -63,12 +64,20 @@ public sealed class RpcClientOptions
 
     internal List<Func<IServiceProvider, IRpcFilter>> Filters { get; } = [];
 
+    /// <summary>What makes up the target if <see cref="Target"/> isn't set.</summary>
+    internal TargetParts Parts { get; private set; } = new();
+
+    /// <summary>The certificate and authorities of this client, instead of <see cref="Certificate"/>.</summary>
+    internal RpcNetIdentityOptions OwnCertificate { get; private set; } = new();
+
+    internal bool HasCertificate => Certificate is { Length: > 0 } || OwnCertificate.IsSet;
+
     /// <summary>
     /// Whether the client needs its own connections, because they differ from those of the cluster's registry.
     /// </summary>
     internal bool NeedsOwnConnections => Filters.Count > 0
         || TargetHost is { Length: > 0 }
-        || Certificate is { Length: > 0 }
+        || HasCertificate
         || Connections != Defaults.Connections
         || ConnectTimeout != Defaults.ConnectTimeout
         || MaxResponseBytes is not null
@@ -132,7 +141,7 @@ public sealed class RpcClientOptions
         }
 
         Filters.AddRange(other.Filters);
-        _serializer = other._serializer;
+        (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
     }
 
     // This is a method because the configuration binder treats every property as a setting.

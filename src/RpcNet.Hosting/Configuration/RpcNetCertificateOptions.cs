@@ -51,6 +51,12 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
     /// user share (Linux: ~/.local/share, macOS: ~/Library/Application Support, Windows: %LOCALAPPDATA%).
     /// </value>
     public string? DevelopmentDirectory { get; set; }
+
+    /// <summary>What this process presents when it calls servers, but not to members: Client as a section.</summary>
+    internal RpcNetIdentityOptions CallerIdentity { get; set; } = new();
+
+    /// <summary>Whether this process may present another certificate to members than to the servers that it calls.</summary>
+    internal bool SeparatesMembers => CallerIdentity.HasIdentity || Cluster.Identity.HasIdentity;
 }
 
 /// <summary>Who may be a member of the cluster. Configuration section <c>RpcNet:Certificates:Cluster</c>.</summary>
@@ -79,4 +85,7 @@ public sealed class RpcNetClusterCertificateOptions
     /// </summary>
     /// <value>Default false.</value>
     public bool AllowAnonymous { get; set; }
+
+    /// <summary>What this process presents when it connects to members, if that isn't its own certificate.</summary>
+    internal RpcNetIdentityOptions Identity { get; } = new();
 }

@@ -10,16 +10,17 @@ public static class RpcNetConfigurationExtensions
     /// <list type="table">
     /// <item><term>WORKER_LABEL</term><description>RpcNet:Cluster:Tags:label, in workers</description></item>
     /// <item><term>WORKER_ADDR</term><description>RpcNet:Listen:Address, in workers</description></item>
-    /// <item><term>DIRECTOR_ADDR</term><description>RpcNet:Listen:Address in directors, RpcNet:Cluster:Seeds:0 in workers</description></item>
+    /// <item><term>DIRECTOR_ADDR</term><description>RpcNet:Listen:Address in directors, RpcNet:Cluster:Seeds:0 in workers, and in clients
+    /// the director of those that have no target</description></item>
     /// </list>
     /// Variables that are unset or empty map to nothing. Sources added earlier are overridden; add it last.
     /// </remarks>
     /// <param name="builder">The host's configuration.</param>
-    /// <param name="role">"director" or "worker", in any case.</param>
+    /// <param name="role">"director", "worker" or "client", in any case.</param>
     /// <param name="section">The section that AddRpcNet binds.</param>
     /// <param name="getVariable">Reads a variable; null takes the process's environment.</param>
     /// <returns>The builder.</returns>
-    /// <exception cref="ArgumentException">The role is neither of the two.</exception>
+    /// <exception cref="ArgumentException">The role is none of the three.</exception>
     public static IConfigurationBuilder AddRpcNetEnvironmentAliases(
         this IConfigurationBuilder builder,
         string role,
@@ -35,7 +36,8 @@ public static class RpcNetConfigurationExtensions
             [
                 ("WORKER_LABEL", "Cluster:Tags:label"), ("WORKER_ADDR", "Listen:Address"), ("DIRECTOR_ADDR", "Cluster:Seeds:0"),
             ],
-            _ => throw new ArgumentException($"The role '{role}' is unknown; it must be director or worker.", nameof(role)),
+            "CLIENT" => [("DIRECTOR_ADDR", "Director")],
+            _ => throw new ArgumentException($"The role '{role}' is unknown; it must be director, worker or client.", nameof(role)),
         };
         getVariable ??= Environment.GetEnvironmentVariable;
         return builder.AddInMemoryCollection(

@@ -8,7 +8,11 @@ public sealed class RpcNetNamedServerOptions
 {
     /// <summary>The address to listen on: a UDP port, or a TCP port with the engine Tcp. Each server needs its own port.</summary>
     /// <value>"host:port", such as "127.0.0.1:61001". Required.</value>
-    public string Address { get; set; } = string.Empty;
+    public string Address
+    {
+        get => Listener.Address;
+        set => Listener.Address = value;
+    }
 
     /// <summary>
     /// The certificate that this server presents, and whose <c>TrustedCaPath</c> its clients' certificates must chain to. Set it when this
@@ -16,4 +20,22 @@ public sealed class RpcNetNamedServerOptions
     /// </summary>
     /// <value>A name below RpcNet:Certificates:Names. Default null: the process's own certificate.</value>
     public string? Certificate { get; set; }
+
+    internal RpcNetListenOptions Listener { get; set; } = new();
+
+    /// <summary>Replaces RpcNet:Server for this server; null if that applies.</summary>
+    internal RpcNetServerOptions? OwnServer { get; set; }
+
+    /// <summary>The certificate, authorities and names of this server, instead of <see cref="Certificate"/>.</summary>
+    internal RpcNetCertificateOptions OwnCertificates { get; set; } = new();
+
+    /// <summary>A server that is set up as in 0.1 inherits nothing from RpcNet:Server, such as detailed errors.</summary>
+    internal RpcNetServerOptions UseOwnServer() => OwnServer ??= new RpcNetServerOptions();
+
+    /// <inheritdoc cref="UseOwnServer"/>
+    internal RpcNetListenOptions UseListener()
+    {
+        UseOwnServer();
+        return Listener;
+    }
 }

@@ -9,6 +9,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     IConfigureOptions<RpcNetOptions>,
     IValidateOptions<RpcNetOptions>,
     IConfigureNamedOptions<RpcClientOptions>,
+    IPostConfigureOptions<RpcClientOptions>,
     IValidateOptions<RpcClientOptions>
 {
     private readonly IConfiguration? _section = registration.ResolveSection(services);
@@ -16,11 +17,16 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     /// <summary>The path of the section that is bound, for messages.</summary>
     public string SectionPath => (_section as IConfigurationSection)?.Path ?? RpcNetOptions.SectionName;
 
+    /// <summary>The configured keys that have no effect.</summary>
+    public IEnumerable<string> IgnoredKeys => InspectAll().SelectMany(static inspected => inspected.Former.Ignored);
+
     public void Configure(RpcNetOptions options)
     {
         if (_section is not null)
         {
-            ConfigurationInspector.Inspect(_section).Sound.Bind(options);
+            var inspected = ConfigurationInspector.Inspect(_section);
+            inspected.Sound.Bind(options);
+            inspected.Former.Apply(options);
         }
 
         foreach (var (name, server) in registration.Servers)
@@ -32,7 +38,9 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
 
             if (server.Section is not null)
             {
-                InspectServer(server.Section).Sound.Bind(named);
+                var inspected = InspectServer(server);
+                inspected.Sound.Bind(named);
+                inspected.Former.Apply(options);
             }
 
             server.Configure.ForEach(configure => configure(named));
@@ -49,13 +57,25 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
 
     public void Configure(RpcClientOptions options) => Configure(Options.DefaultName, options);
 
-    public ValidateOptionsResult Validate(string? name, RpcNetOptions options)
+    public void PostConfigure(string? name, RpcClientOptions options)
     {
-        var complaints = _section is null ? [] : ConfigurationInspector.Inspect(_section).Complaints;
-        var ofServers = registration.Servers.Values.Where(static s => s.Section is not null).SelectMany(static s => InspectServer(s.Section!).Complaints);
-        return Result(MisplacedSecrets.Check(
-            options, OptionsModel.Root, SectionPath, [.. complaints, .. ofServers, .. RpcNetOptionsRules.Check(options, registration, SectionPath)]));
+        options.Parts.Whole = options.Target;
+        if (string.IsNullOrEmpty(options.Target))
+        {
+            options.Target = FormerTargets.Compose(options.Parts, CreateProcessOptions(), registration.HasCluster);
+        }
+
+        if (string.IsNullOrEmpty(options.Parts.Address))
+        {
+            options.DefaultTimeout = options.Parts.Timeout ?? options.DefaultTimeout;
+        }
     }
+
+    public ValidateOptionsResult Validate(string? name, RpcNetOptions options) => Result(MisplacedSecrets.Check(
+        options,
+        OptionsModel.Root,
+        SectionPath,
+        [.. InspectAll().SelectMany(static inspected => inspected.Complaints), .. RpcNetOptionsRules.Check(options, registration, SectionPath)]));
 
     public ValidateOptionsResult Validate(string? name, RpcClientOptions options) =>
         Result(RpcNetOptionsRules.Check(options, name ?? Options.DefaultName, registration, SectionPath,
@@ -81,8 +101,14 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
         return options;
     }
 
-    private static ConfigurationInspector InspectServer(IConfiguration section) =>
-        ConfigurationInspector.Inspect(section, OptionsModel.Root.Find(nameof(RpcNetOptions.Servers))!.Element!);
+    private IEnumerable<ConfigurationInspector> InspectAll()
+    {
+        var servers = registration.Servers.Values.Where(static s => s.Section is not null).Select(InspectServer);
+        return _section is null ? servers : servers.Prepend(ConfigurationInspector.Inspect(_section));
+    }
+
+    private static ConfigurationInspector InspectServer(ServerRegistration server) => ConfigurationInspector.Inspect(
+        server.Section!, OptionsModel.Root.Find(nameof(RpcNetOptions.Servers))!.Element!, $"{nameof(RpcNetOptions.Servers)}:{server.Name}:");
 
     private static ValidateOptionsResult Result(IReadOnlyCollection<string> complaints) =>
         complaints.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(complaints);

@@ -65,10 +65,13 @@ public sealed class RpcNetServerOptions
     /// <value>Default false.</value>
     public bool ServeWhileStarting { get; set; }
 
+    /// <summary>The most calls in flight on one connection.</summary>
+    internal int MaxCallsPerConnection { get; set; } = new RpcLimits().CallsPerConnection;
+
     /// <summary>What is enforced on every connection, whichever side opened it.</summary>
     internal RpcLimits ToLimits()
     {
-        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes };
+        var limits = new RpcLimits { MessageBytes = MaxMessageBytes, MetadataBytes = MaxMetadataBytes, CallsPerConnection = MaxCallsPerConnection };
         return limits with { InlinePayloadBytes = Math.Min(limits.InlinePayloadBytes, MaxMessageBytes) };
     }
 }

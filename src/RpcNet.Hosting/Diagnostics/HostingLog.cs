@@ -87,6 +87,9 @@ internal static partial class HostingLog
     [LoggerMessage(2026, LogLevel.Error, "These settings have changed but need a restart of the process: {Keys}")]
     public static partial void RestartNeeded(ILogger logger, string keys);
 
+    [LoggerMessage(2033, LogLevel.Warning, "These settings of RpcNet 0.1 have no effect and can be removed (see docs/operate/upgrade.md): {Keys}")]
+    public static partial void SettingsIgnored(ILogger logger, string keys);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Hosting.Server;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Lifecycle;
@@ -71,7 +72,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
             return;
         }
 
-        _drainTimeout = serves ? parts.Budget.Fit(settings.DrainTimeout, options, logger) : TimeSpan.Zero;
+        _drainTimeout = serves ? parts.Budget.Fit(parts.Servers.Max(static server => server.DrainTimeout), options, logger) : TimeSpan.Zero;
         HostingLog.EngineSelected(logger, parts.Transport.Name);
         foreach (var server in parts.Servers)
         {
@@ -104,14 +105,16 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         parts.Member?.AnnounceReadyAsync().GetAwaiter().GetResult();
     }
 
+    private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
+
     private Task DrainAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(parts.Servers.Select(server => server.DrainOthersAsync(_drainTimeout, cancellationToken)));
+        Task.WhenAll(parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken)));
 
     private async Task CloseAsync(TimeSpan drainTimeout, CancellationToken cancellationToken)
     {
         try
         {
-            await Task.WhenAll(parts.Servers.Select(server => server.DrainAllAsync(drainTimeout, cancellationToken))).ConfigureAwait(false);
+            await Task.WhenAll(parts.Servers.Select(server => server.DrainAllAsync(Shorten(drainTimeout, server), cancellationToken))).ConfigureAwait(false);
             await parts.Reload.DisposeAsync().ConfigureAwait(false);
             if (parts.Member is { } member)
             {

@@ -48,8 +48,9 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         ["CLUSTER", "TAGS", ..] => ReloadKind.Tag,
         ["SERVER", "MAXCONCURRENTCALLS" or "MAXMESSAGEBYTES" or "MAXMETADATABYTES"] => ReloadKind.Limit,
+        ["SERVER", "LIMITS", ..] or ["SERVERS", _, "SERVER", "MAXCONCURRENTCALLS" or "LIMITS", ..] => ReloadKind.Limit,
         ["CERTIFICATES", "CLUSTER", "ALLOWANONYMOUS" or "TARGETHOST"] or ["CERTIFICATES", "DEVELOPMENTDIRECTORY"] => ReloadKind.NeedsRestart,
-        ["CERTIFICATES", ..] or ["SERVERS" or "CLIENTS", _, "CERTIFICATE"] => ReloadKind.Certificate,
+        ["CERTIFICATES", ..] or ["SERVERS" or "CLIENTS", _, "CERTIFICATE" or "CERTIFICATES", ..] => ReloadKind.Certificate,
         _ => ReloadKind.NeedsRestart,
     };
 
@@ -94,6 +95,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         var changed = now.Keys.Union(_inForce.Keys, StringComparer.OrdinalIgnoreCase)
             .Where(key => now.GetValueOrDefault(key) != _inForce.GetValueOrDefault(key))
+            .Where(static key => FormerSettings.Find(key) is not { Apply: null })
             .ToLookup(KindOf);
         if (changed.Count == 0)
         {
@@ -141,7 +143,8 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         foreach (var name in registration.Servers.Keys.Cast<string?>().Prepend(null))
         {
-            targets.Server(name).UpdateLimits(settings.Options.Server.ToLimits(), settings.Options.Server.MaxConcurrentCalls);
+            var server = settings.Options.GetServer(name);
+            targets.Server(name).UpdateLimits(server.ToLimits(), server.MaxConcurrentCalls);
         }
 
         HostingLog.LimitsReloaded(_logger, string.Join(", ", keys.Order(StringComparer.Ordinal)));

@@ -30,6 +30,9 @@ internal sealed class HostedServer(
     /// <summary>False in a process that only calls.</summary>
     public bool HasAddress => Address.Length > 0;
 
+    /// <summary>How long the settings let this server wait for its calls.</summary>
+    public TimeSpan DrainTimeout => parts.Settings.Options.GetServer(parts.Name).DrainTimeout;
+
     private string Address => parts.Address;
 
     private string Setting => $"{parts.AddressKey} = '{Address}'";
@@ -100,7 +103,7 @@ internal sealed class HostedServer(
                 tls,
                 parts.Handlers,
                 defaults => ConnectionSettings.Listener(
-                    defaults, parts.Settings.Options.Server.ToLimits(), parts.Settings.Options.Transport),
+                    defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport),
                 loggers,
                 cancellationToken).ConfigureAwait(false);
         }

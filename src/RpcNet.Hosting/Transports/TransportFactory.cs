@@ -31,6 +31,8 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
     {
         IoThreads = options.IoThreads,
         CongestionControl = options.CongestionControl,
+        Retry = options.Retry,
+        SessionTickets = options.SessionTickets,
         SecretKey = keys.Resets,
         SessionTicketKey = keys.Tickets.IsEmpty ? null : () => keys.Tickets,
     };

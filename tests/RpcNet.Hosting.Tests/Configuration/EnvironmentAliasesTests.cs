@@ -11,6 +11,7 @@ public sealed class EnvironmentAliasesTests
 
     [Theory]
     [InlineData("director", "RpcNet:Listen:Address=10.0.0.1:61000")]
+    [InlineData("client", "RpcNet:Director=10.0.0.1:61000")]
     [InlineData("WORKER", "RpcNet:Cluster:Seeds:0=10.0.0.1:61000 RpcNet:Cluster:Tags:label=a RpcNet:Listen:Address=10.0.0.2:62001")]
     public void Variables_Set_MapByRole(string role, string expected)
     {
@@ -32,6 +33,6 @@ public sealed class EnvironmentAliasesTests
 
     [Fact]
     public void Role_Unknown_NamesTheOthers() => Assert.Contains(
-        "'manager' is unknown; it must be director or worker",
+        "'manager' is unknown; it must be director, worker or client",
         Assert.Throws<ArgumentException>(() => new ConfigurationBuilder().AddRpcNetEnvironmentAliases("manager")).Message);
 }

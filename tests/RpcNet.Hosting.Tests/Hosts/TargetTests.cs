@@ -22,11 +22,10 @@ public sealed class TargetTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public void Name_InPlaceOfTheTarget_IsRefusedWithAHint()
+    public void Target_WithoutAColonBesideAName_IsRefused()
     {
-        var e = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRpcClient<IGreeter>("payments"));
+        var e = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRpcClient<IGreeter>("payments", "name"));
         Assert.StartsWith("'payments' isn't a target: it must be an address such as \"orders.example:61000\"", e.Message);
-        Assert.Contains("If it's the name of the client, write name: \"payments\".", e.Message);
     }
 
     [Fact]
