@@ -81,7 +81,7 @@ public abstract class RpcMethod
 /// <summary>A unary method.</summary>
 /// <typeparam name="TRequest">The argument, a tuple of several arguments, or <see cref="RpcEmpty"/>.</typeparam>
 /// <typeparam name="TResponse">The result, or <see cref="RpcEmpty"/>.</typeparam>
-public sealed class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
+public sealed partial class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
 {
     /// <summary>Creates the descriptor.</summary>
     public RpcUnaryMethod(

@@ -156,6 +156,13 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>Ejects a server for a while.</summary>
     internal void Eject(RpcEndpoint endpoint, string reason) => _selector.Health.Eject(endpoint, reason);
 
+    /// <summary>Completes when the target's servers are known. It doesn't connect to them.</summary>
+    internal Task ResolveAsync(CancellationToken cancellationToken)
+    {
+        _selector.Pool.Start();
+        return _selector.Pool.Resolved.WaitAsync(cancellationToken);
+    }
+
     private EndpointPool CreateEndpoints(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random)
     {
         var endpoints = new EndpointPool(

@@ -10,11 +10,17 @@ namespace RpcNet.Client;
 /// <summary>The target of a channel, and how the channel connects and calls.</summary>
 public sealed class RpcChannelOptions
 {
+    private RpcTarget _target = null!;
+
     /// <summary>
     /// What to call: an address such as <c>"10.0.0.5:61000"</c>, a name such as <c>"orders.example:61000"</c>, which stands for all of its
     /// addresses, or the members of a cluster.
     /// </summary>
-    public RpcTarget Target { get; init; } = null!;
+    public RpcTarget Target
+    {
+        get => _target;
+        init => _target = value;
+    }
 
     /// <summary>The client's TLS options.</summary>
     public required TlsClientOptions Tls { get; init; }
@@ -93,6 +99,14 @@ public sealed class RpcChannelOptions
     /// <summary>The host that the channel belongs to, if that has a server.</summary>
     internal LocalHost? Host { get; init; } = LocalHost.Current;
 
+    /// <summary>Returns the options of the connections to a server; null if these options apply to all.</summary>
+    internal Func<EndPoint, RpcChannelOptions>? OfServer { get; init; }
+
+    /// <summary>For options whose connections are made with other options. It trusts no server.</summary>
+    internal static TlsClientOptions NoTls { get; } = new() { ValidateServer = static _ => "these options aren't meant for connections" };
+
+    internal void SetTarget(RpcTarget target) => _target = target;
+
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal void Validate()
     {
@@ -123,7 +137,7 @@ public sealed class RpcChannelOptions
     /// <summary>Copies these options for one of the target's servers.</summary>
     internal RpcChannelOptions For(EndPoint server, string? hostName = null, string? serverId = null)
     {
-        var copy = (RpcChannelOptions)MemberwiseClone();
+        var copy = (RpcChannelOptions)(OfServer?.Invoke(server) ?? this).MemberwiseClone();
         copy.EndPoint = server;
         copy.HostName = hostName;
         copy.ServerId = serverId;

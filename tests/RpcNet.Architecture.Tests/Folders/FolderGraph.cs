@@ -10,6 +10,8 @@ namespace RpcNet.Architecture.Tests.Folders;
 /// </summary>
 internal sealed class FolderGraph
 {
+    private const string Compatibility = "Compatibility";
+
     private const string ImplicitUsings =
         """
         global using System;
@@ -62,7 +64,7 @@ internal sealed class FolderGraph
             var info = model.GetSymbolInfo(node);
             var symbol = info.Symbol ?? info.CandidateSymbols.FirstOrDefault();
             var type = (symbol as INamedTypeSymbol ?? symbol?.ContainingType)?.OriginalDefinition;
-            if (type?.DeclaringSyntaxReferences.FirstOrDefault()?.SyntaxTree is { } declaration && FolderOf(declaration) is var used && used != user)
+            if (FindDeclaration(symbol, type) is { } declaration && type is not null && FolderOf(declaration) is var used && used != user)
             {
                 if (!_uses.TryGetValue(user, out var uses))
                 {
@@ -73,6 +75,12 @@ internal sealed class FolderGraph
             }
         }
     }
+
+    /// <summary>A partial type belongs to its main folder, but its obsolete members don't.</summary>
+    private static SyntaxTree? FindDeclaration(ISymbol? symbol, INamedTypeSymbol? type) =>
+        symbol is not (null or INamedTypeSymbol) && symbol.DeclaringSyntaxReferences is [{ SyntaxTree: { } own }] && FolderOf(own) == Compatibility
+            ? own
+            : type?.DeclaringSyntaxReferences.Select(static d => d.SyntaxTree).OrderBy(static tree => FolderOf(tree) == Compatibility).FirstOrDefault();
 
     private static string FolderOf(SyntaxTree tree)
     {

@@ -11,7 +11,7 @@ internal static class PublicApiWriter
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
     public static IEnumerable<string> Describe(IEnumerable<Type> types) =>
-        types.Where(static t => !t.IsDefined(typeof(CompilerGeneratedAttribute))).OrderBy(static t => t.FullName, StringComparer.Ordinal)
+        types.Where(static t => !t.IsDefined(typeof(CompilerGeneratedAttribute)) && !t.IsSpecialName).OrderBy(static t => t.FullName, StringComparer.Ordinal)
             .SelectMany(static t => Members(t).Order(StringComparer.Ordinal).Prepend(Declaration(t)));
 
     private static string Declaration(Type type)

@@ -18,7 +18,9 @@ internal sealed class CallRouter
 
     public CallRouter(EndpointSelector selector, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
     {
-        (Selector, Retries, DefaultTimeout, Time) = (selector, options.Retries, options.DefaultTimeout, selector.Pool.Time);
+        var filter = options.Filters.OfType<IRetryFilter>().FirstOrDefault();
+        (Selector, DefaultTimeout, Time) = (selector, options.DefaultTimeout, selector.Pool.Time);
+        (Retries, WaitsForBusyServers) = (filter?.Replace(options.Retries) ?? options.Retries, filter is not null);
         selector.HasQueues = true;
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
@@ -28,6 +30,9 @@ internal sealed class CallRouter
     public EndpointSelector Selector { get; }
 
     public RpcRetryOptions Retries { get; }
+
+    /// <inheritdoc cref="RetryState.WaitsForBusyServers"/>
+    public bool WaitsForBusyServers { get; }
 
     /// <summary>The timeout, over all attempts, of calls without one of their own.</summary>
     public TimeSpan? DefaultTimeout { get; }

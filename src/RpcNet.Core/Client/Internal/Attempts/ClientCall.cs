@@ -152,7 +152,7 @@ internal class ClientCall : ICallOwner
         history.Add(attempt, fault, isKnownServer: HasOneServer || server.HasAnswered || Router.Selector.Pool.WatchesHealth);
         history.Servers.Add(server);
         var hasOther = Router.Picker.HasOtherServer(this);
-        var decision = RetryPolicy.Decide(fault, new RetryState(Method.Idempotent, _isCommitted || OnlyServer is not null || IsOrphaned, HasAttemptsLeft(Router), hasOther));
+        var decision = RetryPolicy.Decide(fault, new RetryState(Method.Idempotent, _isCommitted || OnlyServer is not null || IsOrphaned, HasAttemptsLeft(Router), hasOther, Router.WaitsForBusyServers));
         if (decision.Cost == RetryCost.Budget && !Router.Budget.TryTake())
         {
             recorder.OnRetryRefused(Method, server, fault.Message, isHedge: false);

@@ -36,7 +36,8 @@ internal readonly record struct RetryDecision(RetryAction Action, RetryCost Cost
 /// <param name="IsCommitted">Whether the call is tied to its attempt, for example because its input has been read.</param>
 /// <param name="HasAttemptsLeft">Whether <see cref="RpcRetryOptions.MaxAttempts"/> allows another attempt.</param>
 /// <param name="HasOtherServer">Whether there's a server that the call hasn't tried.</param>
-internal readonly record struct RetryState(bool IsIdempotent, bool IsCommitted, bool HasAttemptsLeft, bool HasOtherServer);
+/// <param name="WaitsForBusyServers">Whether a call that isn't idempotent waits when all servers have refused it.</param>
+internal readonly record struct RetryState(bool IsIdempotent, bool IsCommitted, bool HasAttemptsLeft, bool HasOtherServer, bool WaitsForBusyServers = false);
 
 /// <summary>Decides whether a call is sent again, for every kind of call and target.</summary>
 internal static class RetryPolicy
@@ -55,8 +56,8 @@ internal static class RetryPolicy
             { Status: RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented, MayHaveExecuted: false } =>
                 new(RetryAction.OtherServer, RetryCost.None, "it didn't reach a service"),
             { Status: RpcStatusCode.Unavailable } or { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false } =>
-                call.IsIdempotent || call.HasOtherServer
-                    ? new(call.IsIdempotent ? RetryAction.Wait : RetryAction.OtherServer, RetryCost.Budget, "the server is busy")
+                call.IsIdempotent || call.HasOtherServer || call.WaitsForBusyServers
+                    ? new(call.IsIdempotent || !call.HasOtherServer ? RetryAction.Wait : RetryAction.OtherServer, RetryCost.Budget, "the server is busy")
                     : Fail("all servers are busy"),
             _ => Fail("the server has answered"),
         };

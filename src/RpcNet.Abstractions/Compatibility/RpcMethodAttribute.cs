@@ -1,0 +1,10 @@
+using System.ComponentModel;
+
+namespace RpcNet;
+
+public sealed partial class RpcMethodAttribute
+{
+    /// <summary>Has no effect: there is no early data.</summary>
+    [Obsolete(Obsoletions.NoEffect), EditorBrowsable(EditorBrowsableState.Never)]
+    public bool Replayable { get; set; }
+}

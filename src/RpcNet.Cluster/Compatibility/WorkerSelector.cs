@@ -1,0 +1,28 @@
+using System.Collections.Immutable;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
+namespace RpcNet.Cluster;
+
+/// <summary>The members of a registry that match a tag expression.</summary>
+[Obsolete("Use WorkerRegistry.Select and WorkersWithTags."), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class WorkerSelector
+{
+    private readonly WorkerRegistry _registry;
+
+    internal WorkerSelector(WorkerRegistry registry, TagExpression expression) => (_registry, Expression) = (registry, expression);
+
+    /// <summary>What the members must match.</summary>
+    public TagExpression Expression { get; }
+
+    /// <inheritdoc cref="WorkerRegistry.WorkersWithTags"/>
+    public ImmutableArray<Worker> Workers => _registry.WorkersWithTags(Tags);
+
+    private string Tags => _registry.AmongWorkers(Expression.ToString());
+
+    /// <inheritdoc cref="WorkerRegistry.Select"/>
+    public WorkerLease Select() => _registry.Select(Tags);
+
+    /// <summary>Selects a member. Returns false when none can take a call.</summary>
+    public bool TrySelect([NotNullWhen(true)] out WorkerLease? lease) => _registry.TrySelect(Tags, out lease);
+}
