@@ -19,8 +19,8 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
     public string? Directory { get; set; }
 
     /// <summary>
-    /// A file with the revocation lists (CRL) of the authorities. Certificates on a list are refused, and gossip connections of members that have
-    /// one are closed. Set it when a stolen key must stop working before its certificate expires.
+    /// A file with the revocation lists (CRL) of the authorities. Certificates on a list are refused, and the connections of members and callers
+    /// that have one are closed. Set it when a stolen key must stop working before its certificate expires.
     /// </summary>
     /// <value>A path to PEM or DER, relative to the content root. Default null: revocation isn't checked.</value>
     public string? RevocationListPath { get; set; }

@@ -4,8 +4,8 @@ namespace RpcNet.Hosting;
 public sealed class RpcNetListenOptions
 {
     /// <summary>
-    /// The address to listen on: a UDP port, or a TCP port with the engine Tcp. Calls and gossip share the port. Port 0 lets the system choose
-    /// one. Every process that serves calls or is a member of a cluster sets it.
+    /// The address to listen on, for both UDP (QUIC) and TCP unless Transport:Engine names one engine. Calls and gossip share the port. Port 0
+    /// lets the system choose one. Every process that serves calls or is a member of a cluster sets it.
     /// </summary>
     /// <value>
     /// "host:port", such as "127.0.0.1:61000", "[::1]:61000", or "0.0.0.0:61000" for all addresses. Default empty: the process doesn't listen.

@@ -6,7 +6,7 @@ namespace RpcNet.Hosting;
 /// <remarks>It has its own port and services. Everything else is as in <c>RpcNet:Server</c> and <c>RpcNet:Transport</c>.</remarks>
 public sealed class RpcNetNamedServerOptions
 {
-    /// <summary>The address to listen on: a UDP port, or a TCP port with the engine Tcp. Each server needs its own port.</summary>
+    /// <summary>The address to listen on, for both UDP (QUIC) and TCP unless Transport:Engine names one engine. Each server needs its own port.</summary>
     /// <value>"host:port", such as "127.0.0.1:61001". Required.</value>
     public string Address
     {
