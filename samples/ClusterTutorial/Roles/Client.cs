@@ -31,6 +31,7 @@ internal sealed class TaskLoop(
     private static readonly TimeSpan TaskTimeout = TimeSpan.FromSeconds(30);
 
     private int _issued;
+    private int _completed;
     private string? _unfinished;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -67,7 +68,13 @@ internal sealed class TaskLoop(
             }
 
             logger.LogInformation("🔀 Director assigned worker at {Address}", worker.Address);
+            var completed = _completed;
             failedWorker = await WorkAsync(worker.Address, stoppingToken) ? null : worker.Address;
+            if (_completed == completed)
+            {
+                // If every worker fails at once, the director hands them out in turns until the cluster notices.
+                await Task.Delay(BetweenTasks, time, stoppingToken);
+            }
         }
     }
 
@@ -113,5 +120,6 @@ internal sealed class TaskLoop(
             .ProcessTaskAsync(_unfinished, Encoding.UTF8.GetBytes($"data-{_issued}"), stoppingToken);
         logger.LogInformation("✅ Task {TaskId} completed by worker: {Label}", RpcText.ToPrintable(result.TaskId), RpcText.ToPrintable(result.WorkerLabel));
         _unfinished = null;
+        _completed++;
     }
 }

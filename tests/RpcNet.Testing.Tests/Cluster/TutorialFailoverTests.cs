@@ -1,4 +1,5 @@
 using ClusterTutorial;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Testing.Tests.Support;
@@ -21,6 +22,27 @@ public sealed class TutorialFailoverTests
         {
             await PlayAsync();
         }
+    }
+
+    [Fact]
+    public async Task Client_EveryWorkerFailsAtOnce_PausesBetweenAttempts()
+    {
+        var log = new LogLines();
+        await using var cluster = new RpcTestCluster();
+        var failing = new RpcTestNodeOptions
+        {
+            ConfigureServices = static services => services.AddRpcNet()
+                .AddFilter(static (_, _) => throw new RpcFaultException(RpcStatusCode.Internal, "Broken.")),
+        };
+        cluster.Add("director", Role("director", log));
+        cluster.Add("worker-a", Role("worker", log), failing);
+        cluster.Add("worker-b", Role("worker", log), failing);
+        cluster.Add("client", Role("client", log), new RpcTestNodeOptions { Settings = { ["DIRECTOR_ADDR"] = "director:61000" } });
+        await cluster.StartAsync();
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.InRange(log.Count("Worker failed"), 2, 20);
     }
 
     // snippet: failover
