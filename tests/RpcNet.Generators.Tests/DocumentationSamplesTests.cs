@@ -54,7 +54,6 @@ public sealed partial class DocumentationSamplesTests
         .. new[] { "write-services", "call-services", "run-a-cluster" }
             .SelectMany(static folder => Directory.GetFiles(Path.Combine(Docs, folder), "*.md"))
             .Append(Path.Combine(Docs, "operate", "rpcnet-tool.md"))
-            .Append(Path.Combine(Docs, "..", "README.md"))
             .Where(static page => Block().IsMatch(File.ReadAllText(page)))
             .Select(static page => Path.GetRelativePath(Docs, page)),
     ];

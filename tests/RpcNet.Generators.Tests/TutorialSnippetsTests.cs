@@ -1,57 +1,53 @@
-using System.Text.RegularExpressions;
-using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
-
 namespace RpcNet.Generators.Tests;
 
-/// <summary>The tutorial's files, taken from its text, compile together against the packages' assemblies.</summary>
-public sealed partial class TutorialSnippetsTests
+/// <summary>The tutorial's files, taken from its text, compile and run: before its optional step, and after it.</summary>
+public sealed class TutorialSnippetsTests
 {
-    private const string ImplicitUsings = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
-    [Fact]
-    public void Tutorial_ItsFiles_Compile()
-    {
-        var files = Files();
-        Assert.Equal(
-            ["Client.cs", "Contracts.cs", "Director.cs", "Program.cs", "Worker.cs"],
-            files.Select(f => f.Name).Order(StringComparer.Ordinal));
-
-        Assert.Empty(Compile(files));
-    }
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Tutorial_ItsFiles_Compile(bool withOptionalStep) => Assert.Empty(PrintedProgram.Check(Read(withOptionalStep)));
 
     [Fact]
     public void Tutorial_WithAMistake_DoesNotCompile()
     {
-        var files = Files().Select(f => (f.Name, Text: f.Text.Replace("ProcessTaskAsync(_unfinished", "ProcessTaskAsync(42", StringComparison.Ordinal)));
+        var page = Read(withOptionalStep: false).Replace("ProcessTaskAsync($\"task-{number}\"", "ProcessTaskAsync(42", StringComparison.Ordinal);
 
-        Assert.Contains(Compile(files), d => d.Contains("CS1503", StringComparison.Ordinal));
+        Assert.Contains(PrintedProgram.Check(page), static d => d.Contains("CS1503", StringComparison.Ordinal));
     }
 
-    private static List<(string Name, string Text)> Files()
+    [Theory]
+    [InlineData(false, "failed: ")]
+    [InlineData(true, "No worker: ")]
+    public async Task Tutorial_WorkersAreKilledAndOneReturns_ClientContinues(bool withOptionalStep, string withoutWorkers)
     {
-        var tutorial = File.ReadAllText(Path.Combine(GeneratorHarness.Metadata("Repository"), "docs", "get-started", "tutorial.md"));
-        return [.. CodeBlock().Matches(tutorial).Select(m => (m.Groups["name"].Value, m.Groups["text"].Value))];
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all to run the tutorial");
+        var page = PrintedProgram.WithFreePorts(Read(withOptionalStep));
+        Assert.Contains("export DOTNET_ENVIRONMENT=Development", page, StringComparison.Ordinal);
+        var commands = PrintedProgram.Commands(page).Select(static command => $"DOTNET_ENVIRONMENT=Development {command}").ToArray();
+        using var program = new PrintedProgram(page);
+
+        var director = program.Start(commands[0]);
+        var workers = new Dictionary<string, PrintedProcess> { ["worker-a"] = program.Start(commands[1]), ["worker-b"] = program.Start(commands[2]) };
+        await director.ExpectAsync("Node worker-a joined", "Node worker-b joined");
+        var client = program.Start(commands[3]);
+        var first = (await client.ExpectAsync("completed by worker: ")).Split(' ')[^1];
+        var second = workers.Keys.Single(label => label != first);
+
+        workers[first].Kill();
+        await director.ExpectAsync($"Node {first} failed");
+        client.Skip();
+        await client.ExpectAsync($"completed by worker: {second}");
+
+        workers[second].Kill();
+        await client.ExpectAsync(withoutWorkers);
+        program.Start(commands[1]);
+        await client.ExpectAsync("completed by worker: worker-a");
     }
 
-    private static List<string> Compile(IEnumerable<(string Name, string Text)> files)
+    private static string Read(bool withOptionalStep)
     {
-        var trees = files.Append(("Usings.cs", ImplicitUsings)).Select(f => GeneratorHarness.Parse(f.Item2, f.Item1));
-        var program = GeneratorHarness.Compile(trees)
-            .WithOptions(new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        return [.. GeneratorHarness.WithGenerated(program).GetDiagnostics()
-            .Where(d => d.Severity >= DiagnosticSeverity.Warning && d.Id != "CS1591")
-            .Select(d => d.ToString())];
+        var page = PrintedProgram.ReadPage("docs/get-started/tutorial.md");
+        return withOptionalStep ? page : page[..page.IndexOf(". Optional: ", StringComparison.Ordinal)];
     }
-
-    [GeneratedRegex("```csharp file=(?<name>\\S+)\\n(?<text>.*?)```", RegexOptions.Singleline)]
-    private static partial Regex CodeBlock();
 }
