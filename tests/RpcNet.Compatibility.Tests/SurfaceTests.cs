@@ -29,7 +29,7 @@ public sealed class SurfaceTests(Versions versions)
         var facts = await Task.WhenAll(versions.Released.GetFactsAsync(probe), versions.Current.GetFactsAsync(probe));
         var (released, current) = (facts[0][kind], facts[1][kind]);
         Assert.Contains(example, released);
-        var lost = released.Except(current).ToList();
+        var lost = released.Except(current).Where(fact => !current.Any(now => AsksLess(now, fact))).ToList();
         Assert.True(
             lost.Count == 0,
             $"True of {Versions.Release}, but no longer:\n  {string.Join("\n  ", lost)}\nNew:\n  {string.Join("\n  ", current.Except(released).Take(10))}");
@@ -39,4 +39,18 @@ public sealed class SurfaceTests(Versions versions)
     public async Task Contracts_CompiledWithTheRelease_RunOnTheCurrentLibraries() => Assert.Equal(
         ["2 of 7 Sent tea", "sum 10", "#2 #3", "fault Internal", "fault Unimplemented"],
         (await versions.Current.GetFactsAsync("cluster"))["call"]);
+
+    [Theory]
+    [InlineData("users of I must implement [A]", true)]
+    [InlineData("users of I must implement []", true)]
+    [InlineData("users of I must implement [A, C]", false)]
+    [InlineData("users of J must implement [A]", false)]
+    public void Obligation_MayOnlyShrink(string now, bool holds) => Assert.Equal(holds, AsksLess(now, "users of I must implement [A, B]"));
+
+    /// <summary>A member that gets a default breaks nobody.</summary>
+    private static bool AsksLess(string now, string released) =>
+        released.StartsWith("users of ", StringComparison.Ordinal)
+        && (now.TrimEnd(']').Split(" ["), released.TrimEnd(']').Split(" [")) is ([var type, var members], [var releasedType, var releasedMembers])
+        && type == releasedType
+        && !members.Split(", ", StringSplitOptions.RemoveEmptyEntries).Except(releasedMembers.Split(", ")).Any();
 }

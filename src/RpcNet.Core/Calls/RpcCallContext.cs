@@ -48,7 +48,11 @@ public abstract class RpcCallContext
     /// server's filter can set another user. On a client, the user has no claims and can't be set.
     /// </summary>
     /// <remarks>Each call has its own object, so claims that are added to it don't affect other calls.</remarks>
-    public abstract ClaimsPrincipal User { get; set; }
+    public virtual ClaimsPrincipal User
+    {
+        get => Items.TryGetValue(typeof(ClaimsPrincipal), out var kept) && kept is ClaimsPrincipal user ? user : User = new ClaimsPrincipal(new ClaimsIdentity());
+        set => Items[typeof(ClaimsPrincipal)] = value;
+    }
 
     /// <summary>The services. On a server, they have the scope of the call. On a client, they're those of the channel's options, or null.</summary>
     public abstract IServiceProvider? Services { get; }

@@ -4,7 +4,7 @@ using RpcNet.Compatibility.Tests.Version01.Support;
 
 namespace RpcNet.Compatibility.Tests.Version01;
 
-/// <summary>The compiler finds each public type and member of 0.1 by its name, or the upgrade page says what replaces it.</summary>
+/// <summary>The compiler finds each public type and member of 0.1 by its name and demands no new one, or the upgrade page says what to do.</summary>
 public sealed partial class SurfaceTests
 {
     [Fact]
@@ -27,9 +27,12 @@ public sealed partial class SurfaceTests
             var symbol = model.GetTypeInfo(name).Type?.OriginalDefinition ?? compilation.GetTypeByMetadataName($"{type.Namespace}+{type.Name}");
             if (symbol is { TypeKind: not TypeKind.Error })
             {
-                var lost = Member().Matches(type.Members).Select(static m => m.Groups["name"].Value)
-                    .Where(member => model.LookupSymbols(name.SpanStart, symbol, member, includeReducedExtensionMethods: true).IsEmpty);
-                missing.AddRange(lost.Select(member => $"{type.Name}.{member}"));
+                var members = Member().Matches(type.Members).Select(static m => m.Groups["name"].Value).ToList();
+                var lost = members.Where(member => model.LookupSymbols(name.SpanStart, symbol, member, includeReducedExtensionMethods: true).IsEmpty);
+                var demanded = symbol.GetMembers()
+                    .Where(static m => m is { CanBeReferencedByName: true, DeclaredAccessibility: Accessibility.Public } and ({ IsAbstract: true } or IPropertySymbol { IsRequired: true }))
+                    .Select(static m => m.Name).Except(members);
+                missing.AddRange(lost.Concat(demanded).Select(member => $"{type.Name}.{member}"));
             }
             else
             {
