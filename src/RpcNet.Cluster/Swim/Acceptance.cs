@@ -17,6 +17,9 @@ internal sealed class Acceptance(LocalNode node)
     /// <summary>Whether a member counts for the quorum.</summary>
     public bool IsAccepted(NodeId id) => !_newcomers.TryGetValue(id, out var newcomer) || newcomer.Counts;
 
+    /// <summary>Whether some side may count a member, so that it counts against a side that doesn't reach it.</summary>
+    public bool MayBeAccepted(NodeId id) => !_newcomers.TryGetValue(id, out var newcomer) || newcomer.Counts || newcomer.IsInDoubt;
+
     /// <summary>Notes what a member's new record says about its acceptance.</summary>
     /// <param name="now">The present time.</param>
     /// <param name="record">The record.</param>
@@ -35,7 +38,20 @@ internal sealed class Acceptance(LocalNode node)
         else if (isNewLife)
         {
             // By then a minority that has just been cut off has noticed it, and accepts nobody.
-            _newcomers[record.Id] = new Newcomer(counts) { NextNotice = counts ? now : now + node.Settings.Partition.StableViewTime };
+            _newcomers[record.Id] = new Newcomer(counts)
+            {
+                NextNotice = counts ? now : now + node.Settings.Partition.StableViewTime,
+                IsInDoubt = _newcomers.GetValueOrDefault(record.Id)?.IsInDoubt ?? false,
+            };
+        }
+    }
+
+    /// <summary>A failed member is back. A newcomer waits again: it may have come back only to a minority that has just been cut off.</summary>
+    public void NoteReturn(TimeSpan now, NodeId id)
+    {
+        if (_newcomers.TryGetValue(id, out var newcomer) && !newcomer.Counts)
+        {
+            newcomer.NextNotice = now + node.Settings.Partition.StableViewTime;
         }
     }
 
@@ -47,6 +63,9 @@ internal sealed class Newcomer(bool counts)
 {
     /// <summary>Whether an earlier life of it was accepted, so that it counts already.</summary>
     public bool Counts { get; } = counts;
+
+    /// <summary>Whether a member with the quorum may accept it without the local node's knowledge. <see cref="WatchedNewcomers"/> decides.</summary>
+    public bool IsInDoubt { get; set; }
 
     /// <summary>When it may be told that it's accepted.</summary>
     public TimeSpan NextNotice { get; set; }

@@ -2,26 +2,25 @@ namespace RpcNet.Cluster.Swim;
 
 /// <summary>
 /// Counts whether this side of the cluster reaches a majority. All members count until they leave, are removed or are retired,
-/// crashed ones too. Only accepted members can make a majority: nodes that join a cut-off minority can't.
+/// crashed ones too. A newcomer never counts for a side, and counts against it if another side may have accepted it. So a majority is one
+/// of every set of members that another side may believe in.
 /// </summary>
 /// <remarks>Reads other modules' state for <see cref="Quorum"/>. Has no state and no effects.</remarks>
 internal sealed class Majority(
-    LocalNode node, Acceptance acceptance, WatchedNewcomers watched, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
+    LocalNode node, Acceptance acceptance, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
 {
     public bool IsReached(TimeSpan now)
     {
         var count = Count(now);
+        var all = count.Accepted + CountLostNewcomers(now);
 
         // When all members that count have left, those that are about to count again are all there is.
-        return (count.Accepted == 0 && node.IsAccepted && count.Reached == count.Members)
-            || (IsMajority(count.Reached, count.Members - CountNeverAccepted(now)) && IsMajority(count.AcceptedReached, count.Accepted));
-
-        bool IsMajority(int reached, int all) => 2 * reached == all ? ReachesLowest(now) : 2 * reached > all;
+        return (all == 0 && node.IsAccepted) || (2 * count.AcceptedReached == all ? ReachesLowest(now) : 2 * count.AcceptedReached > all);
     }
 
     /// <summary>The failed members that count.</summary>
     public IEnumerable<MemberEntry> FindMissing() =>
-        node.Members.Dead.Where(e => e is { State: MemberState.Failed, Record: not null } && votes[e.Id].Counts(isReached: false));
+        node.Members.Dead.Where(e => e is { State: MemberState.Failed, Record: not null } && CountsWhenLost(e.Id));
 
     public MemberCount Count(TimeSpan now)
     {
@@ -63,26 +62,32 @@ internal sealed class Majority(
             if (entry?.State != MemberState.Left && !votes[id].Counts(isReached) && node.Settings.Partition.Quorum == QuorumRule.Majority)
             {
                 var isAccepted = entry is null ? node.IsAccepted : acceptance.IsAccepted(id);
-                members--;
                 reached -= isReached ? 1 : 0;
                 accepted -= isAccepted ? 1 : 0;
                 acceptedReached -= isAccepted && isReached ? 1 : 0;
             }
         }
 
-        return node.IsAccepted
-            ? new MemberCount(members, reached, accepted, acceptedReached)
-            : new MemberCount(members, reached, accepted - 1, acceptedReached - 1);
+        return node.IsAccepted ? new MemberCount(reached, accepted, acceptedReached) : new MemberCount(reached, accepted - 1, acceptedReached - 1);
     }
 
-    /// <summary>Counts the lost newcomers that can't help another side to the quorum.</summary>
-    private int CountNeverAccepted(TimeSpan now) => watched.Members.Count == 0 ? 0 : watched.Members.Count(id =>
-        !acceptance.IsAccepted(id)
-        && votes[id].Counts(isReached: false)
-        && node.Members.TryGet(id, out var entry)
-        && (entry.State == MemberState.Failed || (entry.IsLive && IsUnreachable(now, id))));
+    private int CountLostNewcomers(TimeSpan now)
+    {
+        var lost = 0;
+        foreach (var (id, newcomer) in acceptance.Newcomers)
+        {
+            if (!newcomer.Counts && CountsWhenLost(id) && node.Members.TryGet(id, out var entry))
+            {
+                lost += entry.State == MemberState.Failed || (entry.IsLive && (IsCutOff(now) || IsUnreachable(now, id))) ? 1 : 0;
+            }
+        }
 
-    /// <summary>Of two equal halves, the one with the lowest accepted id is the majority.</summary>
+        return lost;
+    }
+
+    private bool CountsWhenLost(NodeId id) => acceptance.MayBeAccepted(id) && votes[id].Counts(isReached: false);
+
+    /// <summary>Of two equal halves, the one with the lowest id that counts is the majority. That may be a lost newcomer's.</summary>
     private bool ReachesLowest(TimeSpan now)
     {
         var isCutOff = IsCutOff(now);
@@ -90,7 +95,7 @@ internal sealed class Majority(
         NodeId? lowest = isReached ? node.Id : null;
         foreach (var entry in node.Members.Dead)
         {
-            if (entry.State == MemberState.Failed && !(entry.Id >= lowest) && acceptance.IsAccepted(entry.Id) && votes[entry.Id].Counts(isReached: false))
+            if (entry.State == MemberState.Failed && !(entry.Id >= lowest) && CountsWhenLost(entry.Id))
             {
                 (lowest, isReached) = (entry.Id, false);
             }
@@ -99,7 +104,7 @@ internal sealed class Majority(
         foreach (var record in node.Members.LiveRecords())
         {
             var answers = !isCutOff && !IsUnreachable(now, record.Id);
-            if (!(record.Id >= lowest) && acceptance.IsAccepted(record.Id) && votes[record.Id].Counts(answers))
+            if (!(record.Id >= lowest) && (answers ? acceptance.IsAccepted(record.Id) && votes[record.Id].Counts(isReached: true) : CountsWhenLost(record.Id)))
             {
                 (lowest, isReached) = (record.Id, answers);
             }
@@ -119,6 +124,6 @@ internal sealed class Majority(
 }
 
 /// <summary>
-/// How many members there are and how many of them are reached, the local node included; and the same of those that are accepted.
+/// How many members are reached, the local node included; how many are accepted, and how many of those are reached.
 /// </summary>
-internal readonly record struct MemberCount(int Members, int Reached, int Accepted, int AcceptedReached);
+internal readonly record struct MemberCount(int Reached, int Accepted, int AcceptedReached);

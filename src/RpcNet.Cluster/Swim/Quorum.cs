@@ -104,6 +104,11 @@ internal sealed class Quorum(
             return;
         }
 
+        if (rule == QuorumRule.Majority)
+        {
+            watched.NoteMajority();
+        }
+
         // A node that has just learned who counts, or that begins the cluster, need not wait.
         var isNew = !_hadQuorum && rule != QuorumRule.Static;
         _hadQuorum = true;

@@ -7,7 +7,15 @@ namespace RpcNet.Cluster.Swim;
 /// </summary>
 /// <remarks>Called by <see cref="Joining"/> and <see cref="PushPull"/>. Has no state of its own.</remarks>
 internal sealed class ReceivedRows(
-    LocalNode node, ReceivedUpdates updates, MemberStates states, Acceptance acceptance, Votes votes, Refutation refutation, Probing probing, Verdicts verdicts)
+    LocalNode node,
+    ReceivedUpdates updates,
+    MemberStates states,
+    Acceptance acceptance,
+    WatchedNewcomers watched,
+    Votes votes,
+    Refutation refutation,
+    Probing probing,
+    Verdicts verdicts)
 {
     public void Apply(TimeSpan now, SwimMessage message)
     {
@@ -55,8 +63,9 @@ internal sealed class ReceivedRows(
                 case MemberState.Failed when entry is { IsLive: true }:
                     VerifyFailedMember(now, entry, row);
                     break;
-                case MemberState.Failed when row.Record is { } record && ((record.Flags & (RecordFlags.Accepted | RecordFlags.Counted)) != 0 || row.Vote != default):
+                case MemberState.Failed when row.Record is not null:
                     AddFailedMember(now, entry, row);
+                    watched.NoteDoubt(row.Subject.Id);
                     break;
             }
         }

@@ -210,6 +210,7 @@ internal sealed class ReceivedUpdates(
             if (entry.State == MemberState.Left || MayReturn(now, entry, record, source))
             {
                 var wasAlone = node.Members.Live.Count == 0;
+                acceptance.NoteReturn(now, entry.Id);
                 SetAlive(now, entry, record);
                 ReportJoined(now, entry, update);
                 if (wasAlone)

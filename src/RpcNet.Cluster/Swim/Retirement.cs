@@ -7,7 +7,8 @@ namespace RpcNet.Cluster.Swim;
 /// when the quorum has outlasted the first for so long that a majority knows of it. Any other majority then includes a member that knows.
 /// </summary>
 /// <remarks>The <see cref="SwimMachine"/> calls it once a second. Changes <see cref="Votes"/>; see docs/internals/quorum.md.</remarks>
-internal sealed class Retirement(LocalNode node, Votes votes, Acceptance acceptance, Majority majority, Quorum quorum, Interruptions interruptions)
+internal sealed class Retirement(
+    LocalNode node, Votes votes, Acceptance acceptance, WatchedNewcomers watched, Majority majority, Quorum quorum, Interruptions interruptions)
 {
     /// <summary>How long a member that hasn't been replaced is expected back.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(2);
@@ -54,6 +55,9 @@ internal sealed class Retirement(LocalNode node, Votes votes, Acceptance accepta
         var lost = node.Members.Dead.Where(e => e.State == MemberState.Failed && votes[e.Id].State == VoteState.Active).OrderBy(static e => e.Id).ToList();
         var missing = lost.Count(e => acceptance.IsAccepted(e.Id));
         _size = missing == 0 ? voters : Math.Min(_size, voters);
+
+        // No majority has seen these newcomers. A vote would make them known, and count against everybody until the second step.
+        lost.RemoveAll(e => !acceptance.MayBeAccepted(e.Id) && !watched.Contains(e.Id));
 
         // Members of earlier releases would go on counting in their own way.
         lost.RemoveAll(static e => e.Record is not { KnowsVotes: true });

@@ -24,9 +24,9 @@ internal sealed class SwimModules
         States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
-        var majority = new Majority(node, acceptance, watched, Votes, Suspicions, Reachability, Interruptions);
+        var majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
         Quorum = new Quorum(node, majority, Reachability, acceptance, watched, Heartbeats, rows, States, Dissemination);
-        Retirement = new Retirement(node, Votes, acceptance, majority, Quorum, Interruptions);
+        Retirement = new Retirement(node, Votes, acceptance, watched, majority, Quorum, Interruptions);
         VoteExchange = new VoteExchange(node, Votes, rows, Reachability);
         var standing = new Standing(node);
         Conflict = new IdConflict(node, Dissemination, standing, Requests, Quorum);
@@ -36,7 +36,7 @@ internal sealed class SwimModules
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
             node, States, Suspicions, Dissemination, acceptance, watched, Probations, refutation, Inquiries, verdicts, Requests, Claims);
-        var received = new ReceivedRows(node, Updates, States, acceptance, Votes, refutation, Probing, verdicts);
+        var received = new ReceivedRows(node, Updates, States, acceptance, watched, Votes, refutation, Probing, verdicts);
         PushPull = new PushPull(node, Dissemination, Probing, rows, received, Quorum, VoteExchange);
         Reconnection = new Reconnection(node, PushPull, Votes, Quorum, Partitions);
         Joining = new Joining(node, rows, Updates, received, Quorum);

@@ -121,5 +121,5 @@ internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptanc
     private bool IsShared(MemberEntry entry) =>
         entry is { State: MemberState.Failed, Record: { } record }
         && record.Generation == entry.Generation
-        && (acceptance.IsAccepted(entry.Id) || votes[entry.Id] != default);
+        && (acceptance.MayBeAccepted(entry.Id) || votes[entry.Id] != default);
 }
