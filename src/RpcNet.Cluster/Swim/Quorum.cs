@@ -36,6 +36,7 @@ internal sealed class Quorum(
     private bool _isInformed;
     private bool _isFirst;
     private bool _hadQuorum;
+    private bool _wasEverHeld;
     private TimeSpan _started;
     private TimeSpan _majoritySince = TimeSpan.MaxValue;
     private TimeSpan _membersChanged;
@@ -133,7 +134,8 @@ internal sealed class Quorum(
     {
         if (message.Text is Accepted or NoQuorum)
         {
-            _hadQuorum = message.Text == NoQuorum || (_isInformed && _hadQuorum);
+            // A member that has lost the quorum waits, also if the sender has it: it takes time to learn of the newcomers that it has missed.
+            _hadQuorum = message.Text == NoQuorum || _wasEverHeld || (_isInformed && _hadQuorum);
             _isInformed = true;
             Check(now);
         }
@@ -188,6 +190,7 @@ internal sealed class Quorum(
         }
 
         node.HasQuorum = isHeld;
+        _wasEverHeld |= isHeld;
         node.Effects.Notify(new SwimEvent(SwimEventKind.QuorumChanged)
         {
             Favourable = isHeld,
