@@ -81,3 +81,11 @@ until tail -n +$((lines + 1)) "$work/client.log" | grep -q "says worker-1"; do
   sleep 0.1
 done
 echo "rpcnet-cluster: $(grep -c 'says worker' "$work/client.log") calls answered, one worker killed"
+
+# The templates of 0.1 build with these packages too. RpcNet.Compatibility.Tests runs them.
+git archive 55d545a8ece0b9b153083600f0552fc2e2335e29 templates/content | tar -xf - -C "$work"
+for project in "$work"/templates/content/*/*.csproj; do
+  sed -i "s/RPCNET_VERSION/$version/" "$project"
+  dotnet build "$project" --nologo -v:quiet >"$work/build.log" 2>&1 || fail "$(basename "$project") of 0.1 does not build" "$work/build.log"
+done
+echo "templates of 0.1: built"
