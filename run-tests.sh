@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Builds everything and runs every test. The last line is "N passed, N failed", with ", N skipped" where tests were.
-# Each job is a process group of its own, so that Ctrl+C can end it with all processes that it has started.
-set -uo pipefail -m
+set -uo pipefail
 cd "$(dirname "$0")"
 
 usage() {
@@ -12,6 +11,9 @@ usage: ./run-tests.sh [--all] [--no-setup] [--no-build] [PROJECT ...]
   --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, a browser, and ShellCheck
   --no-build   run what was built last
   PROJECT      only test projects whose name contains this text, such as "Cluster"; "lint" is the check of new files
+
+At a terminal, it asks before it installs a system package; RPCNET_INSTALL=yes answers in advance. Without root or passwordless sudo, it
+installs nothing. Tests that lack something are skipped, and the end of the output says why.
 EOF
 }
 
@@ -42,14 +44,25 @@ wanted() {
   return 1
 }
 
+# Runs eng/$1-prerequisites.sh. If that fails, its last message says why $2 are skipped.
+omissions=()
+prepare() {
+  local log=$logs/$1-prerequisites.log
+  "./eng/$1-prerequisites.sh" 2>&1 | tee "$log" ||
+    omissions+=("run-tests: skipped $2: $(sed -n "s/^$1-prerequisites: //p" "$log" | tail -n 1)")
+}
+
 if ((setup)); then
-  # Without a native library the tests of that engine are skipped, visibly.
-  ./eng/native-prerequisites.sh || echo "run-tests: going on without a native QUIC library; the tests that need one are skipped."
-  ./eng/interop-prerequisites.sh || echo "run-tests: going on without the QUIC stacks named; the tests that need them are skipped."
-  ./eng/browser-prerequisites.sh || echo "run-tests: going on without a browser; the tests of the dashboard's page are skipped."
-  ./eng/hosts-prerequisites.sh || echo "run-tests: going on without hosts of their own; the tests that need them are skipped."
-  ./eng/lint-prerequisites.sh || echo "run-tests: going on without ShellCheck; new shell scripts aren't checked."
+  prepare native "the tests that need a QUIC library"
+  prepare browser "the tests of web pages"
+  prepare hosts "the tests on real hosts"
+  prepare lint "the check of new shell scripts"
+  prepare interop "tests with other QUIC stacks"
 fi
+
+# From here on, each job is a process group of its own, so that Ctrl+C can end it with all processes that it has started. The questions
+# above need the terminal, which such a group may not read.
+set -m
 
 if ((build)); then
   echo "run-tests: building (log: $logs/build.log)"
@@ -168,6 +181,7 @@ if ((passed + failed == 0)); then
   failed=1
 fi
 
+((${#omissions[@]} == 0)) || printf '%s\n' "${omissions[@]}"
 line="$passed passed, $failed failed"
 ((skipped)) && line+=", $skipped skipped"
 echo "$line"

@@ -3,22 +3,15 @@
 # run again and again.
 set -uo pipefail
 
+# shellcheck source=eng/install-packages.sh
+source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
+
 say() { printf 'browser-prerequisites: %s\n' "$*"; }
 
-command -v chromium >/dev/null && { say "chromium is installed; nothing to do."; exit 0; }
-if ! command -v apt-get >/dev/null; then
-  say "install chromium, or name a browser that's installed in RPCNET_BROWSER."
-  exit 1
-fi
-if [[ $(id -u) -ne 0 ]]; then
-  say "chromium is missing. Run this script as root."
-  exit 1
-fi
+# The places where the tests look.
+for browser in "${RPCNET_BROWSER-}" /usr/bin/chromium /usr/bin/google-chrome; do
+  [[ -f $browser ]] && { say "$browser is installed; nothing to do."; exit 0; }
+done
 
-packages=(chromium fonts-dejavu-core fonts-inter)
-say "installing ${packages[*]}"
-install() { DEBIAN_FRONTEND=noninteractive apt-get -q -o Dpkg::Use-Pty=0 install -y --no-install-recommends "${packages[@]}"; }
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-install >"$log" 2>&1 || { apt-get -q update && install; } >"$log" 2>&1 || { tail -n 5 "$log"; say "apt could not install them; is the machine offline?"; exit 1; }
+install_packages "The tests of web pages need a browser; RPCNET_BROWSER can name one." chromium fonts-dejavu-core fonts-inter || exit 1
 say "ready."

@@ -29,12 +29,9 @@ done
 
 say() { printf 'fuzz: %s\n' "$*"; }
 
-if ! command -v afl-fuzz >/dev/null; then
-  [[ $(id -u) -eq 0 ]] && command -v apt-get >/dev/null || { say "install AFL++ (Debian's package afl++)."; exit 1; }
-  say "installing afl++"
-  install() { DEBIAN_FRONTEND=noninteractive apt-get -q -o Dpkg::Use-Pty=0 install -y --no-install-recommends afl++; }
-  { install || { apt-get -q update && install; }; } >/dev/null 2>&1 || { say "apt could not install afl++; is the machine offline?"; exit 1; }
-fi
+# shellcheck source=eng/install-packages.sh
+source eng/install-packages.sh
+command -v afl-fuzz >/dev/null || install_packages "Fuzzing needs AFL++." afl++ || exit 1
 
 folder=$PWD/artifacts/fuzz
 app=$folder/app

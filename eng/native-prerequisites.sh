@@ -6,6 +6,8 @@ set -euo pipefail
 
 # shellcheck source=eng/apt-sources.sh
 source "$(dirname "${BASH_SOURCE[0]}")/apt-sources.sh"
+# shellcheck source=eng/install-packages.sh
+source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
 
 # The first Debian build of libngtcp2-16 that has the fix for CVE-2026-40170; upstream fixed it in 1.22.1. The tilde lets
 # a backport of that build count. Patched and unpatched builds report the same library version, so only dpkg can tell.
@@ -54,21 +56,11 @@ has_msquic() {
   return 1
 }
 
-as_root() {
-  if [[ $(id -u) -eq 0 ]]; then
-    "$@"
-  elif command -v sudo >/dev/null; then
-    sudo "$@"
-  else
-    fail "root is needed to install packages, and sudo is missing." "Run this script as root once: $0"
-  fi
-}
-
-apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -o Dpkg::Use-Pty=0 "$@"; }
-
 # Debian 12 has an older ABI in main. The crypto library comes from its backports; the core library from the next release,
 # since the backports' build lacks the fix. That core needs nothing newer than Debian 12's libc.
 install_debian_12() {
+  confirm_install "$core (from trixie) and $crypto (from bookworm-backports)" \
+    "QUIC needs a library that Debian 12 lacks. It comes from another Debian release, Debian 13 (trixie), so apt won't update it." || exit 1
   local suites=(trixie bookworm-backports)
   # Only a machine stripped of GnuTLS needs its own release's packages as well.
   [[ -n $(installed_version libgnutls30) ]] || suites+=(bookworm)
@@ -85,6 +77,7 @@ install_debian_12() {
 }
 
 install_from_distribution() {
+  confirm_install "$core and $crypto" "QUIC needs a native library." || exit 1
   say "installing $core and $crypto"
   apt_get install -y --no-install-recommends "$core" "$crypto" ||
     { apt_get update && apt_get install -y --no-install-recommends "$core" "$crypto"; }
@@ -102,7 +95,7 @@ check_apt_system() {
       say "$core $version and $crypto are installed; nothing to do."
       exit 0
     fi
-    say "$core $version is vulnerable (CVE-2026-40170); upgrading."
+    say "$core $version is vulnerable (CVE-2026-40170) and needs an upgrade."
   elif has_msquic; then
     say "libmsquic is installed; nothing to do."
     exit 0
