@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace RpcNet.Architecture.Tests.Scripts;
+
+/// <summary>A copy of the scripts on a machine without QUIC library and ShellCheck. Its apt-get and sudo only record their arguments.</summary>
+internal sealed class FakeMachine : IDisposable
+{
+    public const string Prompt = "[y/N] ";
+
+    private static readonly string[] s_programs =
+    [
+        "awk", "basename", "bash", "cat", "chmod", "cut", "dirname", "env", "grep", "head", "mkdir", "mktemp", "nice", "rm", "script", "sed", "setsid",
+        "sort", "tail", "tee", "timeout", "uname",
+    ];
+
+    private readonly DirectoryInfo _root;
+
+    public FakeMachine(bool isRoot = true, bool hasPasswordlessSudo = false)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && s_programs.All(static p => Find(p) is not null), "The test needs Linux with util-linux's script and setsid.");
+        _root = Directory.CreateTempSubdirectory("rpcnet-scripts-");
+        var bin = _root.CreateSubdirectory("bin").FullName;
+        foreach (var program in s_programs)
+        {
+            File.CreateSymbolicLink(Path.Combine(bin, program), Find(program)!);
+        }
+
+        _root.CreateSubdirectory("eng");
+        _root.CreateSubdirectory("tests/RpcNet.Fake.Tests");
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "eng"), "*.sh").Append(Path.Combine(Repository.Root, "run-tests.sh")))
+        {
+            File.Copy(file, Path.Combine(_root.FullName, Path.GetRelativePath(Repository.Root, file)));
+        }
+
+        // It downloads into the checkout, which doesn't change the system.
+        Write("eng/interop-prerequisites.sh", "true");
+        Write("bin/apt-get", """echo "$*" >>"$HOME/apt-get.log" """);
+        Write("bin/id", isRoot ? "echo 0" : "echo 1000");
+        Write("bin/sudo", $"""[[ $1 == -n ]] || echo "Password:"; shift; {(hasPasswordlessSudo ? "\"$@\"" : "false")}""");
+        Write("bin/dpkg-query", "false");
+        Write("bin/ldconfig", "true");
+        Write("bin/dotnet", "echo 'Total: 1, Errors: 0, Failed: 0, Skipped: 0, Not Run: 0, Time: 0s'");
+    }
+
+    /// <summary>The arguments of each call of apt-get.</summary>
+    public string[] AptCalls => File.Exists(AptLog) ? File.ReadAllLines(AptLog) : [];
+
+    private string AptLog => Path.Combine(_root.FullName, "apt-get.log");
+
+    /// <summary>Runs a command at a pseudo-terminal, and types the answer at each prompt.</summary>
+    public Task<(int Code, string Output)> RunAtTerminalAsync(string command, string answer) => RunAsync("script", ["-qec", command, "/dev/null"], answer);
+
+    /// <summary>Runs a command in a session of its own, which has no terminal even if the tests have one.</summary>
+    public Task<(int Code, string Output)> RunWithoutTerminalAsync(string command) => RunAsync("setsid", ["--wait", "bash", "-c", $"{command} 2>&1"], "");
+
+    public void Dispose() => _root.Delete(recursive: true);
+
+    private static string? Find(string program) =>
+        Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+
+    private async Task<(int Code, string Output)> RunAsync(string program, string[] arguments, string answer)
+    {
+        var start = new ProcessStartInfo(Find(program)!, arguments) { WorkingDirectory = _root.FullName, RedirectStandardInput = true, RedirectStandardOutput = true };
+        start.Environment.Clear();
+        start.Environment["HOME"] = start.Environment["TMPDIR"] = _root.FullName;
+        start.Environment["PATH"] = Path.Combine(_root.FullName, "bin");
+        start.Environment["SHELL"] = Find("bash");
+        using var process = Process.Start(start)!;
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await using var killing = limit.Token.Register(() => process.Kill(entireProcessTree: true));
+        var output = new StringBuilder();
+        var buffer = new char[4096];
+        while (await process.StandardOutput.ReadAsync(buffer) is > 0 and var count)
+        {
+            if (output.Append(buffer, 0, count).ToString().EndsWith(Prompt, StringComparison.Ordinal))
+            {
+                await process.StandardInput.WriteLineAsync(answer);
+            }
+        }
+
+        await process.WaitForExitAsync();
+        Assert.False(limit.IsCancellationRequested, $"The command didn't end:\n{output}");
+        return (process.ExitCode, output.ToString().ReplaceLineEndings("\n"));
+    }
+
+    private void Write(string name, string body)
+    {
+        var path = Path.Combine(_root.FullName, name);
+        File.WriteAllText(path, $"#!/usr/bin/env bash\n{body}\n");
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+    }
+}
