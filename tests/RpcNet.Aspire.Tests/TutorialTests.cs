@@ -34,8 +34,12 @@ public sealed class TutorialTests
     [Fact]
     public async Task Run_BesideAnotherWithMoreReplicas_HasItsOwnCluster()
     {
-        await using var first = await RunningApp.StartTutorialAsync();
-        await using var second = await RunningApp.StartTutorialAsync(static b => b.CreateResourceBuilder<ProjectResource>("worker-b").WithReplicas(3));
+        await using var first = await RunningApp.StartTutorialAsync(LeaveClientStopped);
+        await using var second = await RunningApp.StartTutorialAsync(static b =>
+        {
+            LeaveClientStopped(b);
+            b.CreateResourceBuilder<ProjectResource>("worker-b").WithReplicas(3);
+        });
         Assert.Equal("3 members", await ReadHealthAsync(first));
         Assert.Equal("5 members", await ReadHealthAsync(second));
 
@@ -43,6 +47,9 @@ public sealed class TutorialTests
         var replica = (await second.WaitUntilHealthyAsync("worker-b")).ResourceId;
         Assert.StartsWith($"{replica} gets no new calls", await second.RunAsync(replica, "drain"));
     }
+
+    /// <summary>The client isn't a member, and starting a project takes seconds.</summary>
+    private static void LeaveClientStopped(IDistributedApplicationBuilder builder) => builder.CreateResourceBuilder<ProjectResource>("client").WithExplicitStart();
 
     private static async Task<string?> ReadHealthAsync(RunningApp app) =>
         Assert.Single((await app.WaitUntilHealthyAsync("tutorial")).Snapshot.HealthReports).Description;
