@@ -18,9 +18,9 @@ public static class Matrix
         }.Where(static e => e.Obstacle is null).Select(static e => e.Name),
     ];
 
-    /// <summary>Pairwise: each case meets every target and every engine, and the cases differ in which target meets which engine.</summary>
+    /// <summary>Each case meets every engine once, each time with another target. The cases differ in which target meets which engine.</summary>
     internal static bool IsInFastTier(string test, string engine, TargetKind target) =>
-        Engines[(test[test.IndexOf('.', test.IndexOf('+'))..].Sum(static c => c) + (int)target) % Engines.Length] == engine;
+        Engines.ElementAtOrDefault((test[test.IndexOf('.', test.IndexOf('+'))..].Sum(static c => c) + (int)target) % Enum.GetValues<TargetKind>().Length) == engine;
 
     public sealed class InMemoryByAddress() : InMemoryCalls(TargetKind.Address);
 

@@ -6,7 +6,7 @@ public sealed class SeededApplicationTests
 {
     /// <summary>One seed, such as "17", whose story then includes the hosts' logs, or a range such as "100-199".</summary>
     private static readonly int[] Range = Array.ConvertAll(
-        (Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? "1-2000" : "1-24")).Split('-'), int.Parse);
+        (Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? "1-2000" : "1-8")).Split('-'), int.Parse);
 
     public static TheoryData<int> Seeds => new(Enumerable.Range(Range[0], Range[^1] - Range[0] + 1));
 

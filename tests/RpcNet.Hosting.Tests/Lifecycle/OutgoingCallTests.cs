@@ -16,6 +16,7 @@ public sealed class OutgoingCallTests
     [MemberData(nameof(Hosts))]
     public async Task Call_InEveryPhase_IsAnswered(TargetKind kind, bool isServiceFirst, bool isConcurrent, string callee)
     {
+        FastTier.SelectOneStart((int)kind + (callee == "app" ? 0 : 2), isServiceFirst, isConcurrent);
         await using var app = new Application(kind) { IsServiceFirst = isServiceFirst, IsConcurrent = isConcurrent };
 
         // The host's own port closes in the last phase of the stop.

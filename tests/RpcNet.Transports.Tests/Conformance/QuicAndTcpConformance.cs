@@ -11,5 +11,16 @@ public sealed class QuicAndTcpConformance : TransportConformance
 
     protected override string? WhyNoValidatorHangs => "the client then connects by TCP, for which the validator is asked again";
 
+    public override ValueTask InitializeAsync()
+    {
+        var test = TestContext.Current.TestMethod!.MethodName;
+        Assert.SkipWhen(
+            Environment.GetEnvironmentVariable("RPCNET_TESTS") != "all"
+                && (test.StartsWith("Load_", StringComparison.Ordinal) || test.StartsWith("Calls_", StringComparison.Ordinal))
+                && test != nameof(Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn),
+            "set RPCNET_TESTS=all: the fast tier puts this load on each of the two engines alone");
+        return base.InitializeAsync();
+    }
+
     protected override ITransport CreateTransport() => new QuicAndTcpTransport(new Ngtcp2Transport(), new TcpTransport());
 }

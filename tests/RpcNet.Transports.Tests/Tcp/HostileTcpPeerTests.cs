@@ -101,7 +101,8 @@ public sealed class HostileTcpPeerTests : IAsyncLifetime
     {
         var random = new Random(3);
         var ends = new Dictionary<TransportError, int>();
-        for (var i = 0; i < 200; i++)
+        var rounds = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? 200 : 50;
+        for (var i = 0; i < rounds; i++)
         {
             var (peer, accepted) = await ConnectRawAsync();
             await using (accepted)
