@@ -32,10 +32,19 @@ done
 
 configuration=Release
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-# The compiler and the fast tier's processes end before profile-guided compilation pays off.
-[[ ${RPCNET_TESTS-} == all ]] || export DOTNET_TieredPGO=0
+# The compiler and the fast tier's processes end before profile-guided compilation pays off. Neither does optimizing a method after only
+# 30 calls (the value is hexadecimal). The JIT compiler also saves time if it needn't map each page of code twice.
+[[ ${RPCNET_TESTS-} == all ]] || export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0
 logs=artifacts/test-logs
 mkdir -p "$logs"
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+
+phases='' phase_began=0
+end_phase() {
+  phases+="$1 $((SECONDS - phase_began)) s, "
+  phase_began=$SECONDS
+}
 
 wanted() {
   ((${#projects[@]})) || return 0
@@ -45,11 +54,10 @@ wanted() {
 }
 
 # Runs eng/$1-prerequisites.sh. If that fails, its last message says why $2 are skipped.
-omissions=()
 prepare() {
   local log=$logs/$1-prerequisites.log
   "./eng/$1-prerequisites.sh" 2>&1 | tee "$log" ||
-    omissions+=("run-tests: skipped $2: $(sed -n "s/^$1-prerequisites: //p" "$log" | tail -n 1)")
+    echo "run-tests: skipped $2: $(sed -n "s/^$1-prerequisites: //p" "$log" | tail -n 1)" >>"$scratch/omissions"
 }
 
 if ((setup)); then
@@ -57,27 +65,45 @@ if ((setup)); then
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
   prepare lint "the check of new shell scripts"
-  prepare interop "tests with other QUIC stacks"
+  end_phase setup
 fi
 
 # From here on, each job is a process group of its own, so that Ctrl+C can end it with all processes that it has started. The questions
 # above need the terminal, which such a group may not read.
 set -m
 
-if ((build)); then
-  echo "run-tests: building (log: $logs/build.log)"
+# The script waits for jobs, so this runs at once.
+stop() {
+  trap - INT TERM
+  echo "run-tests: interrupted"
+  for job in $(jobs -p); do kill -- "-$job" 2>/dev/null; done
+  exit 130
+}
+trap stop INT TERM
+
+compile() {
   # One compiler process for all projects halves the build; it is ended below.
-  dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true >"$logs/build.log" 2>&1
-  built=$?
-  if ((built == 0)) && [[ ${RPCNET_TESTS-} == all ]]; then
+  dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
+  if [[ ${RPCNET_TESTS-} == all ]]; then
     # The benchmarks use internal types, so a change can break them without breaking a test.
-    dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true >>"$logs/build.log" 2>&1
-    built=$?
+    dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
   fi
   # The release that the compatibility tests compare with, while the compiler is warm. If it fails, they say why.
-  ((built)) || ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh 0.2 RpcNet.Compatibility.App $configuration >/dev/null 2>&1
+  ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh 0.2 RpcNet.Compatibility.App $configuration >/dev/null 2>&1 || true
+}
+
+# It asks nothing, and waits for downloads.
+{ ((!setup)) || prepare interop "tests with other QUIC stacks"; } </dev/null &
+fetching=$!
+
+if ((build)); then
+  echo "run-tests: building (log: $logs/build.log)"
+  compile </dev/null >"$logs/build.log" 2>&1 &
+  wait $!
+  built=$?
   dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1
   if ((built)); then
+    wait $fetching
     grep -E 'error|warn' "$logs/build.log" | sort -u | head -40
     echo "run-tests: the build failed"
     echo "0 passed, 1 failed"
@@ -88,11 +114,25 @@ if ((build)); then
   advisories=$(grep -oE 'NU190[1-4]: .*' "$logs/build.log" | sed 's/ \[.*//' | sort -u)
   [[ -z $advisories ]] || printf 'run-tests: packages with known vulnerabilities:\n%s\n' "$advisories"
 fi
+wait $fetching
+end_phase build
 
+# Runs a project, or its part, at the niceness $2.
 run() {
-  timeout --foreground --kill-after=20 $limit nice -n "${2:-0}" dotnet "tests/$1/bin/$configuration/net10.0/$1.dll" -noColor >"$logs/$1.log" 2>&1
+  local project=${1%.Simulation} filter=()
+  # Their tests count what optimized code allocates.
+  case $1 in *.Cluster.Tests | *.Core.Tests | *.Serialization.Tests) local -x DOTNET_TC_CallCountThreshold=1E ;; esac
+  case $1 in
+    RpcNet.Cluster.Tests) filter=(-namespace- "$1.Simulation") ;;
+    *.Simulation) filter=(-namespace "$1") ;;
+  esac
+  timeout --foreground --kill-after=20 $limit nice -n "${2:-0}" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor \
+    -result-xml "$logs/$1.xml" ${filter[@]+"${filter[@]}"} </dev/null >"$logs/$1.log" 2>&1
   echo $? >"$logs/$1.code"
 }
+
+# Lets lanes share a list: it succeeds once for each name.
+take() { mkdir "$scratch/$1" 2>/dev/null; }
 
 # Runs a project and reports it. One that was ended at its limit may leave processes behind.
 finish() {
@@ -102,15 +142,6 @@ finish() {
   [[ $(<"$logs/$1.code") == 0 ]] || kill -- "-$job" 2>/dev/null
   report "$1"
 }
-
-# The script waits for jobs, so this runs at once.
-stop() {
-  trap - INT TERM
-  echo "run-tests: interrupted"
-  for job in $(jobs -p); do kill -- "-$job" 2>/dev/null; done
-  exit 130
-}
-trap stop INT TERM
 
 passed=0 failed=0 skipped=0
 report() {
@@ -143,34 +174,53 @@ report() {
        END { for (line in count) printf "  skipped %4d  %s\n", count[line], line }' "$log" | sort | cut -c1-170 | head -n 12
 }
 
-# Some projects mostly wait, for other programs and for timeouts: they run beside the others. Those that start a cluster of processes run last, one at a
-# time. Projects that only compute, and the linter, use the time that those leave, at the lowest priority.
-waiting=() others=() alone=() computing=()
+# At most two projects run at normal priority, because more would take the time that their timeouts count on. The rest of the cores' time
+# goes to jobs at the lowest priority.
+#   others     run first, in two lanes
+#   clusters   start many processes; they run next, one at a time
+#   serial     run one test at a time and often wait, so they can run beside the clusters
+#   computing  have only generous time limits; they run beside the clusters, at the lowest priority
+#   untimed    have none, so they can wait for idle time from the start; so can the linter
+others=() clusters=() serial=() computing=() untimed=()
 for folder in tests/*.Tests; do
   name=$(basename "$folder")
   wanted "$name" || continue
   case $name in
-    *.Aspire.* | *.Interop.* | *.Transports.*) waiting+=("$name") ;;
-    *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) alone+=("$name") ;;
+    *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$name") ;;
+    # The slow tier's chaos tests get the machine to themselves.
+    *.Interop.* | *.Samples.* | *.Transports.*) if [[ ${RPCNET_TESTS-} == all ]]; then others+=("$name"); else serial+=("$name"); fi ;;
     *.Architecture.* | *.Generators.* | *.Serialization.* | *.Testing.*) computing+=("$name") ;;
+    RpcNet.Cluster.Tests) others+=("$name") untimed+=("$name.Simulation") ;;
     *) others+=("$name") ;;
   esac
 done
 
-for name in ${waiting[*]-}; do run "$name"; done &
-lane=$!
-for name in ${others[*]-}; do finish "$name"; done
-wait $lane
-for name in ${waiting[*]-}; do report "$name"; done
 {
-  for name in ${computing[*]-}; do run "$name" 19; done
   ! wanted lint || nice -n 19 ./eng/lint.sh </dev/null >"$logs/lint.log" 2>&1
+  linted=$?
+  for name in ${untimed[*]-}; do run "$name" 19; done
+  exit $linted
 } &
+idle_lane=$!
+
+for name in ${others[*]-}; do take "$name" && run "$name" && echo "$name" >>"$scratch/unreported"; done &
 lane=$!
-for name in ${alone[*]-}; do finish "$name"; done
+for name in ${others[*]-}; do take "$name" && finish "$name"; done
 wait $lane
+for name in $(cat "$scratch/unreported" 2>/dev/null); do report "$name"; done
+end_phase "tests in two lanes"
+
+for name in ${serial[*]-}; do run "$name"; done &
+for name in ${computing[*]-}; do take "$name" && run "$name" 19; done &
+for name in ${clusters[*]-}; do finish "$name"; done
+end_phase "tests of clusters"
+
+for name in ${computing[*]-}; do take "$name" && run "$name" 19; done &
+wait $idle_lane
 linted=$?
-for name in ${computing[*]-}; do report "$name"; done
+wait
+for name in ${serial[*]-} ${computing[*]-} ${untimed[*]-}; do report "$name"; done
+end_phase "other tests and lint"
 if wanted lint; then
   if ((linted == 0)); then passed=$((passed + 1)); else failed=$((failed + 1)); fi
   tail -n 60 "$logs/lint.log"
@@ -181,7 +231,8 @@ if ((passed + failed == 0)); then
   failed=1
 fi
 
-((${#omissions[@]} == 0)) || printf '%s\n' "${omissions[@]}"
+echo "run-tests: ${phases}total $SECONDS s"
+[[ ! -f $scratch/omissions ]] || cat "$scratch/omissions"
 line="$passed passed, $failed failed"
 ((skipped)) && line+=", $skipped skipped"
 echo "$line"

@@ -50,7 +50,8 @@ fetch_go() {
 # Compiles the peers, so that the first test does not wait for the compilation of quic-go.
 build_go() {
   say "building the peers over quic-go"
-  ./interop/go/build.sh "$target/bin"
+  # The compiler's processes are small, so they need not collect garbage as often.
+  GOGC=400 ./interop/go/build.sh "$target/bin"
 }
 
 fetch_quiche() {
