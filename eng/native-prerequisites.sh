@@ -73,7 +73,8 @@ install_debian_12() {
   say "reading the package lists of ${suites[*]} into a temporary folder"
   apt_get "${private_apt_options[@]}" update || fail "apt could not read the package lists; is the machine offline?"
   say "installing $core from trixie and $crypto from bookworm-backports"
-  apt_get "${private_apt_options[@]}" install -y --no-install-recommends "$core/trixie" "$crypto/bookworm-backports"
+  apt_get "${private_apt_options[@]}" install -y --no-install-recommends "$core/trixie" "$crypto/bookworm-backports" ||
+    fail "apt could not install $core and $crypto."
 }
 
 install_from_distribution() {
