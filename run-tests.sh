@@ -76,6 +76,8 @@ set -m
 stop() {
   trap - INT TERM
   echo "run-tests: interrupted"
+  # The shell would print the commands of each job that ends.
+  exec 2>/dev/null
   for job in $(jobs -p); do kill -- "-$job" 2>/dev/null; done
   exit 130
 }
@@ -126,7 +128,9 @@ run() {
     RpcNet.Cluster.Tests) filter=(-namespace- "$1.Simulation") ;;
     *.Simulation) filter=(-namespace "$1") ;;
   esac
-  timeout --foreground --kill-after=20 $limit nice -n "${2:-0}" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor \
+  # A job at the lowest priority may spend much of its time waiting for a core.
+  local seconds=$((${2:-0} ? 2 * limit : limit))
+  timeout --foreground --kill-after=20 $seconds nice -n "${2:-0}" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor \
     -result-xml "$logs/$1.xml" ${filter[@]+"${filter[@]}"} </dev/null >"$logs/$1.log" 2>&1
   echo $? >"$logs/$1.code"
 }
