@@ -34,6 +34,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Run_BesideAnotherWithMoreReplicas_HasItsOwnCluster()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it starts two app hosts");
         await using var first = await RunningApp.StartTutorialAsync(LeaveClientStopped);
         await using var second = await RunningApp.StartTutorialAsync(static b =>
         {

@@ -108,6 +108,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Director_WhileACallRuns_PrintsOneConnectionAndZeroAfterwards()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it waits for two periodic reports");
         Engine.Require();
         using var folder = new TempFolder();
         var address = $"127.0.0.1:{Repository.FreePort()}";
