@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 
@@ -9,6 +11,9 @@ namespace RpcNet.Cluster;
 [Obsolete("Use an RpcChannel with the target registry.Target(tags)."), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterClient : RpcInvoker
 {
+    // Nobody disposes a client, and a registry keeps its channels alive. So equal clients share one channel.
+    private static readonly ConditionalWeakTable<WorkerRegistry, ConcurrentDictionary<object, RpcChannel>> s_channels = [];
+
     private readonly WorkerRegistry _registry;
     private readonly WorkerChannelPool? _channels;
     private readonly ClusterClientOptions _options;
@@ -24,14 +29,21 @@ public sealed class ClusterClient : RpcInvoker
     /// <summary>Creates a client with its own connections.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public ClusterClient(WorkerRegistry registry, WorkerChannelPool channels, ClusterClientOptions? options = null, ILoggerFactory? loggerFactory = null)
-        : this(registry, options, loggerFactory, channels) => channels.Subchannels.Follow(registry.Endpoints);
+        : this(registry, options, loggerFactory, channels ?? throw new ArgumentNullException(nameof(channels)))
+    {
+    }
 
     private ClusterClient(WorkerRegistry registry, ClusterClientOptions? options, ILoggerFactory? loggerFactory, WorkerChannelPool? channels)
     {
         ArgumentNullException.ThrowIfNull(registry);
         (_registry, _channels, _options, _loggers) = (registry, channels, options ?? new(), loggerFactory);
         Workers = new WorkerSelector(registry, TagExpression.Parse(_options.Tags));
-        Channel = CreateChannel(_options.Tags);
+        var key = (channels, _options.Tags, _options.DefaultTimeout, _options.MaxAttempts, _options.RetryBudget, _options.HedgingDelay, _options.HedgingPercentile);
+        Channel = s_channels.GetOrCreateValue(registry).GetOrAdd(key, _ =>
+        {
+            channels?.Subchannels.Follow(registry.Endpoints);
+            return CreateChannel(_options.Tags);
+        });
     }
 
     /// <summary>The workers that calls go to.</summary>

@@ -9,7 +9,7 @@ public static class RpcNetObsoleteServerOptions
     {
         /// <summary>Forwards to Address.</summary>
         [Obsolete("Use Address."), EditorBrowsable(EditorBrowsableState.Never)]
-        public RpcNetListenOptions Listen { get => options.UseListener(); set => options.Listener = value; }
+        public RpcNetListenOptions Listen { get => options.UseListener(); set => options.UseListener().Address = value.Address; }
 
         /// <summary>How this server serves its calls.</summary>
         [Obsolete("Use RpcNetOptions.Server."), EditorBrowsable(EditorBrowsableState.Never)]

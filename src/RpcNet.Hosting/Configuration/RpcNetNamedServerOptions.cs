@@ -6,12 +6,14 @@ namespace RpcNet.Hosting;
 /// <remarks>It has its own port and services. Everything else is as in <c>RpcNet:Server</c> and <c>RpcNet:Transport</c>.</remarks>
 public sealed class RpcNetNamedServerOptions
 {
+    private readonly RpcNetListenOptions _listener = new();
+
     /// <summary>The address to listen on, for both UDP (QUIC) and TCP unless Transport:Engine names one engine. Each server needs its own port.</summary>
     /// <value>"host:port", such as "127.0.0.1:61001". Required.</value>
     public string Address
     {
-        get => Listener.Address;
-        set => Listener.Address = value;
+        get => _listener.Address;
+        set => _listener.Address = value;
     }
 
     /// <summary>
@@ -20,8 +22,6 @@ public sealed class RpcNetNamedServerOptions
     /// </summary>
     /// <value>A name below RpcNet:Certificates:Names. Default null: the process's own certificate.</value>
     public string? Certificate { get; set; }
-
-    internal RpcNetListenOptions Listener { get; set; } = new();
 
     /// <summary>Replaces RpcNet:Server for this server; null if that applies.</summary>
     internal RpcNetServerOptions? OwnServer { get; set; }
@@ -36,6 +36,6 @@ public sealed class RpcNetNamedServerOptions
     internal RpcNetListenOptions UseListener()
     {
         UseOwnServer();
-        return Listener;
+        return _listener;
     }
 }

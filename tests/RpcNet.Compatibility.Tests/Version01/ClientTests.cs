@@ -1,8 +1,10 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Compatibility.Tests.Version01.Support;
+using RpcNet.Hosting;
 using RpcNet.Testing;
 using RpcNet.Transports;
 
@@ -58,6 +60,24 @@ public sealed class ClientTests : IAsyncDisposable
         var run = _cluster.RunAsync(() => CallAsync(kind, filter));
         await _cluster.AdvanceUntilAsync(run, TimeSpan.FromSeconds(30));
         Assert.Equal([filter is null ? "worker" : "other"], (await run).Distinct());
+    }
+
+    [Fact]
+    public async Task ClusterClients_OneForEachCall_LeaveNothingInTheRegistry()
+    {
+        _cluster.Add("director", static builder => builder.Services.AddRpcNet().AddDirector());
+        await _cluster.StartAsync();
+        var options = Enumerable.Range(0, 10).Select(_ => CreateClient(Director.GetRequiredService<WorkerRegistry>())).ToList();
+        GC.Collect();
+        Assert.Equal(1, options.Count(static used => used.IsAlive));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference CreateClient(WorkerRegistry registry)
+        {
+            var client = new RpcClientOptions();
+            _ = new ClusterClient(registry, client.Cluster);
+            return new WeakReference(client.Retries);
+        }
     }
 
     private static RpcChannelOptions Configure(EndPoint endPoint) => new()

@@ -139,6 +139,25 @@ public sealed partial class SettingsTests
         Assert.StartsWith(expected, Assert.Single(Assert.Throws<OptionsValidationException>(setup.Describe).Failures));
     }
 
+    [Theory]
+    [InlineData("Retry=Always")]
+    [InlineData("SessionTickets=false")]
+    public async Task Restriction_ThatTheEngineLacks_StopsTheHost(string setting)
+    {
+        await using var setup = new Setup($"{Needed} Transport:Engine=Tcp Transport:Ngtcp2:{setting}");
+        Assert.StartsWith($"RpcNet:Transport:Ngtcp2:{setting.Split('=')[0]} = ", Assert.Throws<RpcNetStartupException>(setup.GetWarnings).Message);
+    }
+
+    [Fact]
+    public async Task Tags_WithinARaisedLimit_AreAccepted()
+    {
+        var tag = $"Cluster:Tags:long={new string('a', 1000)}";
+        await using var usual = new Setup($"{Needed} {tag}");
+        await using var raised = new Setup($"{Needed} {tag} Cluster:MaxTagBytes=2000 Cluster:MaxMessageBytes=3000");
+        Assert.Contains("may take 512", Assert.Throws<OptionsValidationException>(usual.Describe).Message);
+        Assert.Equal(1000, raised.Options.Cluster.Tags["long"].Length);
+    }
+
     private static IEnumerable<(string Key, JsonNode Schema)> ListKeys(JsonNode schema, string path) =>
         schema["properties"] is JsonObject keys ? keys.SelectMany(key => ListKeys(key.Value!, $"{path}{key.Key}:"))
         : schema["additionalProperties"] is JsonObject element && element["properties"] is not null ? ListKeys(element, $"{path}x:")
