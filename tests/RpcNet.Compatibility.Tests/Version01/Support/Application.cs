@@ -16,7 +16,11 @@ internal sealed class Application : IDisposable
     public Application(IReadOnlyCollection<(string Path, string Text)> files)
     {
         File.WriteAllBytes(Locate("App.dll"), Compiler.Emit("App", files, OutputKind.ConsoleApplication));
-        File.Copy(Path.ChangeExtension(typeof(Application).Assembly.Location, "runtimeconfig.json"), Locate("App.runtimeconfig.json"));
+        foreach (var extension in (string[])["runtimeconfig.json", "deps.json"])
+        {
+            File.Copy(Path.ChangeExtension(typeof(Application).Assembly.Location, extension), Locate($"App.{extension}"));
+        }
+
         foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "*.dll"))
         {
             File.CreateSymbolicLink(Locate(library), library);
