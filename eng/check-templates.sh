@@ -5,6 +5,7 @@ cd "$(dirname "$0")/.."
 [[ ${1:-} == -h || ${1:-} == --help ]] && { echo "usage: eng/check-templates.sh [--keep]   (packs HEAD, takes a few minutes; --keep leaves the folder)"; exit 0; }
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_ENVIRONMENT=Development
+repository=$PWD
 work=$(mktemp -d)
 pids=()
 finish() {
@@ -83,7 +84,7 @@ done
 echo "rpcnet-cluster: $(grep -c 'says worker' "$work/client.log") calls answered, one worker killed"
 
 # The templates of 0.1 build with these packages too. RpcNet.Compatibility.Tests runs them.
-git archive 55d545a8ece0b9b153083600f0552fc2e2335e29 templates/content | tar -xf - -C "$work"
+git -C "$repository" archive 55d545a8ece0b9b153083600f0552fc2e2335e29 templates/content | tar -xf - -C "$work"
 for project in "$work"/templates/content/*/*.csproj; do
   sed -i "s/RPCNET_VERSION/$version/" "$project"
   dotnet build "$project" --nologo -v:quiet >"$work/build.log" 2>&1 || fail "$(basename "$project") of 0.1 does not build" "$work/build.log"
