@@ -12,16 +12,22 @@ internal sealed class ConfigurationInspector
     private readonly List<string> _complaints = [];
     private readonly Dictionary<string, string?> _sound = new(StringComparer.OrdinalIgnoreCase);
 
-    private ConfigurationInspector(FormerSection former) => Former = former;
+    private ConfigurationInspector(IConfiguration section, OptionsModel? model, string path, FormerSection? former)
+    {
+        Former = former;
+        _complaints.AddRange(former?.Complaints ?? []);
+        Visit(former?.Rest ?? section, model ?? OptionsModel.Root, path, relative: string.Empty);
+        Sound = new ConfigurationBuilder().AddInMemoryCollection(_sound).Build();
+    }
 
-    /// <summary>The keys that only version 0.1 had.</summary>
-    public FormerSection Former { get; }
+    /// <summary>The keys that only version 0.1 had; null if all keys are today's.</summary>
+    public FormerSection? Former { get; }
 
     /// <summary>What is wrong, each naming key, value and what is accepted.</summary>
     public IReadOnlyList<string> Complaints => _complaints;
 
     /// <summary>The keys that can be bound, relative to the section.</summary>
-    public IConfiguration Sound { get; private set; } = null!;
+    public IConfiguration Sound { get; }
 
     /// <param name="section">The section; its path begins every complaint.</param>
     /// <param name="model">What the section holds; null takes all of RpcNet.</param>
@@ -29,11 +35,10 @@ internal sealed class ConfigurationInspector
     public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, string place = "")
     {
         var path = (section as IConfigurationSection)?.Path ?? string.Empty;
-        var inspector = new ConfigurationInspector(new FormerSection(section, path, place));
-        inspector._complaints.AddRange(inspector.Former.Complaints);
-        inspector.Visit(inspector.Former.Rest, model ?? OptionsModel.Root, path, relative: string.Empty);
-        inspector.Sound = new ConfigurationBuilder().AddInMemoryCollection(inspector._sound).Build();
-        return inspector;
+        var inspector = new ConfigurationInspector(section, model, path, former: null);
+
+        // Every former key causes a complaint, so other applications needn't spend their start on the table of those keys.
+        return inspector._complaints.Count == 0 ? inspector : new ConfigurationInspector(section, model, path, new FormerSection(section, path, place));
     }
 
     private static string Join(string parent, string child) => parent.Length == 0 ? child : $"{parent}:{child}";

@@ -18,7 +18,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     public string SectionPath => (_section as IConfigurationSection)?.Path ?? RpcNetOptions.SectionName;
 
     /// <summary>The configured keys that have no effect.</summary>
-    public IEnumerable<string> IgnoredKeys => InspectAll().SelectMany(static inspected => inspected.Former.Ignored);
+    public IEnumerable<string> IgnoredKeys => InspectAll().SelectMany(static inspected => inspected.Former?.Ignored ?? []);
 
     public void Configure(RpcNetOptions options)
     {
@@ -26,7 +26,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
         {
             var inspected = ConfigurationInspector.Inspect(_section);
             inspected.Sound.Bind(options);
-            inspected.Former.Apply(options);
+            inspected.Former?.Apply(options);
         }
 
         foreach (var (name, server) in registration.Servers)
@@ -40,7 +40,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
             {
                 var inspected = InspectServer(server);
                 inspected.Sound.Bind(named);
-                inspected.Former.Apply(options);
+                inspected.Former?.Apply(options);
             }
 
             server.Configure.ForEach(configure => configure(named));
