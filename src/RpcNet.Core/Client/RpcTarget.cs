@@ -1,6 +1,7 @@
 using System.Net;
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
+using RpcNet.Input;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Client;
@@ -68,9 +69,11 @@ public sealed class RpcTarget
 
     /// <summary>Creates a target from a string such as <c>"orders.example:61000"</c>.</summary>
     /// <exception cref="FormatException">The string isn't of the form "host:port".</exception>
-    public static RpcTarget Parse(string address) => HostPort.TryParse(address, out var endPoint)
-        ? new RpcTarget(address, endPoint)
-        : throw new FormatException($"The target '{RpcText.ToPrintable(address)}' isn't of the form \"host:port\", such as \"orders.example:61000\" or \"[::1]:61000\".");
+    public static RpcTarget Parse(string address) => AddressText.Read(address ?? "") switch
+    {
+        { IsValid: true } read => new RpcTarget(TypedText.Clean(address!), read.Value),
+        var read => throw new FormatException($"The target '{RpcText.ToPrintable(address)}' {RpcText.ToPrintable(read.Problem)}."),
+    };
 
     /// <inheritdoc/>
     public override string ToString() => Name;
