@@ -1,7 +1,7 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using RpcNet.Hosting;
+using RpcNet.Input;
 
 namespace RpcNet.Authentication.JwtBearer;
 
@@ -35,14 +35,18 @@ internal sealed class JwtBearerSection(IConfiguration? configuration = null) : I
         parameters.IssuerSigningKeys = new ConfiguredKeys(section.GetSection("SigningKeys"), parameters);
     }
 
-    private static string? ReadText(IConfiguration section, string name) => section[name] is { Length: > 0 } text ? text : null;
+    private static string? ReadText(IConfiguration section, string name) => TypedText.Clean(section[name] ?? "") is { Length: > 0 } text ? text : null;
 
     private static List<string> ReadList(IConfiguration section, string name) =>
-        [.. section.GetSection(name).GetChildren().Select(static c => c.Value).OfType<string>().Where(static v => v.Length > 0)];
+        [.. section.GetSection(name).GetChildren().Select(static c => TypedText.Clean(c.Value ?? "")).Where(static v => v.Length > 0)];
 
-    private static T Read<T>(IConfiguration section, string name, T current)
-        where T : IParsable<T> =>
-        ReadText(section, name) is not { } text ? current
-        : T.TryParse(text, CultureInfo.InvariantCulture, out var value) ? value
-        : throw new RpcNetStartupException($"{Path}:{name}: must be {(current is bool ? "true or false" : "a duration \"hours:minutes:seconds\"")}.");
+    private static bool Read(IConfiguration section, string name, bool current) => Read(section, name, current, ChoiceText.ReadBoolean);
+
+    private static TimeSpan Read(IConfiguration section, string name, TimeSpan current) => Read(section, name, current, static text => DurationText.Read(text));
+
+    private static T Read<T>(IConfiguration section, string name, T current, Func<string, Reading<T>> read)
+    {
+        var value = ReadText(section, name) is { } text ? read(text) : new(current);
+        return value.IsValid ? value.Value : throw new RpcNetStartupException($"{Path}:{name}: {value.Problem}.");
+    }
 }

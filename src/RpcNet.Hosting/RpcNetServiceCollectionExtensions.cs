@@ -135,7 +135,8 @@ public static partial class RpcNetServiceCollectionExtensions
             () => p.GetRequiredService<IOptions<RpcNetOptions>>().Value,
             p.GetRequiredService<IOptionsMonitor<RpcClientOptions>>().Get,
             p.GetRequiredService<RpcNetRegistration>(),
-            p.GetRequiredService<RpcNetOptionsSetup>().SectionPath));
+            p.GetRequiredService<RpcNetOptionsSetup>().SectionPath,
+            p.GetRequiredService<RpcNetOptionsSetup>().Origins));
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IRpcTransportFactory>(static p => new TransportFactory(
             p.GetRequiredService<ILoggerFactory>(),

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting;
+using RpcNet.Input;
 
 namespace RpcNet.AI.Models;
 
@@ -59,14 +60,14 @@ internal sealed partial class ModelRegistration
 
     private void Tag(IDictionary<string, string> tags)
     {
-        var configured = tags.TryGetValue(ModelTag, out var value) ? value.Split(',') : [];
+        var configured = TagText.Find(tags, ModelTag)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         tags[ModelTag] = string.Join(',', configured.Union(_names));
-        if (_capacity > 0)
+        if (_capacity > 0 && TagText.Find(tags, CapacityTag) is null)
         {
-            tags.TryAdd(CapacityTag, _capacity.ToString(CultureInfo.InvariantCulture));
+            tags.Add(CapacityTag, _capacity.ToString(CultureInfo.InvariantCulture));
         }
     }
 
-    [GeneratedRegex("""[:?,\s]model\s*==?\s*("(?<name>[^"]+)"|(?<name>[^\s,()!="]+))""")]
+    [GeneratedRegex("""([:?,\s"']|//)(?i:model)\s*==?\s*("(?<name>[^"]+)"|['“‘](?<name>[^'”’]+)['”’]|(?<name>[^\s,()!="'&;]+))""")]
     private static partial Regex TargetedModel();
 }

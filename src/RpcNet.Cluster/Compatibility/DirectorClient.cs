@@ -32,7 +32,13 @@ public sealed class DirectorClient : RpcInvoker, IAsyncDisposable
         var channel = new RpcChannelOptions
         {
             Target = DirectorTarget.Create(
-                string.Join(',', options.Directors), options.Calls.Tags, transport, director => (configureDirector ?? configure)(director.EndPoint!), loggerFactory, timeProvider),
+                string.Join(',', options.Directors),
+                options.Calls.Tags,
+                isAmongWorkers: true,
+                transport,
+                director => (configureDirector ?? configure)(director.EndPoint!),
+                loggerFactory,
+                timeProvider),
             Tls = RpcChannelOptions.NoTls,
             OfServer = configure,
             Balancing = options.Workers.Owner.Balancing,

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
@@ -8,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
+using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
@@ -61,13 +61,16 @@ internal sealed class DirectorResolver : IRpcResolver
 
     public bool WatchesHealth => true;
 
+    /// <summary>Whether the tags only narrow the workers.</summary>
+    public bool IsAmongWorkers { get; init; }
+
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var changes = Channel.CreateBounded<bool>(1);
         var options = _directors.Select(d => _configure(d)).ToList();
         var watches = options.ConvertAll(o => new DirectorWatch(new RpcChannel(_transport, o, _loggers, _time), () => changes.Writer.TryWrite(true), _time, _logger));
-        var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey };
+        var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = Task.WhenAll(watches.Select(w => w.RunAsync(request, stopping.Token)));
         _followed = new Followed(watches, stopping.Token);
@@ -165,7 +168,7 @@ internal sealed class DirectorResolver : IRpcResolver
             ServerId = worker.Id,
             LastingId = worker.Id,
             OwnHost = host?.MemberId == worker.Id ? host : null,
-            Tags = worker.Tags.ToFrozenDictionary(StringComparer.Ordinal),
+            Tags = TagText.Freeze(worker.Tags),
             State = worker.IsDoubtful ? ResolvedState.Suspect : ResolvedState.Ready,
             Load = worker.Load?.ToServerLoad(),
         };

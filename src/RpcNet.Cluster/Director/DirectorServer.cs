@@ -111,7 +111,7 @@ public sealed class DirectorServer : IDirectorService
         await _registry.Endpoints.Resolved.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (sent is null || !_drainStarted.IsCancellationRequested)
         {
-            var workers = View(expression, key, most);
+            var workers = View(expression, request.AmongAllMembers, key, most);
             if (sent is null || !AreEqual(sent, workers) || _registry.Time.GetElapsedTime(sentAt) >= Heartbeat)
             {
                 sent = workers;
@@ -135,7 +135,7 @@ public sealed class DirectorServer : IDirectorService
         var reporter = _context.Context is { } call
             ? call.PeerCertificate?.Thumbprint ?? call.RemoteEndPoint?.Address.ToString() ?? ""
             : "";
-        foreach (var worker in _registry.Workers)
+        foreach (var worker in _registry.Members)
         {
             if (worker.Id.Value == workerId)
             {
@@ -186,9 +186,15 @@ public sealed class DirectorServer : IDirectorService
     /// Returns the matching workers. If there are too many, returns those whose hashes are closest to the client's key, so that subsets
     /// differ evenly.
     /// </summary>
-    private List<DirectorWorker> View(TagExpression expression, ulong key, int most)
+    private List<DirectorWorker> View(TagExpression expression, bool amongAllMembers, ulong key, int most)
     {
-        var workers = _registry.Workers.Where(w => w.State != RpcEndpointState.Gone && expression.Matches(w.Tags)).ToList();
+        var candidates = amongAllMembers && !expression.IsAny ? _registry.Members : _registry.Workers;
+        var workers = candidates.Where(w => w.State != RpcEndpointState.Gone && _registry.Matches(expression, w)).ToList();
+        if (!workers.TrueForAll(_registry.IsWorker))
+        {
+            _registry.StartWatchingAllMembers();
+        }
+
         if (workers.Count > most)
         {
             workers = [.. workers.OrderBy(w => ConsistentHashBalancer.Mix(key ^ w.Hash)).Take(most).OrderBy(static w => w.Id)];

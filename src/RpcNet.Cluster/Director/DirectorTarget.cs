@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster.Director;
+using RpcNet.Input;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -13,7 +14,7 @@ public static class DirectorTarget
     /// <param name="directors">
     /// The directors, as "host:port" separated by commas. The channel follows all of them, so one that works is enough.
     /// </param>
-    /// <param name="tags">A tag expression that the workers must match, such as "role=worker"; null or empty matches any worker.</param>
+    /// <param name="tags">A tag expression that the members must match, such as "model=small"; null or empty means the workers.</param>
     /// <param name="transport">The QUIC engine.</param>
     /// <param name="configure">Returns the options of the channel to a director.</param>
     /// <param name="loggerFactory">Where to log.</param>
@@ -26,12 +27,22 @@ public static class DirectorTarget
         ITransport transport,
         Func<RpcTarget, RpcChannelOptions> configure,
         ILoggerFactory? loggerFactory = null,
-        TimeProvider? timeProvider = null)
+        TimeProvider? timeProvider = null) => Create(directors, tags, isAmongWorkers: false, transport, configure, loggerFactory, timeProvider);
+
+    /// <summary>Creates a target whose tags may only narrow the workers, as those of 0.1 do.</summary>
+    internal static RpcTarget Create(
+        string directors,
+        string? tags,
+        bool isAmongWorkers,
+        ITransport transport,
+        Func<RpcTarget, RpcChannelOptions> configure,
+        ILoggerFactory? loggerFactory,
+        TimeProvider? timeProvider)
     {
         ArgumentException.ThrowIfNullOrEmpty(directors);
         ArgumentNullException.ThrowIfNull(transport);
         ArgumentNullException.ThrowIfNull(configure);
-        var addresses = directors.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var addresses = ListText.Split(directors);
         if (addresses.Length == 0 || Array.Find(addresses, static a => !HostPort.TryParse(a, out _)) is { } malformed)
         {
             throw new FormatException($"'{RpcText.ToPrintable(directors)}' isn't a list of directors: it must be of the form \"host:port\" or \"host:port,host:port\".");
@@ -39,7 +50,7 @@ public static class DirectorTarget
 
         var expression = TagExpression.Parse(tags).ToString();
         return new RpcTarget(
-            $"director:{directors}{(expression.Length > 0 ? $"?{expression}" : "")}",
-            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider));
+            $"director:{string.Join(',', addresses)}{(expression.Length > 0 ? $"?{expression}" : "")}",
+            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider) { IsAmongWorkers = isAmongWorkers });
     }
 }

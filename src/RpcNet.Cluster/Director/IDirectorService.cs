@@ -29,6 +29,10 @@ internal sealed record DirectorRequest
     /// <summary>Selects the subset when there are more workers. Clients with different keys get different subsets.</summary>
     [Key(2)]
     public required string SubsetKey { get; init; }
+
+    /// <summary>Whether the tags choose among all members, as in a cluster target. Otherwise they narrow the workers.</summary>
+    [Key(3)]
+    public bool AmongAllMembers { get; init; }
 }
 
 /// <summary>The matching workers.</summary>

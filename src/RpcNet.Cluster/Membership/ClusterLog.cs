@@ -40,7 +40,7 @@ internal static partial class ClusterLog
     public static partial void SeedAnswered(ILogger logger);
 
     [LoggerMessage(3011, LogLevel.Warning, "{Peer} refuses this node, or this node refuses it: {Reason}")]
-    public static partial void Refused(ILogger logger, EndPoint? peer, string reason);
+    public static partial void Refused(ILogger logger, string peer, string reason);
 
     [LoggerMessage(3012, LogLevel.Warning, "This process was paused for {Duration}, so it suspects no other member for a while")]
     public static partial void Paused(ILogger logger, TimeSpan duration);

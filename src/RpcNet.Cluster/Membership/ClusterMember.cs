@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using RpcNet.Input;
 
 namespace RpcNet.Cluster;
 
@@ -24,7 +25,7 @@ public sealed record ClusterMember
     /// <summary>The node's address. Calls and gossip use the same port.</summary>
     public required IPEndPoint Address { get; init; }
 
-    /// <summary>What the node says about itself. Keys and values are compared ordinally.</summary>
+    /// <summary>What the node says about itself. Names are found in any case, unless two of them differ only in case.</summary>
     public FrozenDictionary<string, string> Tags { get; init; } = FrozenDictionary<string, string>.Empty;
 
     /// <summary>The member's state, as far as the local node knows.</summary>
@@ -42,9 +43,9 @@ public sealed record ClusterMember
     /// <summary>The value of a tag, or null when the node has no such tag.</summary>
     public string? GetTag(string key) => Tags.GetValueOrDefault(key);
 
-    /// <summary>Whether the node has the tag with exactly this value.</summary>
+    /// <summary>Whether the node has the tag with this value. Case counts, except in true and false.</summary>
     public bool HasTag(string key, string value) =>
-        Tags.TryGetValue(key, out var actual) && string.Equals(actual, value, StringComparison.Ordinal);
+        Tags.TryGetValue(key, out var actual) && value is not null && TagText.AreEqual(actual, value);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Name} ({Identity} at {Address}, {State})";

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Membership;
 using RpcNet.Cluster.Swim;
 using RpcNet.Diagnostics;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster;
@@ -91,7 +91,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         {
             Lookup = async (host, token) => [.. await transport.ResolveAsync(new DnsEndPoint(host, 0), token).ConfigureAwait(false)],
         };
-        _tags = options.Tags.ToFrozenDictionary(StringComparer.Ordinal);
+        _tags = TagText.Freeze(options.ListTags());
         var local = new ClusterMember
         {
             Id = _id,
@@ -180,14 +180,23 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="ArgumentException">
-    /// <paramref name="listening"/> is a wildcard address and <see cref="ClusterOptions.AdvertiseAddress"/> is not set.
+    /// <paramref name="listening"/> is a wildcard address and <see cref="ClusterOptions.AdvertiseAddress"/> is not set, or that is a name
+    /// without an address.
     /// </exception>
     /// <exception cref="InvalidOperationException">The node was started before.</exception>
     public ValueTask StartAsync(IPEndPoint listening, ulong? generation = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(listening);
         cancellationToken.ThrowIfCancellationRequested();
-        var address = _options.AddressToAdvertise(listening);
+        var advertised = new AdvertisedAddress(_options.AdvertiseAddress, listening);
+        return advertised.Find() is { } address ? Start(address, generation) : LookUpAndStartAsync();
+
+        async ValueTask LookUpAndStartAsync() =>
+            await Start(await advertised.LookUpAsync(_seeds.Lookup, cancellationToken).ConfigureAwait(false), generation).ConfigureAwait(false);
+    }
+
+    private ValueTask Start(IPEndPoint address, ulong? generation)
+    {
         lock (_lifeLock)
         {
             ObjectDisposedException.ThrowIf(_disposal is not null, this);
@@ -271,7 +280,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         IEnumerable<KeyValuePair<string, string>> added = value is null ? [] : [new(key, value)];
-        return ChangeTags(old => old.Where(t => t.Key != key).Concat(added).ToDictionary(StringComparer.Ordinal), cancellationToken);
+        return ChangeTags(old => old.ExceptBy([TagText.FindName(old.Keys, key)], static t => t.Key).Concat(added).ToDictionary(StringComparer.Ordinal), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -292,12 +301,12 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(seeds);
         foreach (var seed in seeds)
         {
-            if (!HostPort.TryParse(seed, out _))
+            if (AddressText.Read(seed ?? "").Problem is { } problem)
             {
-                throw new FormatException($"The seed '{RpcText.ToPrintable(seed)}' is not of the form \"host:port\".");
+                throw new FormatException($"The seed '{RpcText.ToPrintable(seed)}' {RpcText.ToPrintable(problem)}.");
             }
 
-            _seeds.Add(seed);
+            _seeds.Add(seed!);
         }
 
         ObjectDisposedException.ThrowIf(!_loop.Post(static (machine, now, _) => machine.RetrySeeds(now)), this);
@@ -407,7 +416,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         lock (_lifeLock)
         {
             ObjectDisposedException.ThrowIf(_disposal is not null, this);
-            var tags = change(_tags).Where(static t => !StartingTag.Matches(t)).ToFrozenDictionary(StringComparer.Ordinal);
+            var tags = TagText.Freeze(change(_tags).Where(static t => !StartingTag.Matches(t)));
             var size = SwimCodec.MeasureTags(tags);
             if (size > _settings.MaxTagBytes)
             {

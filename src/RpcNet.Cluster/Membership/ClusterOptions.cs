@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Net;
 using RpcNet.Balancing;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 using RpcNet.Validation;
 
 namespace RpcNet.Cluster;
@@ -20,7 +19,7 @@ public sealed class ClusterOptions
     /// The name of the cluster. Nodes of different clusters never exchange members. Set it when several clusters run in one network.
     /// </summary>
     /// <value>1 … 64 characters. Default null: the cluster that the node's certificate names, otherwise "rpcnet".</value>
-    public string? ClusterName { get; set; }
+    public string? ClusterName { get; set => field = value is null ? null : TypedText.Clean(value); }
 
     /// <summary>
     /// The node's id, unique in the cluster and the same across restarts. Set it when a node keeps its name but not its address, such as a pod of a
@@ -40,7 +39,7 @@ public sealed class ClusterOptions
 
     /// <summary>
     /// Nodes to join through, as "host:port" ("[::1]:61000" for IPv6). They are tried forever, and names are looked up again each time. Give all
-    /// nodes the same list; a node skips its own address.
+    /// nodes the same list; a node skips its own address. In the configuration, one text can hold several, separated by commas.
     /// </summary>
     /// <value>Default empty: the node waits for others to join it.</value>
     public IList<string> Seeds { get; set; } = [];
@@ -48,7 +47,9 @@ public sealed class ClusterOptions
     /// <summary>
     /// The address at which the other members reach this node. Set it when the node listens on all addresses, or behind address translation.
     /// </summary>
-    /// <value>"ip:port"; port 0 stands for the listener's. Default null: the listener's address.</value>
+    /// <value>
+    /// "host:port", or only the host for the listener's port. A name is looked up once, at the start. Default null: the listener's address.
+    /// </value>
     public string? AdvertiseAddress { get; set; }
 
     /// <summary>
@@ -85,6 +86,9 @@ public sealed class ClusterOptions
     /// <summary>How calls to the cluster's workers are spread, and when a worker is left out.</summary>
     public RpcBalancingOptions Balancing { get; set; } = new();
 
+    /// <summary>The names of the tags that come from the configuration.</summary>
+    internal IReadOnlyCollection<string> ConfiguredTags { get; set; } = [];
+
     /// <summary>Changes single settings of the protocol, for tests and the simulator.</summary>
     internal Action<Swim.SwimSettings>? AdjustProtocol { get; set; }
 
@@ -116,26 +120,9 @@ public sealed class ClusterOptions
         }
     }
 
-    /// <summary>Where other members reach the node.</summary>
-    /// <param name="listening">Where the process's listener is bound.</param>
-    /// <exception cref="ArgumentException">That's a wildcard address, and AdvertiseAddress isn't set.</exception>
-    internal IPEndPoint AddressToAdvertise(IPEndPoint listening)
-    {
-        if (HostPort.TryParse(AdvertiseAddress, out var advertised, allowPortZero: true) && advertised is IPEndPoint address)
-        {
-            return address.Port == 0 ? new IPEndPoint(address.Address, listening.Port) : address;
-        }
-
-        if (listening.Address.Equals(IPAddress.Any) || listening.Address.Equals(IPAddress.IPv6Any))
-        {
-            throw new ArgumentException(
-                $"The listener is bound to all addresses ({listening}), so the other members don't know where to reach this node: " +
-                $"set {SectionName}:AdvertiseAddress to \"ip:port\" (port 0 stands for the listener's).",
-                nameof(listening));
-        }
-
-        return listening;
-    }
+    /// <summary>Returns the tags to publish. One that code sets replaces a configured one whose name differs only in case.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> ListTags() =>
+        Tags.Where(tag => !ConfiguredTags.Contains(tag.Key) || TagText.FindName(Tags.Keys.Except(ConfiguredTags), tag.Key) is null);
 
     /// <summary>The protocol's settings for these options.</summary>
     internal Swim.SwimSettings CreateProtocolSettings()

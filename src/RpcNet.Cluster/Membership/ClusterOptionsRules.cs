@@ -1,5 +1,4 @@
-using System.Net;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 using RpcNet.Validation;
 
 namespace RpcNet.Cluster;
@@ -21,13 +20,14 @@ internal sealed class ClusterOptionsRules
             $"must be 1 to {NodeId.MaxLength} printable ASCII characters without spaces");
         for (var i = 0; i < o.Seeds.Count; i++)
         {
-            rules.Require(
-                HostPort.TryParse(o.Seeds[i], out _), $"Seeds:{i}", o.Seeds[i], "must be \"host:port\", such as \"127.0.0.1:61000\" or \"[::1]:61000\"");
+            rules.Require(AddressText.Read(o.Seeds[i] ?? ""), $"Seeds:{i}", o.Seeds[i]);
         }
 
-        rules.Require(
-            o.AdvertiseAddress is null || (HostPort.TryParse(o.AdvertiseAddress, out var address, allowPortZero: true) && address is IPEndPoint),
-            "AdvertiseAddress", o.AdvertiseAddress, "must be \"ip:port\", such as \"10.0.0.5:61000\"");
+        if (o.AdvertiseAddress is { } advertised)
+        {
+            rules.Require(AddressText.ReadHostOrAddress(advertised), "AdvertiseAddress", advertised);
+        }
+
         rules._mistakes.AddRange(OptionRules.Check(o, section));
         rules.CheckLimits(o.CreateProtocolSettings());
         rules.CheckTags(o);
@@ -49,6 +49,8 @@ internal sealed class ClusterOptionsRules
             _mistakes.Add($"{_section}:Tags: take {size} bytes and may take {most}.");
         }
     }
+
+    private void Require<T>(Reading<T> read, string key, string? text) => Require(read.IsValid, key, text, read.Problem ?? "");
 
     private void Require(bool condition, string key, object? value, string rule)
     {

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text;
+using RpcNet.Cluster.Registry;
+using RpcNet.Input;
 
 namespace RpcNet.Cluster;
 
@@ -9,20 +11,23 @@ public sealed partial class TagExpression
     private readonly record struct Complaint(int Index, string Text);
 
     /// <summary>expression = [condition *("," condition)], see the remarks of <see cref="TagExpression"/>.</summary>
-    private sealed class Parser(string text)
+    private sealed class Parser(string typed)
     {
-        /// <summary>Characters that end an unquoted value.</summary>
-        public static readonly SearchValues<char> Reserved = SearchValues.Create(" \t\r\n,()!=\"");
+        private const string UseComma = "conditions are joined with ',' instead of '&' or ';'. Put a value that contains them in double quotes";
 
-        private readonly List<Condition> _conditions = [];
+        private static readonly SearchValues<char> Reserved = SearchValues.Create(TagCondition.Reserved);
+
+        // Without quotes to remove, positions in errors refer to the text as it was given.
+        private readonly string _text = TypedText.Clean(typed) is var clean && clean != typed.Trim() ? clean : typed;
+        private readonly List<TagCondition> _conditions = [];
         private int _index;
         private Complaint? _complaint;
 
-        private char Current => _index < text.Length ? text[_index] : '\0';
+        private char Current => _index < _text.Length ? _text[_index] : '\0';
 
-        private bool AtEnd => _index >= text.Length;
+        private bool AtEnd => _index >= _text.Length;
 
-        public TagExpressionException Error(Complaint complaint) => new(text, complaint.Index, complaint.Text);
+        public TagExpressionException Error(Complaint complaint) => new(_text, complaint.Index, complaint.Text);
 
         public TagExpression? Parse(out Complaint complaint)
         {
@@ -40,7 +45,7 @@ public sealed partial class TagExpression
                 {
                     Fail(_index, Current switch
                     {
-                        '&' => "conditions are joined with ',' instead of '&'",
+                        '&' or ';' => UseComma,
                         '|' => "there is no '|'; alternatives of one tag are written 'key in (a, b)'",
                         _ => $"expected ',' or the end, found '{Current}'",
                     });
@@ -65,9 +70,9 @@ public sealed partial class TagExpression
             {
                 _index++;
                 SkipSpace();
-                if (ReadWord("a tag's name after '!'") is { } missing)
+                if (ReadName("a tag's name after '!'") is { } missing)
                 {
-                    _conditions.Add(new(missing, Test.Missing, []));
+                    _conditions.Add(TagCondition.ForName(missing, isNegated: true));
                     SkipSpace();
                     if (Current is '=' or '!')
                     {
@@ -78,7 +83,7 @@ public sealed partial class TagExpression
                 return;
             }
 
-            if (ReadWord("a tag's name") is not { } key)
+            if (ReadName("a tag's name") is not { } key)
             {
                 return;
             }
@@ -87,12 +92,12 @@ public sealed partial class TagExpression
             switch (Current)
             {
                 case '=':
-                    _index += _index + 1 < text.Length && text[_index + 1] == '=' ? 2 : 1;
-                    ReadOne(key, Test.In, "'='");
+                    _index += _index + 1 < _text.Length && _text[_index + 1] == '=' ? 2 : 1;
+                    ReadOne(key, isNegated: false, "'='");
                     return;
-                case '!' when _index + 1 < text.Length && text[_index + 1] == '=':
+                case '!' when _index + 1 < _text.Length && _text[_index + 1] == '=':
                     _index += 2;
-                    ReadOne(key, Test.NotIn, "'!='");
+                    ReadOne(key, isNegated: true, "'!='");
                     return;
                 case '!':
                     Fail(_index + 1, "expected '=' after '!'");
@@ -101,7 +106,7 @@ public sealed partial class TagExpression
 
             if (AtEnd || Current == ',')
             {
-                _conditions.Add(new(key, Test.Exists, []));
+                _conditions.Add(TagCondition.ForName(key, isNegated: false));
                 return;
             }
 
@@ -121,10 +126,10 @@ public sealed partial class TagExpression
             switch (word)
             {
                 case "in":
-                    ReadList(key, Test.In);
+                    ReadList(key, isNegated: false);
                     return;
                 case "notin":
-                    ReadList(key, Test.NotIn);
+                    ReadList(key, isNegated: true);
                     return;
                 default:
                     Fail(start, $"expected ',', '=', '!=', 'in' or 'notin', found '{word}'");
@@ -132,16 +137,26 @@ public sealed partial class TagExpression
             }
         }
 
-        private void ReadOne(string key, Test test, string after)
+        private void ReadOne(string key, bool isNegated, string after)
         {
             SkipSpace();
-            if (ReadValue($"a value after {after}") is { } value)
+            var start = _index;
+            if (ReadValue($"a value after {after}") is not { } value)
             {
-                _conditions.Add(new(key, test, [value]));
+                return;
             }
+
+            var isQuoted = _index - start != value.Length;
+            SkipSpace();
+            if (!isQuoted && value.AsSpan().IndexOfAny(TagCondition.Joiners) is >= 0 and var joiner && (isNegated || joiner == 0 || !(AtEnd || Current == ',')))
+            {
+                Fail(start + joiner, UseComma);
+            }
+
+            _conditions.Add(isQuoted ? new(key, isNegated, [value]) : TagCondition.ForWord(key, isNegated, value));
         }
 
-        private void ReadList(string key, Test test)
+        private void ReadList(string key, bool isNegated)
         {
             if (Current != '(')
             {
@@ -149,7 +164,7 @@ public sealed partial class TagExpression
                 return;
             }
 
-            // Keeps the order, since that's part of the expression's text.
+            // Keeps the order, since that's part of the expression's _text.
             var values = new OrderedDictionary<string, bool>(StringComparer.Ordinal);
             do
             {
@@ -172,10 +187,41 @@ public sealed partial class TagExpression
             }
 
             _index++;
-            _conditions.Add(new(key, test, [.. values.Keys]));
+            _conditions.Add(new(key, isNegated, [.. values.Keys]));
         }
 
-        private string? ReadValue(string expected) => Current == '"' ? ReadQuoted() : ReadWord(expected);
+        /// <summary>Refuses a name that comes from another syntax, and would match nobody.</summary>
+        private string? ReadName(string expected)
+        {
+            var start = _index;
+            var name = ReadWord(expected);
+            var foreign = name.AsSpan().IndexOfAny("&;|<>~?'“”‘’");
+            return name is null ? null
+                : name.Contains("%3D", StringComparison.OrdinalIgnoreCase) ? Fail(start, "write '=' instead of %3D; the expression isn't URL-encoded")
+                : name[0] == '/' ? Fail(start, $"expected {expected}, found '/'")
+                : foreign < 0 ? name
+                : Fail(start + foreign, name[foreign] switch
+                {
+                    '&' or ';' => UseComma,
+                    '<' or '>' or '~' => "values are compared with '=', '!=', 'in' or 'notin' only",
+                    var other => $"a tag's name can't contain {other}",
+                });
+        }
+
+        private string? ReadValue(string expected) => Current == '"' ? ReadQuoted() : ReadOtherQuotes() ?? ReadWord(expected);
+
+        /// <summary>Reads a value in single or typographic quotes, which has no escapes. Returns null if there's none.</summary>
+        private string? ReadOtherQuotes()
+        {
+            if (TypedText.GetClosingQuote(Current) is not { } quote || _text.IndexOf(quote, _index + 1) is not (> 0 and var end))
+            {
+                return null;
+            }
+
+            var value = _text[(_index + 1)..end];
+            _index = end + 1;
+            return value;
+        }
 
         private string? ReadQuoted()
         {
@@ -183,7 +229,7 @@ public sealed partial class TagExpression
             var value = new StringBuilder();
             while (!AtEnd)
             {
-                var c = text[_index++];
+                var c = _text[_index++];
                 if (c == '"')
                 {
                     return value.ToString();
@@ -196,7 +242,7 @@ public sealed partial class TagExpression
                         return Fail(_index - 1, "inside of quotes only \\\" and \\\\ may follow a backslash");
                     }
 
-                    c = text[_index++];
+                    c = _text[_index++];
                 }
 
                 value.Append(c);
@@ -207,7 +253,7 @@ public sealed partial class TagExpression
 
         private string? ReadWord(string expected)
         {
-            var rest = text.AsSpan(_index);
+            var rest = _text.AsSpan(_index);
             var length = rest.IndexOfAny(Reserved);
             length = length < 0 ? rest.Length : length;
             if (length == 0)

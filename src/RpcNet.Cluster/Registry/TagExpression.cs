@@ -1,10 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using RpcNet.Cluster.Registry;
 
 namespace RpcNet.Cluster;
 
 /// <summary>A parsed condition on tags. Immutable. Two expressions are equal if they have the same conditions in the same order.</summary>
 /// <remarks>
-/// <para>All conditions, separated by commas, must hold. Keys and values are compared ordinally:</para>
+/// <para>All conditions, separated by commas, must hold. A member's tags are found by their names in any case. In values, case counts, except in
+/// true and false:</para>
 /// <list type="bullet">
 /// <item><c>role=worker</c> (or <c>==</c>): the tag has that value.</item>
 /// <item><c>zone!=a</c>: the tag is missing or has another value.</item>
@@ -15,27 +17,19 @@ namespace RpcNet.Cluster;
 /// A tag can have several values, separated by commas. <c>model=small</c> holds if one of them is "small".
 /// </para>
 /// <para>
-/// Put a value in double quotes if it contains a space, a comma, a parenthesis, '!', '=' or a quote, and escape \ and " in it with a
-/// backslash. An empty expression matches every worker.
+/// Put a value in quotes if it contains a space, a comma, a parenthesis, a quote, or one of ! = &amp; ; |. In double quotes, escape \ and " with
+/// a backslash. An empty expression matches every worker.
 /// </para>
 /// </remarks>
 public sealed partial class TagExpression : IEquatable<TagExpression>, IParsable<TagExpression>
 {
-    private readonly Condition[] _conditions;
+    private readonly TagCondition[] _conditions;
     private readonly string _text;
 
-    private TagExpression(Condition[] conditions)
+    private TagExpression(TagCondition[] conditions)
     {
         _conditions = conditions;
         _text = string.Join(',', conditions.Select(static c => c.ToString()));
-    }
-
-    private enum Test
-    {
-        Exists,
-        Missing,
-        In,
-        NotIn,
     }
 
     /// <summary>The expression that matches every worker.</summary>
@@ -82,15 +76,7 @@ public sealed partial class TagExpression : IEquatable<TagExpression>, IParsable
     public bool Matches(IReadOnlyDictionary<string, string> tags)
     {
         ArgumentNullException.ThrowIfNull(tags);
-        foreach (var condition in _conditions)
-        {
-            if (!condition.Holds(tags))
-            {
-                return false;
-            }
-        }
-
-        return true;
+        return TagCondition.AllHold(_conditions, tags);
     }
 
     /// <inheritdoc/>
@@ -104,37 +90,4 @@ public sealed partial class TagExpression : IEquatable<TagExpression>, IParsable
 
     /// <summary>The expression in its shortest form. Parsing it returns an equal expression.</summary>
     public override string ToString() => _text;
-
-    private readonly record struct Condition(string Key, Test Test, string[] Values)
-    {
-        public bool Holds(IReadOnlyDictionary<string, string> tags)
-        {
-            var exists = tags.TryGetValue(Key, out var actual);
-            return Test switch
-            {
-                Test.Exists => exists,
-                Test.Missing => !exists,
-                Test.In => exists && Includes(actual!),
-                _ => !exists || !Includes(actual!),
-            };
-        }
-
-        public override string ToString() => (Test, Values.Length) switch
-        {
-            (Test.Exists, _) => Key,
-            (Test.Missing, _) => $"!{Key}",
-            (Test.In, 1) => $"{Key}={Quote(Values[0])}",
-            (Test.NotIn, 1) => $"{Key}!={Quote(Values[0])}",
-            (Test.In, _) => $"{Key} in ({string.Join(',', Values.Select(Quote))})",
-            _ => $"{Key} notin ({string.Join(',', Values.Select(Quote))})",
-        };
-
-        private bool Includes(string actual) => Array.IndexOf(Values, actual) >= 0
-            || (actual.Contains(',', StringComparison.Ordinal) && actual.Split(',', StringSplitOptions.TrimEntries).Any(Values.Contains));
-
-        private static string Quote(string value) =>
-            value.Length > 0 && !value.AsSpan().ContainsAny(Parser.Reserved)
-                ? value
-                : $"\"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
-    }
 }

@@ -10,8 +10,14 @@ internal sealed class TargetParts
 
     public string? Director { get; set; }
 
+    /// <summary>The process's director, if the target was composed of it.</summary>
+    public string? SharedDirector { get; set; }
+
     /// <summary>Narrows the workers; unlike in a target, other members never match.</summary>
     public string Tags { get; set; } = "";
+
+    /// <summary>Whether the target was composed of parts that name tags.</summary>
+    public bool IsAmongWorkers => string.IsNullOrEmpty(Whole) && !string.IsNullOrEmpty(Tags);
 
     /// <summary>The default timeout of calls to workers.</summary>
     public TimeSpan? Timeout { get; set; }

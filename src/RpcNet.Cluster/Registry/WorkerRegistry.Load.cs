@@ -38,6 +38,16 @@ public sealed partial class WorkerRegistry
         }
     }
 
+    /// <summary>Also watches the load of members that aren't workers. A selector for each client of a director would let them fill the table.</summary>
+    internal void StartWatchingAllMembers()
+    {
+        if (!_selectors.ContainsKey(TagExpression.Any.ToString()))
+        {
+            AddSelector(TagExpression.Any);
+            UpdateWatches();
+        }
+    }
+
     /// <summary>Applies a load report, unless it's older than the last one.</summary>
     internal void ApplyLoad(Worker worker, LoadReport report)
     {

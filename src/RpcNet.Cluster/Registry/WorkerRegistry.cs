@@ -288,7 +288,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     private static ImmutableArray<Worker> ToWorkers(ImmutableArray<RpcEndpoint> endpoints) => [.. endpoints.Cast<Worker>()];
 
-    private bool Matches(TagExpression expression, RpcEndpoint member) => expression.Matches(member.Tags) && _filter?.Matches(member.Tags) != false;
+    internal bool Matches(TagExpression expression, RpcEndpoint member) => expression.Matches(member.Tags) && _filter?.Matches(member.Tags) != false;
 
     /// <summary>Reports members that have become workers, and those that are no longer workers. Handles one list at a time.</summary>
     private void OnListChanged()

@@ -84,6 +84,7 @@ internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates up
                 node.Send(
                     joiner,
                     MessageKind.Reject,
+                    replyTo: true,
                     text: $"protocol versions {record.MinVersion} to {record.MaxVersion} and {ClusterProtocol.MinVersion} to {ClusterProtocol.MaxVersion} do not overlap");
                 return;
             }
@@ -100,7 +101,7 @@ internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates up
 
     /// <summary>Refuses a node of another cluster.</summary>
     public void RejectForeign(IPEndPoint joiner, SwimMessage message) =>
-        node.Send(joiner, MessageKind.Reject, text: $"this is cluster '{node.Settings.ClusterName}', not '{message.Text}'");
+        node.Send(joiner, MessageKind.Reject, replyTo: true, text: $"this is cluster '{node.Settings.ClusterName}', not '{message.Text}'");
 
     public void OnJoinReply(TimeSpan now, SwimMessage message)
     {

@@ -16,7 +16,12 @@ internal sealed class MessageDispatcher(SwimModules modules)
                 modules.Joining.RejectForeign(joiner, message);
             }
 
-            _node.Effects.Refused(message.ReplyTo, "it belongs to another cluster");
+            _node.Effects.Refused(message.ReplyTo, message.Kind switch
+            {
+                MessageKind.Join => $"it belongs to another cluster, '{message.Text}', and this node to '{_node.Settings.ClusterName}'",
+                MessageKind.Reject => $"it belongs to another cluster, and answers \"{message.Text}\"",
+                _ => $"it belongs to another cluster than '{_node.Settings.ClusterName}'",
+            });
             return;
         }
 

@@ -26,6 +26,9 @@ internal static class AddressText
             ? new(new DnsEndPoint(AnyHost, number))
             : Read(text, allowPortZero: true);
 
+    /// <summary>Whether a text is an address to listen on, with a port other than 0.</summary>
+    public static bool HasFixedPort(string? text) => ReadListener(text ?? "").Value is IPEndPoint { Port: > 0 } or DnsEndPoint { Port: > 0 };
+
     /// <summary>Reads an address whose port is optional. Without one, the port is 0.</summary>
     public static Reading<EndPoint> ReadHostOrAddress(string text)
     {
@@ -33,6 +36,9 @@ internal static class AddressText
         var host = IsBareIPv6(text) ? $"[{text}]" : text;
         return !TryReadPort(text, out _) && Parse($"{host}:0", allowPortZero: true) is { IsValid: true } bare ? bare : Read(text, allowPortZero: true);
     }
+
+    /// <summary>Returns a sentence on what to change in a text that isn't an address; empty if there's nothing specific to say.</summary>
+    public static string FindFix(string text) => Parse(TypedText.Clean(text), allowPortZero: false).Problem ?? "";
 
     /// <returns>A problem is only the hint that follows the rule; it may be empty.</returns>
     private static Reading<EndPoint> Parse(string text, bool allowPortZero)

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Transports;
 
@@ -120,7 +121,7 @@ internal sealed class ClientChannels(
             "" => RpcTarget.Parse(text.Value),
             TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
             TargetText.Director => DirectorTarget.Create(
-                text.Directors, text.Tags, transport, director => Options(director, ForDirectors(client), name, isMember: false), loggers, time),
+                text.Directors, text.Tags, client.Parts.IsAmongWorkers, transport, director => Options(director, ForDirectors(client), name, isMember: false), loggers, time),
             _ => services.GetServices<IRpcTargetProvider>()
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };
@@ -165,7 +166,7 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
-        Zone = settings.Options.Cluster.Tags.TryGetValue("zone", out var zone) ? zone : null,
+        Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,
         Serializer = client.GetSerializer(),
         Filters = [.. client.Filters.Select(make => make(services))],
@@ -183,6 +184,7 @@ internal sealed class ClientChannels(
 
     private sealed record ChannelKey(
         string Target,
+        bool IsAmongWorkers,
         string? TargetHost,
         int Connections,
         TimeSpan ConnectTimeout,
@@ -193,6 +195,7 @@ internal sealed class ClientChannels(
     {
         public static ChannelKey Of(RpcClientOptions o) => new(
             o.Target!,
+            o.Parts.IsAmongWorkers,
             o.TargetHost,
             o.Connections,
             o.ConnectTimeout,

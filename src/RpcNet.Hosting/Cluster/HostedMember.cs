@@ -4,6 +4,8 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
+using RpcNet.Input;
+using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Cluster;
 
@@ -33,13 +35,28 @@ internal sealed class HostedMember(
         if (options.AdvertiseAddress is null && (listening.Address.Equals(IPAddress.Any) || listening.Address.Equals(IPAddress.IPv6Any)))
         {
             throw new RpcNetStartupException(
-                $"{RpcNetOptions.SectionName}:Cluster:AdvertiseAddress = '': must be \"ip:port\" (port 0 takes the listener's), since "
+                $"{RpcNetOptions.SectionName}:Cluster:AdvertiseAddress = '': must be \"ip:port\", or this machine's address or name, since "
                 + $"{RpcNetOptions.SectionName}:Listen:Address binds all addresses and the others must know one.");
         }
 
         registry.Host?.MemberId = node.Local.Id.Value;
         await node.SetStartingAsync(isStarting).ConfigureAwait(false);
-        await node.StartAsync(listening, cancellationToken: cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await node.StartAsync(listening, cancellationToken: cancellationToken).ConfigureAwait(false);
+        }
+        catch (ArgumentException e) when (options.AdvertiseAddress is not null)
+        {
+            throw new RpcNetStartupException(e.Message, e);
+        }
+
+        if (IPAddress.IsLoopback(node.Local.Address.Address) && !IPAddress.IsLoopback(listening.Address)
+            && AddressText.ReadHostOrAddress(options.AdvertiseAddress ?? "").Value is DnsEndPoint { Host: not "localhost" })
+        {
+            HostingLog.SettingAmbiguous(_logger, OptionRules.Explain(
+                $"{ClusterOptions.SectionName}:AdvertiseAddress", options.AdvertiseAddress, $"the name stands for {node.Local.Address.Address}, which other machines can't reach"));
+        }
+
         if (IPAddress.IsLoopback(listening.Address) && !listening.Address.Equals(node.Local.Address.Address))
         {
             HostingLog.AdvertisedElsewhere(_logger, listening, node.Local.Address, $"{RpcNetOptions.SectionName}:Listen:Address");

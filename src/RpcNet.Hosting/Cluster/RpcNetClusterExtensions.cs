@@ -8,8 +8,8 @@ using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Transports;
+using RpcNet.Input;
 using RpcNet.Lifetime;
-using RpcNet.Resolvers;
 using RpcNet.Server;
 using RpcNet.Transports;
 
@@ -105,7 +105,7 @@ public static class RpcNetClusterExtensions
     {
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
         var certificates = provider.GetRequiredService<IRpcCertificates>();
-        options.Cluster.NodeId ??= NodeIds.ForListener(Environment.MachineName, HostPort.TryParse(options.Listen.Address, out var listen) ? listen : null);
+        options.Cluster.NodeId ??= NodeIds.ForListener(Environment.MachineName, AddressText.ReadListener(options.Listen.Address).Value);
         return new ClusterNode(
             options.Cluster,
             provider.GetRequiredService<ITransport>(),

@@ -1,5 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
+using RpcNet.Input;
+using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
 
@@ -10,12 +12,16 @@ namespace RpcNet.Hosting.Configuration;
 internal sealed class ConfigurationInspector
 {
     private readonly List<string> _complaints = [];
+    private readonly List<string> _warnings = [];
+    private readonly SettingOrigins? _origins;
     private readonly Dictionary<string, string?> _sound = new(StringComparer.OrdinalIgnoreCase);
 
-    private ConfigurationInspector(IConfiguration section, OptionsModel? model, string path, FormerSection? former)
+    private ConfigurationInspector(IConfiguration section, OptionsModel? model, string path, FormerSection? former, SettingOrigins? origins)
     {
+        _origins = origins;
         Former = former;
         _complaints.AddRange(former?.Complaints ?? []);
+        _warnings.AddRange(former?.Warnings ?? []);
         Visit(former?.Rest ?? section, model ?? OptionsModel.Root, path, relative: string.Empty);
         Sound = new ConfigurationBuilder().AddInMemoryCollection(_sound).Build();
     }
@@ -26,19 +32,23 @@ internal sealed class ConfigurationInspector
     /// <summary>What is wrong, each naming key, value and what is accepted.</summary>
     public IReadOnlyList<string> Complaints => _complaints;
 
-    /// <summary>The keys that can be bound, relative to the section.</summary>
+    /// <summary>The values that may not mean what was intended.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>The keys that can be bound, relative to the section, with their values in the form that the binder reads.</summary>
     public IConfiguration Sound { get; }
 
     /// <param name="section">The section; its path begins every complaint.</param>
     /// <param name="model">What the section holds; null takes all of RpcNet.</param>
     /// <param name="place">Where the section would be below RpcNet, such as "Servers:admin:"; empty for RpcNet itself.</param>
-    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, string place = "")
+    /// <param name="origins">Where the values come from; null if that isn't known.</param>
+    public static ConfigurationInspector Inspect(IConfiguration section, OptionsModel? model = null, string place = "", SettingOrigins? origins = null)
     {
         var path = (section as IConfigurationSection)?.Path ?? string.Empty;
-        var inspector = new ConfigurationInspector(section, model, path, former: null);
+        var inspector = new ConfigurationInspector(section, model, path, former: null, origins);
 
         // Every former key causes a complaint, so other applications needn't spend their start on the table of those keys.
-        return inspector._complaints.Count == 0 ? inspector : new ConfigurationInspector(section, model, path, new FormerSection(section, path, place));
+        return inspector._complaints.Count == 0 ? inspector : new ConfigurationInspector(section, model, path, new FormerSection(section, path, place), origins);
     }
 
     private static string Join(string parent, string child) => parent.Length == 0 ? child : $"{parent}:{child}";
@@ -54,13 +64,10 @@ internal sealed class ConfigurationInspector
                     VisitKnown(child, known, childPath, Join(relative, known.Name));
                     break;
                 case OptionsKind.Section:
-                    _complaints.Add($"{childPath} is not a setting of RpcNet. {Hint(child.Key, model, path)}");
-                    break;
-                case OptionsKind.List when !int.TryParse(child.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _):
-                    _complaints.Add($"{childPath}: {path} is a list; its keys are 0, 1, 2, …");
+                    _complaints.Add($"{childPath} is not a setting of RpcNet. {KeyHints.Suggest(child.Key, model, path)}");
                     break;
                 default:
-                    VisitKnown(child, model.Element!, childPath, Join(relative, child.Key));
+                    VisitKnown(child, model.Element!, childPath, Join(relative, TypedText.Clean(child.Key)));
                     break;
             }
         }
@@ -68,98 +75,83 @@ internal sealed class ConfigurationInspector
 
     private void VisitKnown(IConfigurationSection child, OptionsModel model, string path, string relative)
     {
-        if (model.Kind != OptionsKind.Value)
+        if (model.Kind == OptionsKind.List)
         {
-            if (!string.IsNullOrEmpty(child.Value))
+            VisitList(child, path, relative);
+        }
+        else if (model.Kind != OptionsKind.Value)
+        {
+            if (TypedText.Clean(child.Value ?? "").Length > 0)
             {
-                _complaints.Add($"{path} = '{child.Value}': is a section and takes no value of its own.");
+                var example = model is { Kind: OptionsKind.Map, Element.Kind: OptionsKind.Value } ? $" Set one key for each entry, as {path}:<name>." : "";
+                _complaints.Add($"{path} = '{child.Value}': is a section and takes no value of its own.{example}");
             }
 
             Visit(child, model, path, relative);
-            return;
         }
-
-        if (child.GetChildren().Any())
+        else if (GetValue(child, path) is { } text && (model.Type == typeof(string) || TypedText.Clean(text).Length > 0))
         {
-            _complaints.Add($"{path} takes one value, not a section.");
-        }
-        else if (child.Value is { } text)
-        {
-            if (text.Length == 0 && model.Type != typeof(string))
+            var read = model.Read(text);
+            if (!read.IsValid)
             {
+                _complaints.Add($"{path} = '{text}': {read.Problem}.");
                 return;
             }
 
-            if (model.Complaint(text) is { } complaint)
+            _sound[relative] = Convert.ToString(read.Value, CultureInfo.InvariantCulture);
+            if (read.Warning is { } warning)
             {
-                _complaints.Add($"{path} = '{text}': {complaint}.");
-                return;
+                _warnings.Add(OptionRules.Explain(path, text, warning));
             }
-
-            _sound[relative] = text;
         }
     }
 
-    private static string Hint(string key, OptionsModel model, string path)
+    /// <summary>A list of texts has numbered keys, or is one text. Where sources use both forms, the later source counts.</summary>
+    private void VisitList(IConfigurationSection list, string path, string relative)
     {
-        var nearest = model.Children
-            .Select(c => (c.Name, Distance: EditDistance(key, c.Name)))
-            .MinBy(static c => c.Distance);
-        if (nearest.Distance <= Math.Max(2, key.Length / 3))
+        List<(string Text, int Rank)> items = [];
+        var hasText = TypedText.Clean(list.Value ?? "").Length > 0;
+        foreach (var child in list.GetChildren())
         {
-            return $"Did you mean {Join(path, nearest.Name)}?";
-        }
-
-        return FindElsewhere(OptionsModel.Root, key, RpcNetOptions.SectionName) is { } elsewhere
-            ? $"Did you mean {elsewhere}?"
-            : $"Valid here: {string.Join(", ", model.Children.Select(static c => c.Name))}.";
-    }
-
-    /// <summary>
-    /// Finds a value of this name in another section. Sections don't count: RpcNet:Listen isn't what RpcNet:Servers:internal:Listen was meant for.
-    /// </summary>
-    private static string? FindElsewhere(OptionsModel model, string key, string path)
-    {
-        if (model.Find(key) is { Kind: not OptionsKind.Section } found)
-        {
-            return Join(path, found.Name);
-        }
-
-        return model.Children
-            .Where(static c => c.Kind == OptionsKind.Section)
-            .Select(c => FindElsewhere(c, key, Join(path, c.Name)))
-            .FirstOrDefault(static p => p is not null);
-    }
-
-    /// <summary>Levenshtein distance with transpositions of neighbours, ignoring case.</summary>
-    private static int EditDistance(string a, string b)
-    {
-        var d = new int[a.Length + 1, b.Length + 1];
-        for (var i = 0; i <= a.Length; i++)
-        {
-            d[i, 0] = i;
-        }
-
-        for (var j = 0; j <= b.Length; j++)
-        {
-            d[0, j] = j;
-        }
-
-        for (var i = 1; i <= a.Length; i++)
-        {
-            for (var j = 1; j <= b.Length; j++)
+            var childPath = Join(path, child.Key);
+            if (!int.TryParse(child.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _))
             {
-                var cost = Same(a[i - 1], b[j - 1]) ? 0 : 1;
-                d[i, j] = Math.Min(Math.Min(d[i - 1, j] + 1, d[i, j - 1] + 1), d[i - 1, j - 1] + cost);
-                if (i > 1 && j > 1 && Same(a[i - 1], b[j - 2]) && Same(a[i - 2], b[j - 1]))
-                {
-                    d[i, j] = Math.Min(d[i, j], d[i - 2, j - 2] + 1);
-                }
+                _complaints.Add($"{childPath}: {path} is a list; its keys are 0, 1, 2, …");
+            }
+            else if (GetValue(child, childPath) is { } text)
+            {
+                items.Add((text, hasText ? GetRank(childPath) : 0));
             }
         }
 
-        return d[a.Length, b.Length];
+        if (hasText && GetRank(path) is var rank)
+        {
+            items.RemoveAll(item => item.Rank < rank);
+            if (items.TrueForAll(item => item.Rank == rank))
+            {
+                items.Insert(0, (list.Value!, rank));
+            }
+        }
+
+        foreach (var (index, text) in items.SelectMany(static item => Split(item.Text)).Index())
+        {
+            _sound[Join(relative, index.ToString(CultureInfo.InvariantCulture))] = text;
+        }
+
+        int GetRank(string key) => _origins?.GetRank(key) ?? 0;
+
+        // In pieces, a misplaced secret couldn't be recognized and hidden.
+        static string[] Split(string text) => ListText.Split(text) is var all && all.Length > 1 && Secrets.HideSuspected(text) != text ? [text] : all;
     }
 
-    private static bool Same(char a, char b) => char.ToUpperInvariant(a) == char.ToUpperInvariant(b);
+    private string? GetValue(IConfigurationSection setting, string path)
+    {
+        if (!setting.GetChildren().Any())
+        {
+            return setting.Value;
+        }
+
+        _complaints.Add($"{path} takes one value, not a section.");
+        return null;
+    }
 }

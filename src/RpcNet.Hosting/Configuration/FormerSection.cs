@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using RpcNet.Input;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
@@ -8,6 +9,7 @@ internal sealed class FormerSection
 {
     private readonly List<(FormerSetting Setting, string[] Names, object Value)> _values = [];
     private readonly List<string> _complaints = [];
+    private readonly List<string> _warnings = [];
     private readonly List<string> _ignored = [];
 
     /// <param name="section">The section.</param>
@@ -36,11 +38,13 @@ internal sealed class FormerSection
         void Read(FormerSetting setting, string[] parts, string key, string? text)
         {
             // An empty value unsets a key, but an empty filter matches all members.
-            if (text is null || (text.Length == 0 && setting.Key != FormerSettings.WorkerFilter))
+            if (text is null || (TypedText.Clean(text).Length == 0 && setting.Key != FormerSettings.WorkerFilter))
             {
                 return;
             }
 
+            var model = OptionsModel.Of(setting.Key.Split(':')[^1], setting.Type);
+            var read = model.Read(text);
             if (setting.Apply is null)
             {
                 _ignored.Add(prefix + key);
@@ -49,17 +53,21 @@ internal sealed class FormerSection
             {
                 _complaints.Add(secret);
             }
-            else if (OptionsModel.Of(setting.Type).Complaint(text) is { } complaint)
+            else if (read.Problem is { } complaint)
             {
                 _complaints.Add(OptionRules.Explain(prefix + key, text, complaint));
             }
-            else if (setting.GetSuccessor(parts)?[place.Length..] is { } successor && section[successor] is { Length: > 0 } other && other != text)
+            else if (setting.GetSuccessor(parts)?[place.Length..] is { } successor && section[successor] is { Length: > 0 } other && !read.Value.Equals(model.Read(other).Value))
             {
                 _complaints.Add($"{prefix}{key} and {prefix}{successor} are both set, and differ. The second replaces the first; keep one of them.");
             }
             else
             {
-                _values.Add((setting, setting.GetNames(parts), OptionsModel.Of(setting.Type).Read(text)));
+                _values.Add((setting, setting.GetNames(parts), read.Value));
+                if (read.Warning is { } warning)
+                {
+                    _warnings.Add(OptionRules.Explain(prefix + key, text, warning));
+                }
             }
         }
     }
@@ -69,6 +77,9 @@ internal sealed class FormerSection
 
     /// <summary>What is wrong with the former keys.</summary>
     public IReadOnlyList<string> Complaints => _complaints;
+
+    /// <summary>The values that may not mean what was intended.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>The paths of the keys that have no effect.</summary>
     public IReadOnlyList<string> Ignored => _ignored;

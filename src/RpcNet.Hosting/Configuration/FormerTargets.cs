@@ -10,6 +10,7 @@ internal static class FormerTargets
     {
         var hasTags = !string.IsNullOrEmpty(parts.Tags);
         var director = parts.Director is { Length: > 0 } own ? own : hasTags && isMember ? null : process.DefaultDirector;
+        parts.SharedDirector = string.IsNullOrEmpty(parts.Address) && string.IsNullOrEmpty(parts.Director) && director is { Length: > 0 } ? director : null;
         return parts.Address is { Length: > 0 } address ? address
             : director is { Length: > 0 } ? $"{TargetText.Director}:{director}{(hasTags ? "?" : "")}{parts.Tags}"
             : hasTags ? $"{TargetText.Cluster}:{TargetParts.AmongWorkers(parts.Tags, hasFilter: process.Cluster.WorkerFilter is not null)}"

@@ -1,6 +1,5 @@
-using System.Globalization;
 using System.Reflection;
-using RpcNet.Validation;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Configuration;
 
@@ -56,56 +55,24 @@ internal sealed class OptionsModel
     /// <summary>What a map or a list holds.</summary>
     public OptionsModel? Element { get; }
 
+    /// <summary>Whether the value is a number of bytes.</summary>
+    public bool IsSize => Type == typeof(int) && (Name.EndsWith("Bytes", StringComparison.Ordinal) || Name.EndsWith("Window", StringComparison.Ordinal));
+
     public IReadOnlyCollection<OptionsModel> Children => _children.Values;
 
     /// <summary>Returns the model of a value that no public property holds.</summary>
-    public static OptionsModel Of(Type type) => new(type.Name, type, property: null);
+    public static OptionsModel Of(string name, Type type) => new(name, type, property: null);
 
     public OptionsModel? Find(string name) => _children.GetValueOrDefault(name);
 
-    /// <summary>What is wrong with a value, as "must be …"; null when it can be read.</summary>
-    public string? Complaint(string text)
-    {
-        if (Type == typeof(string))
-        {
-            return null;
-        }
-
-        if (Type.IsEnum)
-        {
-            return Enum.GetNames(Type).Contains(text, StringComparer.OrdinalIgnoreCase)
-                ? null
-                : KnownValueAttribute.RuleOf(Type);
-        }
-
-        if (Type == typeof(bool))
-        {
-            return bool.TryParse(text, out _) ? null : "must be true or false";
-        }
-
-        if (Type == typeof(TimeSpan))
-        {
-            // "5" would be five days, which nobody means.
-            return text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _)
-                ? null
-                : "must be a duration \"hours:minutes:seconds\", such as \"00:00:02.5\"";
-        }
-
-        if (Type == typeof(double))
-        {
-            return double.TryParse(text, CultureInfo.InvariantCulture, out _) ? null : "must be a number";
-        }
-
-        return long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
-            && number is >= int.MinValue and <= int.MaxValue
-            ? null
-            : "must be a whole number";
-    }
-
-    /// <summary>Reads a value that has no <see cref="Complaint"/>.</summary>
-    public object Read(string text) => Type.IsEnum ? Enum.Parse(Type, text, ignoreCase: true)
-        : Type == typeof(TimeSpan) ? TimeSpan.Parse(text, CultureInfo.InvariantCulture)
-        : Convert.ChangeType(text, Type, CultureInfo.InvariantCulture);
+    /// <summary>Reads a value. A password is taken as it is, since any character can be a part of it.</summary>
+    public Reading<object> Read(string text) =>
+        Type == typeof(string) ? new(Name == nameof(RpcNetIdentityOptions.Password) ? text : TypedText.Clean(text))
+        : Type.IsEnum ? ChoiceText.ReadEnum(Type, text)
+        : Type == typeof(bool) ? ChoiceText.ReadBoolean(text).Select<object>(static v => v)
+        : Type == typeof(TimeSpan) ? DurationText.Read(text).Select<object>(static v => v)
+        : Type == typeof(double) ? NumberText.ReadFraction(text).Select<object>(static v => v)
+        : (IsSize ? SizeText.Read(text) : NumberText.ReadWhole(text)).Select<object>(static v => (int)v);
 
     private static Type? ElementOf(Type type, Type definition, int argument) =>
         type.IsGenericType && type.GetGenericTypeDefinition() == definition ? type.GetGenericArguments()[argument] : null;

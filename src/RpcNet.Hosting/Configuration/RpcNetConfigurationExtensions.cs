@@ -1,4 +1,6 @@
 using RpcNet.Hosting;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Input;
 
 namespace Microsoft.Extensions.Configuration;
 
@@ -29,7 +31,7 @@ public static class RpcNetConfigurationExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(role);
-        (string Variable, string Key)[] aliases = role.ToUpperInvariant() switch
+        (string Variable, string Key)[] aliases = TypedText.Clean(role).ToUpperInvariant() switch
         {
             "DIRECTOR" => [("DIRECTOR_ADDR", "Listen:Address")],
             "WORKER" =>
@@ -40,10 +42,15 @@ public static class RpcNetConfigurationExtensions
             _ => throw new ArgumentException($"The role '{role}' is unknown; it must be director, worker or client.", nameof(role)),
         };
         getVariable ??= Environment.GetEnvironmentVariable;
-        return builder.AddInMemoryCollection(
-            from alias in aliases
-            let value = getVariable(alias.Variable)
-            where !string.IsNullOrEmpty(value)
-            select KeyValuePair.Create($"{section}:{alias.Key}", (string?)value));
+        var provider = new AliasProvider();
+        foreach (var (variable, key) in aliases)
+        {
+            if (getVariable(variable) is { } value && TypedText.Clean(value).Length > 0)
+            {
+                provider.Add(variable, $"{section}:{key}", value);
+            }
+        }
+
+        return builder.Add(provider);
     }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.Cluster;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
@@ -8,8 +8,6 @@ namespace RpcNet.Hosting.Configuration;
 /// <summary>Validates the options: ranges, which the options' attributes have, and rules across options.</summary>
 internal sealed class RpcNetOptionsRules
 {
-    private const string EndPointForm = "must be \"host:port\", such as \"127.0.0.1:61000\" or \"[::1]:61000\"";
-
     private readonly List<string> _complaints = [];
     private readonly string _section;
 
@@ -54,6 +52,10 @@ internal sealed class RpcNetOptionsRules
             rules._complaints.Add(
                 $"{section}:{key}:Target is missing: set it in the configuration, or as AddRpcClient<T>(\"…\"). It {TargetText.Forms}.");
         }
+        else if (o.Parts.SharedDirector is { } director && TargetText.CheckDirectors(director.Split('?')[0], AddressText.Rule) is { } wrong)
+        {
+            rules.Complain("Director", director, wrong);
+        }
         else if (!TargetText.TryParse(o.Target, schemes, out var target, out var complaint))
         {
             rules.Complain($"{key}:Target", o.Target, complaint);
@@ -68,6 +70,7 @@ internal sealed class RpcNetOptionsRules
         rules._complaints.AddRange(o.Balancing?.Validate($"{section}:{key}:Balancing") ?? []);
         rules._complaints.AddRange(o.Retries.Validate($"{section}:{key}:Retries"));
         rules.CheckValues(o, $"{section}:{key}");
+        rules.CheckTargetHost(o.TargetHost, $"{key}:TargetHost");
         rules.CheckOwnIdentity(o.OwnCertificate, $"{key}:Certificate", o.Certificate, $"{key}:Certificate");
         return MisplacedSecrets.Check(o, OptionsModel.Root.Find(nameof(RpcNetOptions.Clients))!.Element!, $"{section}:{key}", rules._complaints);
     }
@@ -110,7 +113,7 @@ internal sealed class RpcNetOptionsRules
 
         var addresses = servers.Select(static s => (Key: $"Servers:{s.Key}:Address", s.Value.Address))
             .Prepend((Key: "Listen:Address", Address: registration.HasServer ? o.Listen.Address : ""))
-            .Where(static a => HostPort.TryParse(a.Address, out _));
+            .Where(static a => AddressText.HasFixedPort(a.Address));
         foreach (var same in addresses.GroupBy(static a => a.Address, StringComparer.OrdinalIgnoreCase).Where(static g => g.Count() > 1))
         {
             Complain(same.Last().Key, same.Key, $"is the same as {_section}:{same.First().Key}; every server needs its own port");
@@ -158,9 +161,9 @@ internal sealed class RpcNetOptionsRules
     {
         if (address is { Length: > 0 })
         {
-            if (!HostPort.TryParse(address, out _, allowPortZero: true))
+            if (AddressText.ReadListener(address).Problem is { } problem)
             {
-                Complain(key, address, need is null ? $"{EndPointForm}, or empty for a process that only calls" : EndPointForm);
+                Complain(key, address, need is null ? $"{problem}. Leave it empty in a process that only calls" : problem);
             }
         }
         else if (need is not null)
@@ -175,11 +178,7 @@ internal sealed class RpcNetOptionsRules
         CheckIdentity(o.Cluster.Identity, "Certificates:Cluster");
         CheckOwnIdentity(o.CallerIdentity, "Certificates:Client", o.Client, "Certificates:Client");
         CheckCertificateName(o.Client, "Certificates:Client", o);
-        if (o.Cluster.TargetHost is { Length: > 0 } host && Uri.CheckHostName(host) == UriHostNameType.Unknown)
-        {
-            Complain("Certificates:Cluster:TargetHost", host, "must be one DNS name, without a port. For a wildcard certificate, set a name that it's valid for");
-        }
-
+        CheckTargetHost(o.Cluster.TargetHost, "Certificates:Cluster:TargetHost");
         if (o.Client is { Length: > 0 } && o.Names.TryGetValue(o.Client, out var client) && !client.HasIdentity)
         {
             Complain("Certificates:Client", o.Client, $"{_section}:Certificates:Names:{o.Client} has no certificate, only TrustedCaPath");
@@ -192,6 +191,14 @@ internal sealed class RpcNetOptionsRules
             {
                 _complaints.Add($"{_section}:Certificates:Names:{name}: needs Path, Subject, Thumbprint or TrustedCaPath.");
             }
+        }
+    }
+
+    private void CheckTargetHost(string? host, string key)
+    {
+        if (host is { Length: > 0 } && Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        {
+            Complain(key, host, "must be one DNS name, without a port. For a wildcard certificate, set a name that it's valid for");
         }
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace RpcNet.Hosting.Configuration;
@@ -17,15 +18,31 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     /// <summary>The path of the section that is bound, for messages.</summary>
     public string SectionPath => (_section as IConfigurationSection)?.Path ?? RpcNetOptions.SectionName;
 
-    /// <summary>The configured keys that have no effect.</summary>
-    public IEnumerable<string> IgnoredKeys => InspectAll().SelectMany(static inspected => inspected.Former?.Ignored ?? []);
+    /// <summary>Where the values come from.</summary>
+    public SettingOrigins Origins { get; } = new(registration.Section as IConfigurationRoot ?? services.GetService<IConfiguration>());
+
+    /// <summary>Logs the keys that have no effect, and the values that may not mean what was intended.</summary>
+    public void LogWarnings(ILogger logger)
+    {
+        var all = InspectAll().ToList();
+        if (all.SelectMany(static inspected => inspected.Former?.Ignored ?? []).ToList() is [_, ..] ignored)
+        {
+            HostingLog.SettingsIgnored(logger, string.Join(", ", ignored));
+        }
+
+        foreach (var warning in all.SelectMany(static inspected => inspected.Warnings))
+        {
+            HostingLog.SettingAmbiguous(logger, Origins.Explain(warning));
+        }
+    }
 
     public void Configure(RpcNetOptions options)
     {
         if (_section is not null)
         {
-            var inspected = ConfigurationInspector.Inspect(_section);
+            var inspected = ConfigurationInspector.Inspect(_section, origins: Origins);
             inspected.Sound.Bind(options);
+            options.Cluster.ConfiguredTags = [.. options.Cluster.Tags.Keys];
             inspected.Former?.Apply(options);
         }
 
@@ -104,7 +121,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     private IEnumerable<ConfigurationInspector> InspectAll()
     {
         var servers = registration.Servers.Values.Where(static s => s.Section is not null).Select(InspectServer);
-        return _section is null ? servers : servers.Prepend(ConfigurationInspector.Inspect(_section));
+        return _section is null ? servers : servers.Prepend(ConfigurationInspector.Inspect(_section, origins: Origins));
     }
 
     private static ConfigurationInspector InspectServer(ServerRegistration server) => ConfigurationInspector.Inspect(

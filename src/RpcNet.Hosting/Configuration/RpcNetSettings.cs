@@ -12,10 +12,16 @@ internal sealed class RpcNetSettings
     /// <param name="clients">Makes a client's options by its name.</param>
     /// <param name="registration">What the application has.</param>
     /// <param name="section">The path of the section that is bound, for messages.</param>
+    /// <param name="origins">Where the values come from; null if that isn't known.</param>
     /// <exception cref="RpcNetStartupException">At least one setting is wrong; the message has all of them.</exception>
     public RpcNetSettings(
-        Func<RpcNetOptions> options, Func<string, RpcClientOptions> clients, RpcNetRegistration registration, string section = RpcNetOptions.SectionName)
+        Func<RpcNetOptions> options,
+        Func<string, RpcClientOptions> clients,
+        RpcNetRegistration registration,
+        string section = RpcNetOptions.SectionName,
+        SettingOrigins? origins = null)
     {
+        Origins = origins ?? new SettingOrigins(configuration: null);
         Section = section;
         _registration = registration;
         var problems = new List<string>();
@@ -31,11 +37,13 @@ internal sealed class RpcNetSettings
         problems.AddRange(RpcNetOptionsRules.CheckCertificates(Clients, Options.Certificates, section));
         if (problems.Count > 0)
         {
-            throw new RpcNetStartupException([.. problems.Distinct()]);
+            throw new RpcNetStartupException([.. problems.Distinct().Select(Origins.Explain)]);
         }
     }
 
     public RpcNetOptions Options { get; }
+
+    public SettingOrigins Origins { get; }
 
     /// <summary>The path of the section that is bound, for messages.</summary>
     public string Section { get; }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.Cluster;
+using RpcNet.Input;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Hosting.Configuration;
@@ -17,10 +18,10 @@ internal readonly record struct TargetText(string Scheme, string Value)
         + "that a director reports, such as \"director:10.0.0.5:61000?role=worker\"";
 
     /// <summary>The addresses in a director target.</summary>
-    public string Directors => Value.Split('?', 2)[0];
+    public string Directors => Value.Split('?', 2)[0].Trim().Trim('/');
 
     /// <summary>The tags in a cluster or director target.</summary>
-    public string Tags => Scheme == Cluster ? Value : Value.Split('?', 2) is [_, var tags] ? tags : "";
+    public string Tags => Scheme == Cluster ? Value.TrimStart('/', '?', ' ') : Value.Split('?', 2) is [_, var tags] ? tags : "";
 
     /// <summary>Parses a target.</summary>
     /// <param name="text">The text.</param>
@@ -31,6 +32,7 @@ internal readonly record struct TargetText(string Scheme, string Value)
         string text, IEnumerable<string> schemes, out TargetText target, [NotNullWhen(false)] out string? complaint)
     {
         complaint = null;
+        text = TypedText.Clean(text);
         target = new TargetText("", text);
         if (HostPort.TryParse(text, out _))
         {
@@ -40,27 +42,31 @@ internal readonly record struct TargetText(string Scheme, string Value)
         var colon = text.IndexOf(':', StringComparison.Ordinal);
         if (colon <= 0)
         {
-            complaint = Forms;
+            complaint = WithFix(Forms, text);
             return false;
         }
 
-        target = new TargetText(text[..colon].ToLowerInvariant(), text[(colon + 1)..]);
+        target = new TargetText(text[..colon].TrimEnd().ToLowerInvariant(), text[(colon + 1)..]);
         if (target.Scheme is Cluster or Director)
         {
             complaint = !TagExpression.TryParse(target.Tags, out _, out var malformed) ? malformed
-                : target.Scheme == Director && !AreAddresses(target.Directors) ? "must name a director as \"director:host:port?tags\""
+                : target.Scheme == Director ? CheckDirectors(target.Directors, "must name a director as \"director:host:port?tags\"")
+                : HostPort.TryParse(target.Tags.TrimEnd('/'), out _) ? "takes tags, such as \"cluster:role=worker\". For a director's address, write \"director:host:port\""
                 : null;
         }
         else if (!schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase))
         {
             complaint = target.Scheme == "service"
                 ? "needs AddRpcServiceDiscovery() of the package RpcNet.ServiceDiscovery"
-                : Forms;
+                : WithFix(Forms, text);
         }
 
         return complaint is null;
     }
 
-    private static bool AreAddresses(string directors) =>
-        directors.Split(',', StringSplitOptions.TrimEntries) is { Length: > 0 } all && Array.TrueForAll(all, static a => HostPort.TryParse(a, out _));
+    /// <returns>The rule and how to meet it; null if the text is a list of addresses.</returns>
+    public static string? CheckDirectors(string directors, string rule) =>
+        ListText.Split(directors).DefaultIfEmpty("").FirstOrDefault(static a => !HostPort.TryParse(a, out _)) is { } wrong ? WithFix(rule, wrong) : null;
+
+    private static string WithFix(string rule, string address) => AddressText.FindFix(address) is { Length: > 0 } fix ? $"{rule}. {fix}" : rule;
 }

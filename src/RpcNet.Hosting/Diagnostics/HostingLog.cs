@@ -90,6 +90,9 @@ internal static partial class HostingLog
     [LoggerMessage(2033, LogLevel.Warning, "These settings of RpcNet 0.1 have no effect and can be removed (see docs/operate/upgrade.md): {Keys}")]
     public static partial void SettingsIgnored(ILogger logger, string keys);
 
+    [LoggerMessage(2034, LogLevel.Warning, "Check this setting: {Reason}")]
+    public static partial void SettingAmbiguous(ILogger logger, string reason);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 

@@ -59,6 +59,18 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     private async Task OpenAsync(bool mayPostpone, CancellationToken cancellationToken)
     {
+        try
+        {
+            await StartPartsAsync(mayPostpone, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcNetStartupException e)
+        {
+            throw new RpcNetStartupException([.. e.Problems.Select(parts.Settings.Origins.Explain)], e.InnerException);
+        }
+    }
+
+    private async Task StartPartsAsync(bool mayPostpone, CancellationToken cancellationToken)
+    {
         var settings = parts.Settings.Options.Server;
         var serves = parts.Servers.Any(static server => server.HasAddress);
         try

@@ -49,10 +49,7 @@ internal static class LifecycleRegistration
             DisposeFirst = target => p.GetRequiredService<Disposer>().Target = target,
         };
 
-        if (p.GetRequiredService<RpcNetOptionsSetup>().IgnoredKeys.ToList() is [_, ..] ignored)
-        {
-            HostingLog.SettingsIgnored(SafeLogger.Create(loggers, HostingLog.Category), string.Join(", ", ignored));
-        }
+        p.GetRequiredService<RpcNetOptionsSetup>().LogWarnings(SafeLogger.Create(loggers, HostingLog.Category));
 
         // The container disposes in the reverse order of creation, so the channels outlive every hosted service.
         _ = p.GetRequiredService<ClientChannels>();

@@ -5,6 +5,7 @@ using RpcNet.Cluster;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Reload;
 
@@ -120,7 +121,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         _inForce = now;
         foreach (var key in changed[ReloadKind.Tag])
         {
-            await PublishAsync(key[Tags.Length..], now.GetValueOrDefault(key)).ConfigureAwait(false);
+            await PublishAsync(TypedText.Clean(key[Tags.Length..]), now.GetValueOrDefault(key) is { } value ? TypedText.Clean(value) : null).ConfigureAwait(false);
         }
 
         if (changed[ReloadKind.Limit].Any())

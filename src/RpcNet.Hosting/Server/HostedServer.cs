@@ -6,7 +6,7 @@ using RpcNet.Diagnostics;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Transports;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 using RpcNet.Server;
 using RpcNet.Transports;
 
@@ -23,7 +23,7 @@ internal sealed class HostedServer(
     private const string DrainReason = "the server is shutting down";
 
     private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
-    private RpcListener? _listener;
+    private List<RpcListener> _listeners = [];
     private Task _watching = Task.CompletedTask;
     private volatile bool _stopping;
 
@@ -52,7 +52,7 @@ internal sealed class HostedServer(
     /// <summary>Waits for the calls of other hosts, and takes no new ones from them.</summary>
     public async Task DrainOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (_listener is null)
+        if (_listeners.Count == 0)
         {
             return;
         }
@@ -81,12 +81,12 @@ internal sealed class HostedServer(
     public async ValueTask DisposeAsync()
     {
         _stopping = true;
-        if (_listener is not null)
+        if (_listeners.Count > 0)
         {
-            await _listener.DisposeAsync().ConfigureAwait(false);
+            await Task.WhenAll(_listeners.Select(static listener => listener.DisposeAsync().AsTask())).ConfigureAwait(false);
             await _watching.ConfigureAwait(false);
             endpoint.Closed();
-            HostingLog.ListenerClosed(_logger, _listener.LocalEndPoint);
+            _listeners.ForEach(listener => HostingLog.ListenerClosed(_logger, listener.LocalEndPoint));
         }
     }
 
@@ -94,54 +94,38 @@ internal sealed class HostedServer(
     {
         var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
         await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
-        var address = await ResolveAsync(cancellationToken).ConfigureAwait(false);
+        var address = AddressText.ReadListener(Address).Value;
+        var ports = new ListenAddress(endPoint => RpcListener.StartAsync(
+            parts.Transport,
+            endPoint,
+            tls,
+            parts.Handlers,
+            defaults => ConnectionSettings.Listener(
+                defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport),
+            loggers,
+            cancellationToken));
         try
         {
-            _listener = await RpcListener.StartAsync(
-                parts.Transport,
-                address,
-                tls,
-                parts.Handlers,
-                defaults => ConnectionSettings.Listener(
-                    defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport),
-                loggers,
-                cancellationToken).ConfigureAwait(false);
+            _listeners = await ports.OpenAsync(address, cancellationToken).ConfigureAwait(false);
         }
         catch (TransportException e)
         {
             throw new RpcNetStartupException($"{Setting}: {Remedy(e)}", e);
         }
+        catch (SocketException e) when (address is DnsEndPoint name)
+        {
+            throw new RpcNetStartupException($"{Setting}: the name '{name.Host}' has no address ({e.Message}); correct it or use an address.", e);
+        }
 
-        HostingLog.Listening(_logger, _listener.LocalEndPoint, string.Join(" and ", parts.Handlers.Select(static h => h.ApplicationProtocol)));
+        var protocols = string.Join(" and ", parts.Handlers.Select(static h => h.ApplicationProtocol));
+        _listeners.ForEach(listener => HostingLog.Listening(_logger, listener.LocalEndPoint, protocols));
         if (!registration.HasCluster && parts.Server.Services.Methods.All(static m => m.IsBuiltIn))
         {
             HostingLog.NoServices(_logger);
         }
 
-        _watching = WatchAsync(_listener);
-        endpoint.Bound(_listener.LocalEndPoint);
-    }
-
-    private async Task<IPEndPoint> ResolveAsync(CancellationToken cancellationToken)
-    {
-        switch (HostPort.TryParse(Address, out var endPoint, allowPortZero: true) ? endPoint : null)
-        {
-            case IPEndPoint address:
-                return address;
-            case DnsEndPoint name:
-                try
-                {
-                    var addresses = await Dns.GetHostAddressesAsync(name.Host, cancellationToken).ConfigureAwait(false);
-                    return new IPEndPoint(addresses[0], name.Port);
-                }
-                catch (SocketException e)
-                {
-                    throw new RpcNetStartupException($"{Setting}: the name '{name.Host}' has no address ({e.Message}); correct it or use an address.", e);
-                }
-
-            default:
-                throw new InvalidOperationException($"{Setting} was not validated.");
-        }
+        _watching = Task.WhenAll(_listeners.Select(WatchAsync));
+        endpoint.Bound(_listeners[0].LocalEndPoint);
     }
 
     private static string Remedy(TransportException e) => e.Error switch

@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Transports;
 
@@ -23,7 +23,7 @@ internal sealed record TransportKeys(ReadOnlyMemory<byte> Resets, ReadOnlyMemory
         // A key that two endpoints share lets one of them be asked for the resets of the other (RFC 9000 section 21.11).
         var addresses = settings.Options.Servers.Values.Select(static s => s.Address)
             .Prepend(settings.ListenAddress)
-            .Where(static a => HostPort.TryParse(a, out _))
+            .Where(AddressText.HasFixedPort)
             .ToList();
         if (addresses.Count == 0 || ReadPrivateKey(settings.Options.Certificates, environment) is not { } secret)
         {

@@ -68,7 +68,7 @@ internal sealed class MembershipView : ISwimEffects
     {
         if (_refusalLog.ShouldLog(out _))
         {
-            ClusterLog.Refused(_logger, peer, reason);
+            ClusterLog.Refused(_logger, peer?.ToString() ?? "Another node", reason);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using RpcNet.Cluster.Swim;
+using RpcNet.Input;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Cluster.Membership;
@@ -18,7 +19,7 @@ internal static class StartingTag
             return tags;
         }
 
-        var marked = tags.Append(new(LocalHost.StartingTag, LocalHost.StartingValue)).ToFrozenDictionary(StringComparer.Ordinal);
+        var marked = TagText.Freeze(tags.Append(new(LocalHost.StartingTag, LocalHost.StartingValue)));
         return SwimCodec.MeasureTags(marked) <= maxBytes ? marked : tags;
     }
 }

@@ -89,7 +89,7 @@ internal sealed class MemberRecord
 
         foreach (var (key, value) in a)
         {
-            if (!b.TryGetValue(key, out var other) || !string.Equals(value, other, StringComparison.Ordinal))
+            if (!b.TryGetValue(key, out var other) || !string.Equals(value, other, StringComparison.Ordinal) || !b.Keys.Contains(key))
             {
                 return false;
             }

@@ -4,6 +4,7 @@ using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Nerdbank.MessagePack;
+using RpcNet.Input;
 
 namespace RpcNet.Cluster.Swim;
 
@@ -213,7 +214,7 @@ internal static partial class SwimCodec
             }
         }
 
-        return tags.ToFrozenDictionary(StringComparer.Ordinal);
+        return TagText.Freeze(tags);
     }
 
     private static NodeId? ReadNodeId(ref MessagePackReader reader)
