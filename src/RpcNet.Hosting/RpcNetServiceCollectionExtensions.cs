@@ -12,6 +12,7 @@ using RpcNet.Hosting.Lifecycle;
 using RpcNet.Hosting.Transports;
 using RpcNet.Lifetime;
 using RpcNet.Server;
+using RpcNet.Transports.Tcp;
 using ServiceScope = RpcNet.Hosting.Server.ServiceScope;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -142,6 +143,7 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<ILoggerFactory>(),
             p.GetRequiredService<TimeProvider>(),
             p.GetRequiredService<RpcNetSettings>().Options.Transport,
+            p.GetRequiredService<RpcNetSettings>().Options.Transport.GetTlsPolicy(p.GetService<IHostEnvironment>(), p.GetService<SystemTls>() ?? SystemTls.Current),
             () => TransportKeys.Derive(p.GetRequiredService<RpcNetSettings>(), p.GetRequiredService<IHostEnvironment>())));
         services.TryAddSingleton(static p => p.GetRequiredService<IRpcTransportFactory>()
             .Create(p.GetRequiredService<RpcNetSettings>().Options.Transport.Engine));

@@ -82,7 +82,7 @@ public sealed class Ngtcp2Transport : ITransport
         }
 
         CheckLibrary();
-        return new ValueTask<ITransportListener>(new Listener(options, _options, _secret, _ticketSecret, _logger, _timeProvider));
+        return new(PortSearch.Listen(options, o => new Listener(o, _options, _secret, _ticketSecret, _logger, _timeProvider)));
     }
 
     /// <inheritdoc/>
@@ -93,7 +93,8 @@ public sealed class Ngtcp2Transport : ITransport
         options.Validate();
         cancellationToken.ThrowIfCancellationRequested();
         CheckLibrary();
-        return await _client.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
+        return await UnderscoreNames.ConnectAsync(
+            ServerNames.ToAscii(options), async o => await _client.ConnectAsync(o, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     private void CheckLibrary()

@@ -108,6 +108,7 @@ internal sealed class ServerConnection : IAsyncDisposable
             ContentRootPath = settings.Certificates ?? Path.GetTempPath(),
         });
         builder.Configuration.AddInMemoryCollection(isDevelopment ? [] : CertificateSettings(settings));
+        builder.Configuration.AddInMemoryCollection(TlsSettings.Read());
         builder.Services.AddRpcClients();
         if (settings.Insecure)
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -41,7 +42,7 @@ public static class CertificateValidators
     private static string? Validate(
         PeerCertificateContext context, X509Certificate2Collection? customRoots, bool checksName, Func<X509Certificate2, string?>? refuse)
     {
-        if (checksName && context.TargetHost is { } host && !context.Certificate.MatchesHostname(host, allowWildcards: true))
+        if (checksName && context.TargetHost is { } host && !IsValidFor(context.Certificate, ServerNames.ToAscii(host)))
         {
             return $"the certificate '{context.Certificate.Subject}' isn't valid for the name '{host}'{NamesOf(context.Certificate)}";
         }
@@ -84,6 +85,14 @@ public static class CertificateValidators
             }
         }
     }
+
+    // MatchesHostname throws an exception for what it doesn't take for a host name, such as "_worker".
+    private static bool IsValidFor(X509Certificate2 certificate, string host) =>
+        IPAddress.TryParse(host, out _) || Uri.CheckHostName(host) == UriHostNameType.Dns
+            ? certificate.MatchesHostname(host, allowWildcards: true)
+            : certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+                .SelectMany(static e => e.EnumerateDnsNames())
+                .Contains(host.TrimEnd('.'), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
     /// Any certificate can be a trust anchor (RFC 5280 section 6.1.1), but .NET only accepts a self-signed one. All signatures up to the anchor

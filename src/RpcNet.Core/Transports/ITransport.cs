@@ -28,7 +28,7 @@ public interface ITransport
         ArgumentNullException.ThrowIfNull(name);
         try
         {
-            return await Dns.GetHostAddressesAsync(name.Host, name.AddressFamily, cancellationToken).ConfigureAwait(false);
+            return await Dns.GetHostAddressesAsync(ServerNames.ToAscii(name.Host), name.AddressFamily, cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException e)
         {

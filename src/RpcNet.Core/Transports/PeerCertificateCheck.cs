@@ -16,6 +16,9 @@ internal sealed class PeerCertificateCheck(
     /// <summary>The other certificates that the peer sent, in DER, since .NET disposes them after the handshake.</summary>
     public IReadOnlyList<byte[]> Intermediates { get; private set; } = [];
 
+    /// <summary>Whether the handshake got as far as the peer's certificate.</summary>
+    public bool HasRun { get; private set; }
+
     /// <summary>Whether a handshake over TCP had an application protocol when the certificate was validated.</summary>
     public bool HasProtocol { get; private set; }
 
@@ -31,6 +34,7 @@ internal sealed class PeerCertificateCheck(
 
     public bool Accept(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
+        HasRun = true;
         HasProtocol = sender is SslStream { IsServer: false, NegotiatedApplicationProtocol.Protocol.IsEmpty: false };
         _rejection = certificate switch
         {

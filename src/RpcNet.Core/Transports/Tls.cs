@@ -44,8 +44,9 @@ public enum ClientCertificateMode
 public sealed class TlsServerOptions
 {
     /// <summary>
-    /// Returns the identity for the server name that the client asks for (null if it sends none). Called for each handshake, so a renewed
-    /// certificate is used from the next handshake on. If it returns null, the handshake fails. Can be called concurrently.
+    /// Returns the identity for the server name that the client asks for (null if it sends none). The name is in ASCII, without a trailing dot,
+    /// and in any case. Called for each handshake, so a renewed certificate is used from the next handshake on. If it returns null, the handshake
+    /// fails. Can be called concurrently.
     /// </summary>
     public required Func<string?, TlsIdentity?> SelectIdentity { get; init; }
 
@@ -80,6 +81,10 @@ public sealed class TlsClientOptions
         SelectIdentity = SelectIdentity,
         ValidateServer = id is null ? ValidateServer : context => ValidateServer(context with { TargetId = id }),
     };
+
+    /// <summary>These options with another name and validator.</summary>
+    internal TlsClientOptions With(string targetHost, PeerCertificateValidator validate) =>
+        new() { TargetHost = targetHost, SelectIdentity = SelectIdentity, ValidateServer = validate };
 }
 
 /// <summary>A peer's certificate to validate.</summary>

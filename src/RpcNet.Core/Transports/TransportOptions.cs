@@ -162,18 +162,29 @@ public sealed class TransportListenerOptions : TransportConnectionOptions
 /// <summary>Options of an outgoing connection.</summary>
 public sealed class TransportConnectOptions : TransportConnectionOptions
 {
+    private EndPoint _endPoint = null!;
+    private TlsClientOptions _tls = null!;
+
     /// <summary>
     /// An <see cref="IPEndPoint"/> or a <see cref="DnsEndPoint"/>. A name is resolved for each connection, and its addresses are tried in
     /// order.
     /// </summary>
-    public required EndPoint EndPoint { get; init; }
+    public required EndPoint EndPoint { get => _endPoint; init => _endPoint = value; }
 
     /// <summary>The TLS options.</summary>
-    public required TlsClientOptions Tls { get; init; }
+    public required TlsClientOptions Tls { get => _tls; init => _tls = value; }
 
     /// <summary>
     /// Whether a transport that has both must not use TCP in place of QUIC. Set it to find out whether QUIC works by now, while a connection by TCP is
     /// in use.
     /// </summary>
     public bool RequireQuic { get; init; }
+
+    /// <summary>These options with another address and other TLS options.</summary>
+    internal TransportConnectOptions With(EndPoint endPoint, TlsClientOptions tls)
+    {
+        var copy = (TransportConnectOptions)MemberwiseClone();
+        (copy._endPoint, copy._tls) = (endPoint, tls);
+        return copy;
+    }
 }

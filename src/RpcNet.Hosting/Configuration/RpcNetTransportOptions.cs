@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.Tcp;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting;
@@ -37,6 +38,12 @@ public sealed class RpcNetTransportOptions
     /// <value>Auto (default), SystemNetQuic, Ngtcp2 or Tcp.</value>
     [KnownValue]
     public RpcTransportEngine Engine { get; set; }
+
+    /// <summary>
+    /// Whether TCP may use TLS 1.2, with ECDHE and AEAD only, if one side lacks TLS 1.3, as macOS and Windows 10 do. Both sides must allow it.
+    /// </summary>
+    /// <value>Default null: true in the Development environment of a system without TLS 1.3, otherwise false.</value>
+    public bool? AllowTls12 { get; set; }
 
     /// <summary>
     /// A caller's connection that is silent for this long is considered dead, unless the peer is paused (PauseTimeout).
@@ -92,6 +99,9 @@ public sealed class RpcNetTransportOptions
 
     internal TimeSpan GetPauseTimeout(IHostEnvironment? environment) =>
         PauseTimeout ?? (environment?.IsDevelopment() == true ? Timeout.InfiniteTimeSpan : PauseTolerance.DefaultTimeout);
+
+    internal TlsPolicy GetTlsPolicy(IHostEnvironment? environment, SystemTls system) =>
+        new(system, AllowTls12 ?? (!system.HasTls13 && environment?.IsDevelopment() == true));
 
     /// <summary>Names and values of the settings that only the ngtcp2 engine has and that differ from their defaults.</summary>
     internal IEnumerable<string> SetForNgtcp2()

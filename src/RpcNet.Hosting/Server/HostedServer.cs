@@ -131,6 +131,7 @@ internal sealed class HostedServer(
     private static string Remedy(TransportException e) => e.Error switch
     {
         TransportError.AddressInUse => "the port is in use; stop the process that uses it, or choose another port.",
+        TransportError.AddressUnavailable when BindErrors.IsDenial(e) => e.Message,
         TransportError.AddressUnavailable =>
             $"the address does not belong to this machine or may not be bound ({e.Message.TrimEnd('.')}); use one of its own, or 0.0.0.0 for all.",
         _ => $"cannot listen ({e.Message.TrimEnd('.')}).",

@@ -60,9 +60,16 @@ internal static class ConnectionSettings
         var validate = server is null ? certificates.ValidateClient : certificates.GetClientValidator(server);
         return new TlsServerOptions
         {
-            SelectIdentity = server is null ? certificates.GetServerIdentity : name => certificates.GetServerIdentity(name, server),
+            SelectIdentity = name => Select(name, n => server is null ? certificates.GetServerIdentity(n) : certificates.GetServerIdentity(n, server)),
             ClientCertificates = validate is null ? ClientCertificateMode.None : ClientCertificateMode.Requested,
             ValidateClient = validate,
         };
+    }
+
+    /// <summary>An internationalized name can be configured in either of its forms.</summary>
+    private static TlsIdentity? Select(string? name, Func<string?, TlsIdentity?> find)
+    {
+        var identity = find(name);
+        return name is not null && ServerNames.ToUnicode(name) is var unicode && unicode != name && identity == find(null) ? find(unicode) : identity;
     }
 }

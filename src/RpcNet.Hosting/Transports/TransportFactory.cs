@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Hosting.Transports;
 
@@ -11,7 +12,7 @@ namespace RpcNet.Hosting.Transports;
 /// </summary>
 internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time, IReadOnlyList<TransportCandidate> candidates) : IRpcTransportFactory
 {
-    public TransportFactory(ILoggerFactory loggers, TimeProvider time, RpcNetTransportOptions options, Func<TransportKeys> keys)
+    public TransportFactory(ILoggerFactory loggers, TimeProvider time, RpcNetTransportOptions options, TlsPolicy tls, Func<TransportKeys> keys)
         : this(
         loggers,
         time,
@@ -22,7 +23,11 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
                 () => new Ngtcp2Transport(CreateOptions(options, keys()), loggers, time),
                 []),
             new(RpcTransportEngine.SystemNetQuic, static () => SystemNetQuicTransport.UnsupportedReason, () => new SystemNetQuicTransport(loggers), [.. options.SetForNgtcp2()]),
-            new(RpcTransportEngine.Tcp, static () => TcpTransport.UnsupportedReason, () => new TcpTransport(loggers, time), [.. options.SetForNgtcp2()]),
+            new(
+                RpcTransportEngine.Tcp,
+                () => tls.UnsupportedReason,
+                () => new TcpTransport(loggers, time) { Platform = tls.Platform, AllowTls12 = tls.AllowsTls12 },
+                [.. options.SetForNgtcp2()]),
         ])
     {
     }
@@ -45,7 +50,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
         {
             throw new RpcNetStartupException(
                 $"{RpcNetOptions.SectionName}:Transport:Engine = '{engine}': "
-                + (considered.Count > 1 ? "no engine can be loaded here; install one. " : "this engine can't be loaded here. ")
+                + (considered.Count > 1 ? "no engine can be loaded here. " : "this engine can't be loaded here. ")
                 + $"{Describe(reasons)}.");
         }
 

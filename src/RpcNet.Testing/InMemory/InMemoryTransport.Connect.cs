@@ -85,7 +85,7 @@ public sealed partial class InMemoryTransport
         var outbound = Network.GetLink(this, listener.Transport);
         var inbound = Network.GetLink(listener.Transport, this);
         var local = LocalEndPointTowards(target.Address);
-        var name = options.Tls.TargetHost ?? host;
+        var name = ServerNames.ToAscii(options.Tls.TargetHost ?? host);
         X509Certificate2? serverCertificate = null;
         X509Certificate2? clientCertificate = null;
         try
@@ -152,7 +152,7 @@ public sealed partial class InMemoryTransport
 
     private static TlsIdentity SelectServerIdentity(TlsServerOptions tls, string name)
     {
-        var serverName = IPAddress.TryParse(name, out _) ? null : name;
+        var serverName = IPAddress.TryParse(name, out _) ? null : ServerNames.FromClient(name);
         return tls.SelectIdentity(serverName) ?? throw new TransportException(
             TransportError.AuthenticationFailed, $"The server has no certificate for the name '{serverName}'.");
     }

@@ -4,7 +4,7 @@ using RpcNet.Testing.FaultProxy;
 
 namespace RpcNet.Transports.Tests.Conformance;
 
-public sealed class TcpConformance : TransportConformance
+public class TcpConformance : TransportConformance
 {
     protected override string Engine => "Tcp";
 

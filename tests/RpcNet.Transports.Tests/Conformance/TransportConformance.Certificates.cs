@@ -5,6 +5,8 @@ namespace RpcNet.Transports.Tests.Conformance;
 
 public abstract partial class TransportConformance
 {
+    private static readonly ConcurrentDictionary<string, TlsIdentity> NamedIdentities = new();
+
     [Fact]
     public async Task Certificates_BothTrusted_EachSideSeesTheOther()
     {
@@ -50,6 +52,37 @@ public abstract partial class TransportConformance
         var sentAlong = Assert.Single(pair.Client.GetRemoteIntermediates());
         Assert.Equal(Certificates.IntermediateServer.Intermediates[0].Thumbprint, sentAlong.Thumbprint);
         sentAlong.Dispose();
+    }
+
+    [Fact]
+    public async Task ServerName_AsPeopleWriteIt_SelectsItsCertificate()
+    {
+        (string Written, string Certified)[] names =
+        [
+            ("my_worker", "my_worker"), ("_a-u_.b-h.test.", "_a-u_.b-h.test"), ("Shop_DB_1.Test", "shop_db_1.test"), ("other.test.", "other.test"),
+            ("MÜLLER.test", "xn--mller-kva.test"), ("xn--mller-kva.test", "xn--mller-kva.test"),
+        ];
+        var identities = names.Select(static n => n.Certified).Distinct()
+            .ToDictionary(static n => n, static n => NamedIdentities.GetOrAdd(n, static n => Certificates.IssueServer(n)), StringComparer.OrdinalIgnoreCase);
+        var listener = await ListenAsync(new Settings { ServerIdentity = name => identities.GetValueOrDefault(name ?? "") });
+
+        foreach (var (written, certified) in names)
+        {
+            var client = await ConnectAsync(listener.LocalEndPoint, new Settings { TargetHost = written });
+            Assert.Equal(identities[certified].Certificate.Thumbprint, client.RemoteCertificate?.Thumbprint);
+        }
+    }
+
+    [Theory]
+    [InlineData("my_worker")]
+    [InlineData("_worker")]
+    public async Task ServerName_WithUnderscore_IsStillChecked(string name)
+    {
+        var listener = await ListenAsync();
+
+        var e = await ExpectAsync(TransportError.AuthenticationFailed, () => ConnectAsync(listener.LocalEndPoint, new Settings { TargetHost = name }));
+
+        Assert.Contains($"isn't valid for the name '{name}'", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

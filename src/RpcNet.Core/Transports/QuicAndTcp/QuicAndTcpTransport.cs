@@ -56,30 +56,8 @@ public sealed class QuicAndTcpTransport : ITransport
     public async ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        for (var attempt = 1; ; attempt++)
-        {
-            var quic = await _quic.ListenAsync(options, cancellationToken).ConfigureAwait(false);
-            try
-            {
-                var tcp = await _tcp.ListenAsync(options.At(quic.LocalEndPoint), cancellationToken).ConfigureAwait(false);
-                return new JointListener(quic, tcp);
-            }
-            catch (TransportException e) when (e.Error == TransportError.AddressInUse && options.EndPoint.Port != 0)
-            {
-                QuicAndTcpLog.TcpPortInUse(_logger, quic.LocalEndPoint, e.Message);
-                return quic;
-            }
-            catch (TransportException e) when (e.Error == TransportError.AddressInUse && attempt < 20)
-            {
-                // The system has chosen a port that is free for UDP only.
-                await quic.DisposeAsync().ConfigureAwait(false);
-            }
-            catch
-            {
-                await quic.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
-        }
+        return await PortSearch.ListenAsync(options, o => ListenOnBothAsync(o, isFixed: options.EndPoint.Port != 0, cancellationToken))
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc />
@@ -106,6 +84,26 @@ public sealed class QuicAndTcpTransport : ITransport
         }
 
         return new SecondChoiceConnection(connection, known ?? race.FirstFailure!.Error);
+    }
+
+    private async ValueTask<ITransportListener> ListenOnBothAsync(TransportListenerOptions options, bool isFixed, CancellationToken cancellationToken)
+    {
+        var quic = await _quic.ListenAsync(options, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var tcp = await _tcp.ListenAsync(options.At(quic.LocalEndPoint), cancellationToken).ConfigureAwait(false);
+            return new JointListener(quic, tcp);
+        }
+        catch (TransportException e) when (e.Error == TransportError.AddressInUse && isFixed)
+        {
+            QuicAndTcpLog.TcpPortInUse(_logger, quic.LocalEndPoint, e.Message);
+            return quic;
+        }
+        catch
+        {
+            await quic.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     private async ValueTask<ITransportConnection> ConnectByQuicAsync(TransportConnectOptions options, CancellationToken cancellationToken)

@@ -26,12 +26,17 @@ internal static class ErrorMapping
     private const int AlpnNegotiationFailurePosix = 92; // ENOPROTOOPT
     private const int AlpnNegotiationFailureMac = 42;
 
+    // WSAEACCES and EACCES in HResult. System.Net.Quic makes no SocketException of them.
+    private const int AccessDeniedWindows = unchecked((int)0x8007271D);
+    private const int AccessDeniedPosix = 13;
+
     public static TransportException OfListen(Exception e, IPEndPoint endPoint) => e switch
     {
-        SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } or QuicException { QuicError: QuicError.AlpnInUse } =>
+        SocketException socket => BindErrors.Create("UDP", endPoint, socket),
+        QuicException { QuicError: QuicError.AlpnInUse } =>
             new(TransportError.AddressInUse, $"The UDP port {endPoint} is already in use.", innerException: e),
-        SocketException =>
-            new(TransportError.AddressUnavailable, $"The address {endPoint} can't be bound: {e.Message}", innerException: e),
+        QuicException { HResult: AccessDeniedWindows or AccessDeniedPosix } =>
+            BindErrors.Create("UDP", endPoint, new SocketException((int)SocketError.AccessDenied)),
         _ => new(TransportError.Internal, $"Listening at {endPoint} failed: {e.Message}", innerException: e),
     };
 

@@ -39,7 +39,7 @@ internal static class NativeOptions
     public static QuicServerConnectionOptions ForServer(
         TransportListenerOptions options, IPEndPoint client, string serverName, PeerCertificateCheck check, ILogger logger)
     {
-        var name = serverName.Length == 0 ? null : serverName;
+        var name = ServerNames.FromClient(UnderscoreNames.Unescape(serverName));
         if (options.Tls.SelectIdentity(name) is not { } identity)
         {
             SystemNetQuicLog.NoIdentity(logger, client, name);

@@ -40,14 +40,7 @@ public sealed class SystemNetQuicTransport : ITransport
         (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS() || OperatingSystem.IsWindows()) && QuicListener.IsSupported;
 
     /// <summary>Why <see cref="IsSupported"/> is false, and how to fix it; null if it's true.</summary>
-    public static string? UnsupportedReason =>
-        IsSupported ? null
-        : OperatingSystem.IsWindows() ? "System.Net.Quic needs Windows 11, Windows Server 2022 or later, with TLS 1.3 enabled"
-        : OperatingSystem.IsMacOS() ? "System.Net.Quic needs libmsquic, which can't be loaded: brew install libmsquic"
-        : OperatingSystem.IsLinux()
-            ? "System.Net.Quic needs libmsquic, which can't be loaded: add Microsoft's package feed for this distribution, "
-                + "then apt-get install libmsquic (Debian, Ubuntu) or dnf install libmsquic (Fedora, RHEL)"
-        : "System.Net.Quic isn't available on this operating system";
+    public static string? UnsupportedReason => IsSupported ? null : MsQuicRemedy.For(MsQuicRemedy.CurrentSystem, Socket.OSSupportsIPv6);
 
     /// <inheritdoc />
     public string Name => "SystemNetQuic";
@@ -59,7 +52,8 @@ public sealed class SystemNetQuicTransport : ITransport
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
         cancellationToken.ThrowIfCancellationRequested();
-        return IsSupported ? await ListenNativeAsync(options, cancellationToken).ConfigureAwait(false) : throw Unavailable();
+        return await PortSearch.ListenAsync(options, o => IsSupported ? ListenNativeAsync(o, cancellationToken) : throw Unavailable())
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc />
@@ -69,6 +63,11 @@ public sealed class SystemNetQuicTransport : ITransport
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
         cancellationToken.ThrowIfCancellationRequested();
+        return await UnderscoreNames.ConnectAsync(ServerNames.ToAscii(options), o => ConnectToAnyAsync(o, cancellationToken)).ConfigureAwait(false);
+    }
+
+    private async ValueTask<ITransportConnection> ConnectToAnyAsync(TransportConnectOptions options, CancellationToken cancellationToken)
+    {
         if (!IsSupported)
         {
             throw Unavailable();

@@ -8,8 +8,8 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
-/// <summary>TLS 1.3, and then the settings of both sides.</summary>
-internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
+/// <summary>TLS, and then the settings of both sides.</summary>
+internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvider time)
 {
     /// <summary>
     /// A TLS record with the alert unrecognized_name (RFC 6066 section 3). SslStream sends none if there's no certificate for a name.
@@ -46,7 +46,9 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
                 new SslClientAuthenticationOptions
                 {
                     ApplicationProtocols = [.. options.ApplicationProtocols],
-                    EnabledSslProtocols = SslProtocols.Tls13,
+                    EnabledSslProtocols = policy.Protocols,
+                    CipherSuitesPolicy = policy.CreateCipherSuites(),
+                    AllowRenegotiation = false,
                     TargetHost = targetHost,
                     RemoteCertificateValidationCallback = check.Accept,
                     ClientCertificateContext = options.Tls.SelectIdentity?.Invoke() is { } identity ? CertificateContexts.Of(identity) : null,
@@ -56,6 +58,14 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
                     AllowTlsResume = false,
                 },
                 CancellationToken.None).ConfigureAwait(false);
+            if (policy.Refuse(tls.SslProtocol, tls.NegotiatedCipherSuite) is { } weakness)
+            {
+                throw new TransportException(TransportError.AuthenticationFailed, $"Connecting to {socket.RemoteEndPoint} failed: {weakness}.")
+                {
+                    IsBeforeProtocolChoice = !HasProtocol(tls),
+                };
+            }
+
             if (!HasProtocol(tls))
             {
                 throw Failures.FromPeer((long)Failure.ApplicationProtocolMismatch);
@@ -79,9 +89,19 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
         try
         {
             await tls.AuthenticateAsServerAsync(
-                (_, hello, _, _) => new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check)),
+                (_, hello, _, _) =>
+                {
+                    LogRefusal(client, policy.ExplainClient(hello.SslProtocols));
+                    return new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check));
+                },
                 state: null,
                 CancellationToken.None).ConfigureAwait(false);
+            if (policy.Refuse(tls.SslProtocol, tls.NegotiatedCipherSuite) is { } weakness)
+            {
+                LogRefusal(client, weakness);
+                throw new AuthenticationException($"The client was refused: {weakness}.");
+            }
+
             if (FailureOf(tls, options.Tls, check, client) is { } failure)
             {
                 await RefuseAsync(socket, tls, failure).ConfigureAwait(false);
@@ -102,11 +122,12 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
         }
     }
 
-    private static SslServerAuthenticationOptions CreateOptions(
+    private SslServerAuthenticationOptions CreateOptions(
         TransportListenerOptions options, TlsIdentity identity, PeerCertificateCheck check) => new()
     {
         ApplicationProtocols = [.. options.ApplicationProtocols],
-        EnabledSslProtocols = SslProtocols.Tls13,
+        EnabledSslProtocols = policy.Protocols,
+        CipherSuitesPolicy = policy.CreateCipherSuites(),
         ServerCertificateContext = CertificateContexts.Of(identity),
         AllowTlsResume = false,
         CertificateChainPolicy = PeerCertificateCheck.CreateChainPolicy(),
@@ -138,9 +159,17 @@ internal sealed class TcpHandshake(ILogger logger, TimeProvider time)
 
     private static bool HasProtocol(SslStream tls) => !tls.NegotiatedApplicationProtocol.Protocol.IsEmpty;
 
+    private void LogRefusal(EndPoint client, string? reason)
+    {
+        if (reason is not null && _rejections.ShouldLog(out var suppressed))
+        {
+            TcpLog.ClientRefused(logger, client, reason, suppressed);
+        }
+    }
+
     private TlsIdentity SelectIdentity(TlsServerOptions tls, string serverName, EndPoint client)
     {
-        var name = serverName.Length == 0 ? null : serverName;
+        var name = ServerNames.FromClient(serverName);
         if (tls.SelectIdentity(name) is { } identity)
         {
             return identity;

@@ -9,7 +9,7 @@ using RpcNet.Transports.Tcp;
 namespace RpcNet.Transports;
 
 /// <summary>
-/// Streams over TLS 1.3 and TCP, without a native QUIC library. It's for networks that don't forward UDP and for machines without such a
+/// Streams over TLS and TCP, without a native QUIC library. It's for networks that don't forward UDP and for machines without such a
 /// library.
 /// </summary>
 /// <remarks>
@@ -27,7 +27,6 @@ public sealed class TcpTransport : ITransport
 
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly TcpHandshake _handshake;
 
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes and refused clients.</param>
@@ -36,15 +35,25 @@ public sealed class TcpTransport : ITransport
     {
         _logger = SafeLogger.Create<TcpTransport>(loggers);
         _time = time ?? TimeProvider.System;
-        _handshake = new TcpHandshake(_logger, _time);
     }
 
-    /// <summary>Why this system can't run the engine; null if it can. It needs TLS 1.3 in <see cref="System.Net.Security.SslStream"/>.</summary>
-    public static string? UnsupportedReason =>
-        OperatingSystem.IsWindows() && !OperatingSystem.IsWindowsVersionAtLeast(10, 0, 20348)
-            ? "TLS 1.3 needs Windows 11, Windows Server 2022 or later"
-        : OperatingSystem.IsMacOS() ? ".NET has no TLS 1.3 for servers on macOS"
-        : null;
+    /// <summary>
+    /// Why this system can't run the engine without <see cref="AllowTls12"/>; null if it can, because <see cref="System.Net.Security.SslStream"/> has
+    /// TLS 1.3.
+    /// </summary>
+    public static string? UnsupportedReason => new TlsPolicy(SystemTls.Current, AllowsTls12: false).UnsupportedReason;
+
+    /// <summary>
+    /// Whether connections may use TLS 1.2, with ECDHE and AEAD only, if one side lacks TLS 1.3, as macOS and Windows 10 do. Both sides must allow it.
+    /// </summary>
+    /// <value>Default false.</value>
+    public bool AllowTls12 { get; init; }
+
+    internal SystemTls Platform { get; init; } = SystemTls.Current;
+
+    private TlsPolicy Policy => new(Platform, AllowTls12);
+
+    private TcpHandshake Handshake => field ??= new TcpHandshake(Policy, _logger, _time);
 
     /// <inheritdoc />
     public string Name => "Tcp";
@@ -66,6 +75,7 @@ public sealed class TcpTransport : ITransport
         options.Validate();
         cancellationToken.ThrowIfCancellationRequested();
         ThrowIfUnsupported();
+        options = ServerNames.ToAscii(options);
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
         TransportException? failure = null;
         foreach (var address in addresses)
@@ -95,8 +105,8 @@ public sealed class TcpTransport : ITransport
         {
             Sockets.Prepare(socket);
             await socket.ConnectAsync(target, limit.Token).ConfigureAwait(false);
-            return await _handshake.RunAsync(
-                socket, target, () => _handshake.ConnectAsync(socket, options, targetHost, check), limit.Token).ConfigureAwait(false);
+            return await Handshake.RunAsync(
+                socket, target, () => Handshake.ConnectAsync(socket, options, targetHost, check), limit.Token).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -111,7 +121,7 @@ public sealed class TcpTransport : ITransport
         }
     }
 
-    private static TransportException Describe(Exception e, IPEndPoint target, PeerCertificateCheck check)
+    private TransportException Describe(Exception e, IPEndPoint target, PeerCertificateCheck check)
     {
         if (check.Rejection is { } rejection)
         {
@@ -134,9 +144,14 @@ public sealed class TcpTransport : ITransport
             AuthenticationException => TransportError.AuthenticationFailed,
             _ => TransportError.ConnectionRefused,
         };
+        var advice = e is AuthenticationException or IOException && error != TransportError.ApplicationProtocolMismatch && !check.HasRun
+            ? Policy.ExplainServer(e is IOException ? e : e.GetBaseException())
+            : null;
         return new(
             error,
-            error == TransportError.HandshakeTimeout ? $"{target} didn't complete the handshake in time." : $"Connecting to {target} failed: {e.Message}",
+            error == TransportError.HandshakeTimeout ? $"{target} didn't complete the handshake in time."
+                : advice is null ? $"Connecting to {target} failed: {e.Message}"
+                : $"Connecting to {target} failed: {e.GetBaseException().Message.TrimEnd('.')}. {advice}",
             innerException: e)
         {
             IsBeforeProtocolChoice = !check.HasProtocol,
@@ -147,9 +162,9 @@ public sealed class TcpTransport : ITransport
         e is Win32Exception { NativeErrorCode: SchannelNoApplicationProtocol }
         || (!OperatingSystem.IsWindows() && (e.HResult & OpenSslReasonMask) == OpenSslNoApplicationProtocol);
 
-    private static void ThrowIfUnsupported()
+    private void ThrowIfUnsupported()
     {
-        if (UnsupportedReason is { } reason)
+        if (Policy.UnsupportedReason is { } reason)
         {
             throw new TransportException(TransportError.EngineUnavailable, $"The TCP engine can't run here: {reason}.");
         }
@@ -162,6 +177,11 @@ public sealed class TcpTransport : ITransport
             ThrowIfUnsupported();
         }
 
+        return PortSearch.Listen(options, o => Bind(o, isOnlyForTethers));
+    }
+
+    private TcpTransportListener Bind(TransportListenerOptions options, bool isOnlyForTethers)
+    {
         var socket = new Socket(options.EndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -178,14 +198,12 @@ public sealed class TcpTransport : ITransport
 
             socket.Bind(options.EndPoint);
             socket.Listen(ListenBacklog);
-            return new TcpTransportListener(socket, options, isOnlyForTethers, _logger, _time);
+            return new TcpTransportListener(socket, options, Policy, isOnlyForTethers, _logger, _time);
         }
         catch (SocketException e)
         {
             socket.Dispose();
-            throw e.SocketErrorCode == SocketError.AddressAlreadyInUse
-                ? new TransportException(TransportError.AddressInUse, $"The TCP port {options.EndPoint} is already in use.", innerException: e)
-                : new TransportException(TransportError.AddressUnavailable, $"The address {options.EndPoint} can't be bound: {e.Message}", innerException: e);
+            throw BindErrors.Create("TCP", options.EndPoint, e);
         }
     }
 }

@@ -31,14 +31,16 @@ internal sealed class TcpTransportListener : ITransportListener
 
     /// <param name="socket">Listens already.</param>
     /// <param name="options">The listener's options.</param>
+    /// <param name="policy">The versions of TLS.</param>
     /// <param name="isOnlyForTethers">Whether it refuses all other connections.</param>
     /// <param name="logger">The logger.</param>
     /// <param name="time">The clock.</param>
-    public TcpTransportListener(Socket socket, TransportListenerOptions options, bool isOnlyForTethers, ILogger logger, TimeProvider time)
+    public TcpTransportListener(
+        Socket socket, TransportListenerOptions options, TlsPolicy policy, bool isOnlyForTethers, ILogger logger, TimeProvider time)
     {
         _socket = socket;
         _options = options;
-        _handshake = new TcpHandshake(logger, time);
+        _handshake = new TcpHandshake(policy, logger, time);
         _logger = logger;
         _time = time;
         _refusals = new LogLimiter(time, TimeSpan.FromSeconds(1));

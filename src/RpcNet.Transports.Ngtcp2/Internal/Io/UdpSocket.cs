@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
@@ -357,6 +358,7 @@ internal sealed unsafe class UdpSocket : IDisposable
     private static TransportException BindFailed(IPEndPoint endPoint, int error) => error switch
     {
         LibC.ErrNo_AddrInUse => new TransportException(TransportError.AddressInUse, $"The UDP address {endPoint} is in use."),
+        LibC.ErrNo_Access => BindErrors.Create("UDP", endPoint, new SocketException((int)SocketError.AccessDenied)),
         _ => new TransportException(
             TransportError.AddressUnavailable, $"The UDP address {endPoint} can't be bound: {Marshal.GetPInvokeErrorMessage(error)}."),
     };

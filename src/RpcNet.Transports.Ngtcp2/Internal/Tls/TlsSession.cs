@@ -265,7 +265,7 @@ internal sealed unsafe class TlsSession
         nuint length = 256;
         uint type;
         return GnuTls.ServerNameGet(_session, name, &length, &type, 0) == 0 && type == GnuTls.NameDns
-            ? Encoding.ASCII.GetString(name, (int)length).TrimEnd('\0')
+            ? ServerNames.FromClient(UnderscoreNames.Unescape(Encoding.ASCII.GetString(name, (int)length).TrimEnd('\0')))
             : null;
     }
 
