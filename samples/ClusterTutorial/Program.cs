@@ -1,8 +1,20 @@
+using System.Text;
 using ClusterTutorial;
+using ClusterTutorial.Play;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Serilog;
+
+if (args.Contains(PlayOptions.Flag) || InputWatcher.IsWanted)
+{
+    Console.OutputEncoding = new UTF8Encoding();
+}
+
+if (args.Contains(PlayOptions.Flag))
+{
+    return await Player.RunAsync(args);
+}
 
 if (args is ["--help"] or ["-h"])
 {
@@ -31,4 +43,9 @@ catch (TutorialSettingsException e)
 }
 
 var host = builder.Build();
+if (InputWatcher.IsWanted)
+{
+    InputWatcher.Start(host.Services.GetRequiredService<IHostApplicationLifetime>());
+}
+
 return await RpcNetHost.RunAsync(host);

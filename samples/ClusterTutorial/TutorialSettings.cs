@@ -27,6 +27,7 @@ public sealed record TutorialSettings(
     /// <summary>How to start a process.</summary>
     public const string Help = """
         usage: ClusterTutorial --role director|worker|client
+               ClusterTutorial --play [--help]      starts all roles, kills a worker, and checks what happens
 
         The role may also stand in appsettings.json ("Role") or in the environment (ROLE).
 
@@ -87,5 +88,5 @@ public sealed record TutorialSettings(
             ? role
             : throw new TutorialSettingsException(
                 (string.IsNullOrEmpty(text) ? "No role is set" : $"The role '{RpcText.ToPrintable(text)}' is unknown")
-                + ": start with --role director, --role worker or --role client (or set ROLE, or \"Role\" in appsettings.json).");
+                + ": start with --role director, --role worker or --role client (or set ROLE, or \"Role\" in appsettings.json). --play runs the whole tutorial.");
 }
