@@ -9,6 +9,11 @@ spec:
     metadata: { labels: { app: orders } }
     spec:
       terminationGracePeriodSeconds: 45
+      securityContext:                 # 1654 is the user "app" of the .NET images
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:       # on different machines, where there are several
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -17,6 +22,9 @@ spec:
       containers:
         - name: orders
           image: orders:1
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           ports:
             - { name: rpcnet, containerPort: 61000, protocol: UDP }
             - { name: rpcnet-tcp, containerPort: 61000, protocol: TCP }
@@ -24,18 +32,20 @@ spec:
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: RpcNet__Listen__Address, value: "0.0.0.0:61000" }
-            - { name: RpcNet__Cluster__AdvertiseAddress, value: "$(POD_IP):0" }
+            - { name: RpcNet__Listen__Address, value: "[::]:61000" }     # IPv4 and IPv6
+            - { name: RpcNet__Cluster__AdvertiseAddress, value: "$(POD_IP)" }
             - { name: RpcNet__Cluster__NodeId, value: "$(POD_NAME)" }
             - { name: RpcNet__Cluster__Seeds__0, value: "orders:61000" }
             - { name: RpcNet__Certificates__Path, value: /tls/tls.crt }
             - { name: RpcNet__Certificates__KeyPath, value: /tls/tls.key }
-            - { name: RpcNet__Certificates__TrustedCaPath, value: /tls/ca.crt }
+            - { name: RpcNet__Certificates__TrustedCaPath, value: /trust/ca.crt }
             - { name: RpcNet__Certificates__Cluster__TargetHost, value: orders }
           startupProbe: { httpGet: { path: /healthz/live, port: http }, periodSeconds: 1, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /healthz/live, port: http } }
           readinessProbe: { httpGet: { path: /healthz/ready, port: http }, periodSeconds: 2 }
           volumeMounts:
             - { name: tls, mountPath: /tls, readOnly: true }
+            - { name: trust, mountPath: /trust, readOnly: true }
       volumes:
         - { name: tls, secret: { secretName: orders-tls } }
+        - { name: trust, configMap: { name: orders-trust } }

@@ -39,6 +39,36 @@ public sealed class KubernetesTests
             probe => Assert.Contains(container.Ports, p => p.Name == probe.HttpGet.Port.Value));
     }
 
+    /// <summary>https://kubernetes.io/docs/concepts/security/pod-security-standards/#restricted</summary>
+    [Fact]
+    public void Pod_MeetsTheRestrictedPolicy()
+    {
+        var pod = KubernetesManifest.Load<V1StatefulSet>("statefulset.yaml").Spec.Template.Spec;
+        var container = Assert.Single(pod.Containers);
+
+        Assert.True(pod.SecurityContext.RunAsNonRoot);
+        Assert.True(pod.SecurityContext.RunAsUser > 0);
+        Assert.Equal("RuntimeDefault", pod.SecurityContext.SeccompProfile.Type);
+        Assert.False(container.SecurityContext.AllowPrivilegeEscalation);
+        Assert.Equal(["ALL"], container.SecurityContext.Capabilities.Drop);
+        Assert.All(pod.Volumes, static v => Assert.True(v.Secret is not null || v.ConfigMap is not null));
+    }
+
+    [Fact]
+    public void Pod_TrustsABundleThatARenewalDoesNotReplace()
+    {
+        var pod = KubernetesManifest.Load<V1StatefulSet>("statefulset.yaml").Spec.Template.Spec;
+        var container = Assert.Single(pod.Containers);
+        var path = container.Env.Single(static v => v.Name == "RpcNet__Certificates__TrustedCaPath").Value;
+
+        var mount = container.VolumeMounts.Single(m => path.StartsWith($"{m.MountPath}/", StringComparison.Ordinal));
+
+        Assert.NotNull(pod.Volumes.Single(v => v.Name == mount.Name).ConfigMap);
+
+        // The kubelet doesn't update a mount with a subpath.
+        Assert.Null(mount.SubPath);
+    }
+
     [Fact]
     public void Kustomization_HasAllManifests()
     {

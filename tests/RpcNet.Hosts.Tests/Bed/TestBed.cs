@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Net.Sockets;
+using System.Net;
 
 namespace RpcNet.Hosts.Tests.Bed;
 
@@ -85,7 +85,7 @@ internal sealed class TestBed : IAsyncDisposable
 
         var environment = KubernetesManifest.Environment(
             new Dictionary<string, string> { ["metadata.name"] = name, ["status.podIP"] = $"{host.Address}" },
-            new Dictionary<string, string> { ["tls"] = tls });
+            new Dictionary<string, string> { ["tls"] = tls, ["trust"] = tls });
         foreach (var key in environment.Where(static v => v.Value == Orders || v.Value.StartsWith($"{Orders}:", StringComparison.Ordinal)).Select(static v => v.Key).ToList())
         {
             environment[key] = service + environment[key][Orders.Length..];
@@ -95,10 +95,10 @@ internal sealed class TestBed : IAsyncDisposable
         environment["Logging__LogLevel__Microsoft"] = "Warning";
         environment["Logging__LogLevel__Microsoft.Extensions.Diagnostics.HealthChecks"] = "None";
         environment["DOTNET_ENVIRONMENT"] = "Production";
-        if (host.Address.AddressFamily == AddressFamily.InterNetworkV6)
+        if (program is not null && program != Repository.Node)
         {
-            environment["RpcNet__Listen__Address"] = "[::]:61000";
-            environment["RpcNet__Cluster__AdvertiseAddress"] = $"[{host.Address}]:0";
+            // Versions 0.1 and 0.2 need a port.
+            environment["RpcNet__Cluster__AdvertiseAddress"] = $"{new IPEndPoint(host.Address, 0)}";
         }
 
         foreach (var (key, value) in settings ?? new Dictionary<string, string>())
