@@ -124,8 +124,10 @@ main() {
   case $(uname -s) in
     Linux) ;;
     Darwin)
-      has_msquic && { say "libmsquic is installed; nothing to do."; exit 0; }
-      fail "macOS needs libmsquic:" "brew install libmsquic" "and run this script again." ;;
+      # shellcheck disable=SC2016 # It's a command for the user.
+      local search='export DYLD_FALLBACK_LIBRARY_PATH="$(brew --prefix)/lib"'
+      has_msquic && { say "libmsquic is installed. .NET finds it only after: $search"; exit 0; }
+      fail "QUIC on macOS needs libmsquic:" "brew install libmsquic" "$search" "Without it, RpcNet uses TCP." ;;
     MINGW* | MSYS* | CYGWIN*)
       say "Windows 11 and Windows Server 2022 or later have QUIC built in (.NET ships msquic); nothing to install."
       exit 0 ;;

@@ -25,10 +25,7 @@ git clone --quiet --no-hardlinks . "$clone"
 git -C "$clone" remote set-url origin "$url"
 rm -f "$output"/*.nupkg "$output"/*.snupkg "$output"/*.cdx.json
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-for project in "$clone"/src/*/*.csproj "$clone"/templates/RpcNet.Templates.csproj; do
-  [[ $(basename "$project") == RpcNet.Generators* ]] && continue
-  dotnet pack "$project" -c Release -o "$output" ${VERSION_SUFFIX:+-p:VersionSuffix=$VERSION_SUFFIX} --nologo -v:quiet -p:ContinuousIntegrationBuild=true -p:UseSharedCompilation=true
-done
+dotnet pack "$clone/RpcNet.sln" -o "$output" ${VERSION_SUFFIX:+-p:VersionSuffix=$VERSION_SUFFIX} --nologo -v:quiet -p:ContinuousIntegrationBuild=true -p:UseSharedCompilation=true
 
 cd "$clone"
 dotnet tool restore >/dev/null

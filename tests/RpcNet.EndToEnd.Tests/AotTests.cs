@@ -9,6 +9,7 @@ public sealed class AotTests
     public async Task ClientAndServer_PublishedWithAot_PassTheFourKindsWithoutWarnings()
     {
         Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it compiles for minutes");
+        Needs.Scripts();
         Engine.Require();
         using var process = Process.Start(new ProcessStartInfo(Path.Combine(Repository.Root, "eng", "aot-check.sh"))
         {

@@ -10,15 +10,12 @@ public sealed class TutorialTests
     [Fact]
     public async Task Script_Played_SeesEveryEventAndLosesNoTask()
     {
-        Engine.Require();
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The script needs bash and Linux signals.");
-
         // The time that the failover takes is tested on virtual time, by TutorialFailoverTests.
-        var start = new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "run-tutorial.sh"), "--no-build", "--untimed"])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = Needs.WhyNoScripts is null
+            ? new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "run-tutorial.sh"), "--no-build", "--untimed"])
+            : new ProcessStartInfo(Repository.SampleExecutable, ["--play", "--untimed"]);
+        start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.Environment["LC_ALL"] = "de_DE.UTF-8";
         start.Environment["CONFIGURATION"] = Repository.Configuration;
         foreach (var name in new[] { "DIRECTOR_PORT", "WORKER_A_PORT", "WORKER_B_PORT" })
         {

@@ -20,6 +20,7 @@ public sealed class UpgradeTests
     public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
         Requirements.RequireSlowTier();
+        Needs.Scripts();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var old = Repository.NodeIn((await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration])).Trim());
         await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());

@@ -107,6 +107,11 @@ internal sealed class PeerProcess : IAsyncDisposable
             return SetUp;
         }
 
+        if (Needs.WhyNoScripts is { } lack)
+        {
+            return lack;
+        }
+
         var (code, output) = Run(Path.Combine(Repository.Root, "interop", "go", "build.sh"), GoBinaries);
         return code == 0 ? null : throw new InvalidOperationException($"The peers in Go do not compile:\n{output}");
     }

@@ -20,7 +20,8 @@ public sealed class FuzzTests(ITestOutputHelper output)
     [Fact]
     public async Task Fuzzer_RunShortly_FindsNothing()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" && OperatingSystem.IsLinux(), "set RPCNET_TESTS=all: it fuzzes for minutes");
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it fuzzes for minutes");
+        Needs.Scripts();
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(root!.FullName, "RpcNet.sln")))
         {

@@ -123,6 +123,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             }
 
             var folder = Path.Combine(AppContext.BaseDirectory, "packages");
+            Needs.Scripts();
             using var pack = Process.Start("bash", [Path.Combine(Repository.Root, "eng", "pack.sh"), folder])!;
             pack.WaitForExit();
             Assert.Equal(0, pack.ExitCode);

@@ -13,15 +13,20 @@ public sealed class Versions : IAsyncLifetime
 
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
-    public Installation Released { get; private set; } = null!;
+    public Installation Released { get => Require(field); private set; } = null!;
 
-    public Installation Current { get; private set; } = null!;
+    public Installation Current { get => Require(field); private set; } = null!;
 
     /// <summary>Unlike in <see cref="Current"/>, the program's generated code is the working tree's too.</summary>
-    public Installation Rebuilt { get; private set; } = null!;
+    public Installation Rebuilt { get => Require(field); private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
+        if (Needs.WhyNoScripts is not null)
+        {
+            return;
+        }
+
         var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
         var script = Path.Combine(root, "eng", "build-release.sh");
         var release = (await Shell.RunAsync(new("bash", [script, Release, Installation.App, Configuration]), limitMinutes: 12)).Trim();
@@ -42,6 +47,13 @@ public sealed class Versions : IAsyncLifetime
     {
         _scratch.Delete(recursive: true);
         return default;
+    }
+
+    // A fixture can't skip tests, so each one is skipped when it asks for a version.
+    private static Installation Require(Installation installation)
+    {
+        Needs.Scripts();
+        return installation;
     }
 
     private static string GetBinaries(string root) => Path.Combine(root, "tests", Installation.App, "bin", Configuration, "net10.0");

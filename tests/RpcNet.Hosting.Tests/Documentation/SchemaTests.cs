@@ -14,7 +14,7 @@ public sealed class SchemaTests
         .. new[] { "samples", "templates" }
             .SelectMany(static folder => Directory.GetFiles(Path.Combine(GeneratedFiles.Repository, folder), "appsettings*.json", SearchOption.AllDirectories))
             .Select(static path => Path.GetRelativePath(GeneratedFiles.Repository, path).Replace('\\', '/'))
-            .Where(static path => !path.Contains("/bin/", StringComparison.Ordinal) && !path.Contains("/obj/", StringComparison.Ordinal)),
+            .Where(static path => !path.Split('/', '\\').Any(static folder => folder is "bin" or "obj")),
     ];
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed partial class SnippetsTests
     {
         var tests = Path.GetDirectoryName(Path.GetDirectoryName(ThisFile()))!;
         var snippets = Directory.EnumerateFiles(tests, "*.cs", SearchOption.AllDirectories)
-            .Where(static f => !f.Contains("/obj/", StringComparison.Ordinal) && !f.Contains("/bin/", StringComparison.Ordinal))
+            .Where(static f => !f.Split('/', '\\').Any(static folder => folder is "bin" or "obj"))
             .SelectMany(static f => Source().Matches(File.ReadAllText(f)))
             .ToDictionary(static m => m.Groups["name"].Value, static m => Outdent(m.Groups["code"].Value));
         var shown = new List<string>();

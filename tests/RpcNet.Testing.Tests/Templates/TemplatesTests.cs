@@ -76,6 +76,7 @@ public sealed class TemplatesTests
     public async Task Templates_Generated_BuildAndRun()
     {
         Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Packs and builds for minutes: RPCNET_TESTS=all.");
+        Needs.Scripts();
         using var check = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Root, "eng", "check-templates.sh")])
         {
             RedirectStandardOutput = true,

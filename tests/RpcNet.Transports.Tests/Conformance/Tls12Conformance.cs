@@ -5,12 +5,16 @@ namespace RpcNet.Transports.Tests.Conformance;
 /// <summary>The TCP engine as it runs on macOS, with this system's TLS 1.2.</summary>
 public sealed class Tls12Conformance : TcpConformance
 {
+    private static SystemTls Platform => SystemTls.Current.HasTls13 ? SystemTls.MacOS : SystemTls.Current;
+
     protected override string Engine => "Tcp with TLS 1.2";
 
     protected override string? UnsupportedReason =>
-        Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? null : "Tls12Tests has the handshakes; the rest needs RPCNET_TESTS=all.";
+        !SystemTls.Current.HasTls13 || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all"
+            ? null
+            : "Tls12Tests has the handshakes; the rest needs RPCNET_TESTS=all.";
 
     protected override string? ProcessEngine => null;
 
-    protected override ITransport CreateTransport() => new TcpTransport { Platform = SystemTls.MacOS, AllowTls12 = true };
+    protected override ITransport CreateTransport() => new TcpTransport { Platform = Platform, AllowTls12 = true };
 }

@@ -46,7 +46,7 @@ public sealed class FalsePauseTests : IConnectionHandler
     [MemberData(nameof(Engines))]
     public async Task Udp_CutWithoutATether_EndsTheConnection(string client, string server)
     {
-        await using var listener = await ListenAsync(new QuicAndTcpTransport(Create(server), new TcpTransport()));
+        await using var listener = await ListenAsync(new QuicAndTcpTransport(Create(server), CreateTcp()));
 
         // It accepts connections and answers none, like a load balancer without a backend.
         await using var proxy = new UdpFaultProxy(listener.LocalEndPoint);
@@ -61,9 +61,9 @@ public sealed class FalsePauseTests : IConnectionHandler
     [Fact(Timeout = 60_000)]
     public async Task TcpProxy_ThatAcknowledgesAndRelaysNothing_EndsTheConnection()
     {
-        await using var listener = await ListenAsync(new TcpTransport());
+        await using var listener = await ListenAsync(CreateTcp());
         await using var proxy = new TcpFaultProxy(listener.LocalEndPoint);
-        await using var channel = await ConnectAsync(new TcpTransport(), proxy.EndPoint);
+        await using var channel = await ConnectAsync(CreateTcp(), proxy.EndPoint);
         proxy.Cut();
         await AssertBothEndAsync(channel);
     }
@@ -85,7 +85,7 @@ public sealed class FalsePauseTests : IConnectionHandler
     [Fact(Timeout = 60_000)]
     public async Task Tether_WithAnUnknownToken_IsClosed()
     {
-        await using var listener = await ListenAsync(new TcpTransport());
+        await using var listener = await ListenAsync(CreateTcp());
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(listener.LocalEndPoint, Limit);
         await socket.SendAsync(Enumerable.Repeat(Tether.Greeting, Tether.HelloBytes).ToArray(), Limit);
@@ -102,6 +102,8 @@ public sealed class FalsePauseTests : IConnectionHandler
         isProxied,
         TcpRoute.Of(IPEndPoint.Parse("10.0.0.1:5000"), IPEndPoint.Parse("10.0.0.2:61000"))
             .IsProxied(TcpRoute.Of(IPEndPoint.Parse(client), IPEndPoint.Parse(server))));
+
+    private static TcpTransport CreateTcp() => new() { AllowTls12 = TcpTransport.UnsupportedReason is not null };
 
     private static ITransport Create(string engine)
     {

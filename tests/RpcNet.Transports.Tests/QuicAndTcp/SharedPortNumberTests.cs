@@ -15,6 +15,8 @@ public sealed class SharedPortNumberTests
 
     private readonly FakeTimeProvider _time = new();
 
+    public SharedPortNumberTests() => Assert.SkipWhen(TcpTransport.UnsupportedReason is not null, TcpTransport.UnsupportedReason ?? "");
+
     public enum WebServer
     {
         Http,

@@ -15,6 +15,7 @@ internal sealed class Application : IDisposable
 
     public Application(IReadOnlyCollection<(string Path, string Text)> files)
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The test makes symbolic links, which needs a privilege on Windows.");
         File.WriteAllBytes(Locate("App.dll"), Compiler.Emit("App", files, OutputKind.ConsoleApplication));
         foreach (var extension in (string[])["runtimeconfig.json", "deps.json"])
         {

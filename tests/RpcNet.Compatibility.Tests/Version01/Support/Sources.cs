@@ -23,8 +23,11 @@ internal static partial class Sources
     /// <summary>Returns the C# blocks of a page.</summary>
     public static async Task<string[]> ReadCodeAsync(string page) => [.. CodeBlock().Matches(await ReadAsync(page)).Select(static m => m.Groups[1].Value)];
 
-    private static Task<string> GitAsync(params string[] arguments) =>
-        Shell.RunAsync(new("git", ["-C", Root, .. arguments]) { StandardOutputEncoding = System.Text.Encoding.UTF8 });
+    private static Task<string> GitAsync(params string[] arguments)
+    {
+        Needs.History();
+        return Shell.RunAsync(new("git", ["-C", Root, .. arguments]) { StandardOutputEncoding = System.Text.Encoding.UTF8 });
+    }
 
     [GeneratedRegex("^```csharp[^\n]*\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex CodeBlock();

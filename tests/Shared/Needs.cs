@@ -1,0 +1,17 @@
+namespace RpcNet;
+
+/// <summary>Skips a test that needs more than the SDK. Every test project has this file.</summary>
+internal static class Needs
+{
+    /// <summary>Why the scripts in eng can't run here; null if they can.</summary>
+    public static string? WhyNoScripts =>
+        !OperatingSystem.IsLinux() ? "The test runs a script that needs Linux." : Has("bash") ? null : "The test runs a script that needs bash.";
+
+    public static void Scripts() => Assert.SkipWhen(WhyNoScripts is not null, WhyNoScripts ?? "");
+
+    /// <summary>For tests that read released versions from the repository.</summary>
+    public static void History() => Assert.SkipUnless(Has("git") || Has("git.exe"), "The test reads a release from the history, which needs git.");
+
+    private static bool Has(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, program)));
+}
