@@ -110,7 +110,7 @@ internal sealed class ConfigurationInspector
     private void VisitList(IConfigurationSection list, string path, string relative)
     {
         List<(string Text, int Rank)> items = [];
-        var hasText = TypedText.Clean(list.Value ?? "").Length > 0;
+        var hasText = TypedText.Clean(list.Value ?? "").Length > 0 && !RefuseSecret(path, list.Value!);
         foreach (var child in list.GetChildren())
         {
             var childPath = Join(path, child.Key);
@@ -118,7 +118,7 @@ internal sealed class ConfigurationInspector
             {
                 _complaints.Add($"{childPath}: {path} is a list; its keys are 0, 1, 2, …");
             }
-            else if (GetValue(child, childPath) is { } text)
+            else if (GetValue(child, childPath) is { } text && !RefuseSecret(childPath, text))
             {
                 items.Add((text, hasText ? GetRank(childPath) : 0));
             }
@@ -140,8 +140,19 @@ internal sealed class ConfigurationInspector
 
         int GetRank(string key) => _origins?.GetRank(key) ?? 0;
 
-        // In pieces, a misplaced secret couldn't be recognized and hidden.
+        // In pieces, what may be a secret couldn't be recognized and hidden.
         static string[] Split(string text) => ListText.Split(text) is var all && all.Length > 1 && Secrets.HideSuspected(text) != text ? [text] : all;
+    }
+
+    private bool RefuseSecret(string path, string text)
+    {
+        if (MisplacedSecrets.Complain(path, text) is not { } complaint)
+        {
+            return false;
+        }
+
+        _complaints.Add(complaint);
+        return true;
     }
 
     private string? GetValue(IConfigurationSection setting, string path)

@@ -9,7 +9,8 @@ namespace RpcNet.Hosting.Tests.Documentation;
 /// <summary>Writes appsettings.schema.json from the options.</summary>
 internal static class SchemaWriter
 {
-    private const string Duration = @"^-?(\d+\.)?\d{1,2}:\d{1,2}(:\d{1,2}(\.\d{1,7})?)?$";
+    private const string Duration = @"^(-?(\d+\.)?\d+:\d+(:\d+([.,]\d{1,7})?)?|0|(\d+([.,]\d+)? ?[A-Za-zµ]+ ?)+|P[0-9DTHMS.]+)$";
+    private const string Size = @"^\d+([.,]\d+)? ?([KkMmGg]([Ii]?[Bb]|i)|B)?$";
 
     private static readonly JsonSerializerOptions Format = new()
     {
@@ -59,12 +60,14 @@ internal static class SchemaWriter
                 {
                     ["type"] = "object",
                     ["description"] = docs.Summary(model.Property!),
-                    ["additionalProperties"] = Element(model.Element!, docs),
+                    ["additionalProperties"] = model.Name == "Tags"
+                        ? new JsonObject { ["type"] = new JsonArray("string", "boolean", "number") }
+                        : Element(model.Element!, docs),
                 };
             case OptionsKind.List:
                 return new JsonObject
                 {
-                    ["type"] = "array",
+                    ["type"] = new JsonArray("array", "string"),
                     ["description"] = docs.Summary(model.Property!),
                     ["items"] = Element(model.Element!, docs),
                 };
@@ -83,7 +86,7 @@ internal static class SchemaWriter
                 }
                 else
                 {
-                    node["type"] = new JsonArray(node["type"]!.DeepClone(), "null");
+                    node["type"] = model.IsSize ? new JsonArray("integer", "string", "null") : new JsonArray(node["type"]!.DeepClone(), "null");
                 }
 
                 return node;
@@ -107,6 +110,7 @@ internal static class SchemaWriter
             var t when t == typeof(bool) => new JsonObject { ["type"] = "boolean" },
             var t when t == typeof(TimeSpan) => new JsonObject { ["type"] = "string", ["pattern"] = Duration },
             var t when t == typeof(double) => new JsonObject { ["type"] = "number" },
+            _ when model.IsSize => new JsonObject { ["type"] = new JsonArray("integer", "string"), ["pattern"] = Size },
             _ => new JsonObject { ["type"] = "integer" },
         };
     }
