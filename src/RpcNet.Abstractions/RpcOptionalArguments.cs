@@ -59,7 +59,7 @@ public abstract class RpcOptionalArguments<T> : RpcMarshaller<T>
         {
             arguments = _list.Read(serializer, payload);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (!e.IsOutOfMemory())
         {
             if (TryReadValue(serializer, payload, out arguments))
             {
@@ -106,7 +106,7 @@ public abstract class RpcOptionalArguments<T> : RpcMarshaller<T>
         {
             return serializer.ReadArgumentCount(ref payload);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (!e.IsOutOfMemory())
         {
             return 0;
         }
@@ -119,7 +119,7 @@ public abstract class RpcOptionalArguments<T> : RpcMarshaller<T>
             arguments = _value.Read(serializer, payload);
             return true;
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (!e.IsOutOfMemory())
         {
             arguments = default!;
             return false;

@@ -26,7 +26,7 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
         {
             value = inner.Read(serializer, payload);
         }
-        catch (RpcSerializationException) when (ReferenceEquals(serializer, MessagePackRpcSerializer.Default))
+        catch (RpcSerializationException e) when (!e.IsOutOfMemory() && ReferenceEquals(serializer, MessagePackRpcSerializer.Default))
         {
             if (Explain(payload) is { } explanation)
             {
@@ -45,7 +45,7 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
         {
             return validate(inner.Read(Lenient.Value, payload), true);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (!e.IsOutOfMemory())
         {
             // The call fails with the serializer's own reason.
             return null;

@@ -87,13 +87,22 @@ internal static class Faults
     }
 
     /// <summary>The request can't be serialized, so it wasn't sent.</summary>
-    public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => e is RpcFaultException fault
+    public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => (e.IsOutOfMemory() ? OutOfMemory(atServer: false, e) : e) is RpcFaultException fault
         ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException) { MayHaveExecuted = false, Origin = FaultOrigin.Local }
         : new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {method.FullName} can't be serialized"), innerException: e)
         {
             MayHaveExecuted = false,
             Origin = FaultOrigin.Local,
         };
+
+    /// <summary>This process has no memory to receive, read or write a message. That says nothing against the message.</summary>
+    public static RpcFaultException OutOfMemory(bool atServer, Exception cause) => new(
+        RpcStatusCode.ResourceExhausted,
+        $"The {(atServer ? "server" : "client")} ran out of memory for a message. Use smaller messages, or give it more memory.",
+        innerException: cause)
+    {
+        Origin = FaultOrigin.Local,
+    };
 
     /// <summary>A filter must either call the next delegate or set a response.</summary>
     public static InvalidOperationException MissingResponse(RpcMethod method) =>

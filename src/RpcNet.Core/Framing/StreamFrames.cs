@@ -25,14 +25,16 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     public void Append(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload)
     {
         var header = FrameHeader.Create(type, flags, extension.Length, payload.Length, 0, argument);
-        header.Write(_buffer.GetSpan(FrameHeader.Size));
+
+        // If memory runs out, no part of the frame stays before the fault.
+        header.Write(_buffer.GetSpan(FrameHeader.Size + extension.Length + payload.Length));
         _buffer.Advance(FrameHeader.Size);
         _buffer.Write(extension);
         _buffer.Write(payload);
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>
-    /// <exception cref="RpcFaultException">ResourceExhausted: the message exceeds the peer's limit. Nothing was appended.</exception>
+    /// <exception cref="RpcFaultException">ResourceExhausted: the message exceeds the peer's limit or the memory. Nothing was appended.</exception>
     public void AppendMessage<T>(
         FrameType type,
         FrameFlags flags,
@@ -54,9 +56,14 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
             flags |= compression.Compress(_buffer, payloadStart);
             FrameHeader.Create(type, flags, extension.Length, _buffer.Count - payloadStart, 0, 0).Write(_buffer.Written[start..]);
         }
-        catch
+        catch (Exception e)
         {
             _buffer.Truncate(start);
+            if (e.IsOutOfMemory())
+            {
+                throw Faults.OutOfMemory(atServer: !limit.OfServer, e);
+            }
+
             throw;
         }
     }

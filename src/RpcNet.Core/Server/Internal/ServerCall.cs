@@ -157,7 +157,7 @@ internal abstract partial class ServerCall(bool isInLane)
                 }
                 catch (Exception e)
                 {
-                    fault = ToFault(e);
+                    fault = ToFault(e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
                 }
             }
 
@@ -265,6 +265,9 @@ internal abstract partial class ServerCall(bool isInLane)
         var details = Connection.Server.Options.EnableDetailedErrors;
         switch (e)
         {
+            case RpcFaultException { Origin: FaultOrigin.Local, InnerException: { } cause } exhausted when cause.IsOutOfMemory():
+                LogOutOfMemory(Connection.Logger, cause);
+                return exhausted;
             case var _ when DeclaredErrors.ToFault(Method.Descriptor, e, Serializer) is { } fault:
                 if (fault.SerializedError is { Members: null, Name: var error })
                 {
@@ -358,6 +361,10 @@ internal abstract partial class ServerCall(bool isInLane)
         {
             return Connection.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
         }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
+        }
         catch (RpcSerializationException e)
         {
             throw new RpcFaultException(
@@ -403,6 +410,9 @@ internal abstract partial class ServerCall(bool isInLane)
 
     [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
     private static partial void LogErrorTooLarge(ILogger logger, string error, string method, int limit);
+
+    [LoggerMessage(1122, LogLevel.Error, "The server ran out of memory for a message, so the call fails with ResourceExhausted")]
+    protected static partial void LogOutOfMemory(ILogger logger, Exception exception);
 
     [LoggerMessage(1109, LogLevel.Warning, "Refused a call from {RemoteEndPoint}: {Reason} ({Suppressed} similar messages suppressed)")]
     private static partial void LogUnimplemented(ILogger logger, IPEndPoint remoteEndPoint, string reason, long suppressed);

@@ -45,8 +45,14 @@ internal sealed class ServerStreamCall : ServerCall
             frame = await reader.ReadAsync(connection.CallsEnded).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A call's stream ended before its request.");
         }
-        catch (RpcFaultException refusal)
+        catch (Exception e) when (e is RpcFaultException or OutOfMemoryException)
         {
+            if (e is not RpcFaultException refusal)
+            {
+                LogOutOfMemory(connection.Logger, e);
+                refusal = Faults.OutOfMemory(atServer: true, e);
+            }
+
             var refused = new ServerStreamCall(connection, stream, reader);
             refused.Refuse(refusal);
             await refused.FlushAsync().ConfigureAwait(false);
@@ -182,8 +188,9 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override ValueTask SendResponseAsync(int messageBytes, FrameFlags flags, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload)
     {
-        ReleaseLimits();
+        // The frame is only buffered here. If that fails, the fault releases the limits.
         WriteFrame(HasResponseStream ? FrameType.End : FrameType.Response, flags, 0, extension, payload);
+        ReleaseLimits();
         return ValueTask.CompletedTask;
     }
 
@@ -221,6 +228,10 @@ internal sealed class ServerStreamCall : ServerCall
         {
             Cancel();
             throw new OperationCanceledException(CancellationToken);
+        }
+        catch (OutOfMemoryException e)
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         catch (RpcProtocolException e)
         {

@@ -310,6 +310,7 @@ internal sealed partial class ClientConnection
     private async Task ReadLargeResponseAsync(ITransportStream stream, FrameReader reader)
     {
         uint? named = null;
+        PendingCall? call = null;
         try
         {
             var id = await reader.ReadVarIntAsync(CancellationToken.None).ConfigureAwait(false)
@@ -320,7 +321,8 @@ internal sealed partial class ClientConnection
             {
                 var frame = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false)
                     ?? throw new RpcProtocolException("A response stream ended before its frame.");
-                if (TakeLarge(callId) is { } call)
+                call = TakeLarge(callId);
+                if (call is not null)
                 {
                     call.CompleteWith(frame, _deadlines.Now);
                     OnCallEnded();
@@ -329,6 +331,13 @@ internal sealed partial class ClientConnection
             }
 
             CountLateFrame();
+            stream.AbortRead(RpcErrorCode.NoError);
+        }
+        catch (OutOfMemoryException e) when (named is { } callId)
+        {
+            // Only this call is lost, not its connection.
+            (call ?? TakeLarge(callId))?.CompleteWith(Faults.OutOfMemory(atServer: false, e));
+            OnCallEnded();
             stream.AbortRead(RpcErrorCode.NoError);
         }
         catch (TransportException e) when (e.Error == TransportError.StreamAborted)

@@ -19,7 +19,7 @@ internal static class ResponseReader
     }
 
     /// <exception cref="RpcFaultException">
-    /// Internal: the server's response can't be read. ResourceExhausted: it decompresses to more than this side allows.
+    /// Internal: the server's response can't be read. ResourceExhausted: it decompresses to more than this side allows, or memory runs out.
     /// </exception>
     public static T ReadMessage<T>(
         RpcMarshaller<T> marshaller, ClientConnection connection, FrameFlags flags, ReadOnlyMemory<byte> payload, RpcMethod method)
@@ -27,6 +27,10 @@ internal static class ResponseReader
         try
         {
             return connection.Compression.Read(marshaller, connection.SerializerOf(method), payload, flags, connection.Limits.MessageBytes);
+        }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: false, e);
         }
         catch (RpcSerializationException e)
         {

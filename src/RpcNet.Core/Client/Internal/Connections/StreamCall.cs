@@ -393,7 +393,7 @@ internal sealed class StreamCall : IAsyncDisposable
         {
             return await _reader.ReadAsync(_lifetime.Token).ConfigureAwait(false) ?? throw CreateNoResponseFault();
         }
-        catch (Exception e) when (e is OperationCanceledException or TransportException or RpcProtocolException)
+        catch (Exception e) when (e is OperationCanceledException or TransportException or RpcProtocolException or OutOfMemoryException)
         {
             throw Translate(e);
         }
@@ -473,6 +473,7 @@ internal sealed class StreamCall : IAsyncDisposable
 
         return e switch
         {
+            OutOfMemoryException => Faults.OutOfMemory(atServer: false, e),
             RpcProtocolException { ErrorCode: RpcErrorCode.LimitExceeded } =>
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
             RpcProtocolException => new RpcFaultException(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", innerException: e),

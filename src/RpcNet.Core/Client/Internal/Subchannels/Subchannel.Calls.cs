@@ -177,7 +177,7 @@ internal sealed partial class Subchannel
                     return response;
                 }
             }
-            catch (Exception e) when (e is RpcFaultException or RpcSerializationException)
+            catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
             {
                 return ValueTask.FromException<TResponse>(Faults.RequestFailure(method, e));
             }
@@ -230,7 +230,7 @@ internal sealed partial class Subchannel
         {
             throw Faults.DeadlineExceeded(method, mayHaveExecuted: false);
         }
-        catch (RpcSerializationException e)
+        catch (Exception e) when (e is RpcSerializationException || e.IsOutOfMemory())
         {
             throw Faults.RequestFailure(method, e);
         }
