@@ -79,15 +79,27 @@ public sealed class RpcMethodDescription
         RpcCallOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var call = CallAsync(invoker, arguments, input, options, cancellationToken);
+        var call = CallAsync(invoker, () => WriteRequest(arguments), input?.Select(WriteInput), options, cancellationToken);
+        return _errors?.WithErrorData(call, CancellationToken.None) ?? call;
+    }
+
+    /// <summary>Makes a call with payloads that were converted already.</summary>
+    internal IAsyncEnumerable<JsonElement> InvokeConvertedAsync(
+        RpcInvoker invoker, ReadOnlyMemory<byte> request, IAsyncEnumerable<ReadOnlyMemory<byte>>? input, RpcCallOptions? options, CancellationToken cancellationToken)
+    {
+        var call = CallAsync(invoker, () => request, input, options, cancellationToken);
         return _errors?.WithErrorData(call, CancellationToken.None) ?? call;
     }
 
     private async IAsyncEnumerable<JsonElement> CallAsync(
-        RpcInvoker invoker, JsonElement arguments, IAsyncEnumerable<JsonElement>? input, RpcCallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
+        RpcInvoker invoker,
+        Func<ReadOnlyMemory<byte>> writeRequest,
+        IAsyncEnumerable<ReadOnlyMemory<byte>>? input,
+        RpcCallOptions? options,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(invoker);
-        var request = WriteRequest(arguments);
+        var request = writeRequest();
         if (Kind == RpcMethodKind.Unary)
         {
             var response = await invoker.InvokeUnaryAsync(_unary, request, options, cancellationToken).ConfigureAwait(false);
@@ -99,7 +111,7 @@ public sealed class RpcMethodDescription
             yield break;
         }
 
-        var items = Kind == RpcMethodKind.ServerStreaming ? null : WriteAllAsync(input, cancellationToken);
+        var items = Kind == RpcMethodKind.ServerStreaming ? null : input ?? AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
         if (Kind == RpcMethodKind.ClientStreaming)
         {
             var response = await invoker.InvokeClientStreamingAsync(_streaming, request, items!, options, cancellationToken).ConfigureAwait(false);
@@ -135,8 +147,12 @@ public sealed class RpcMethodDescription
     /// <summary>Converts the arguments to a payload.</summary>
     /// <param name="arguments">As in <see cref="InvokeAsync"/>.</param>
     /// <exception cref="JsonException">The JSON doesn't match the method. The message names the place.</exception>
-    public ReadOnlyMemory<byte> WriteRequest(JsonElement arguments)
+    public ReadOnlyMemory<byte> WriteRequest(JsonElement arguments) => WriteRequest(new JsonSource(arguments));
+
+    /// <exception cref="JsonException">The JSON doesn't match the method. The message names the line and the place.</exception>
+    internal ReadOnlyMemory<byte> WriteRequest(JsonSource source)
     {
+        var arguments = source.Value;
         if (Request is not { } schema)
         {
             return arguments.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null
@@ -147,17 +163,21 @@ public sealed class RpcMethodDescription
 
         if (schema.Wire != Keywords.Arguments || schema.Members is not { } parameters)
         {
-            return WriteValue(schema, arguments, "request");
+            return WriteValue(schema, source, "request");
         }
 
+        JsonRules.Check(source);
         var payload = new ArrayBufferWriter<byte>();
-        new PayloadWriter(payload).WriteArguments(parameters, arguments.ValueKind == JsonValueKind.Undefined ? JsonElement.Parse("{}") : arguments);
+        new PayloadWriter(payload, source).WriteArguments(parameters);
         return payload.WrittenMemory;
     }
 
     /// <summary>Converts a message of the client's stream to a payload.</summary>
     /// <exception cref="JsonException">The JSON doesn't match the method. The message names the place.</exception>
-    public ReadOnlyMemory<byte> WriteInput(JsonElement item) =>
+    public ReadOnlyMemory<byte> WriteInput(JsonElement item) => WriteInput(new JsonSource(item));
+
+    /// <exception cref="JsonException">The JSON doesn't match the method. The message names the line and the place.</exception>
+    internal ReadOnlyMemory<byte> WriteInput(JsonSource item) =>
         Input is { } schema ? WriteValue(schema, item, "input") : throw new JsonException($"{FullName} doesn't take a stream.");
 
     /// <summary>Converts the result, or a message of the server's stream, to JSON.</summary>
@@ -204,30 +224,19 @@ public sealed class RpcMethodDescription
     /// <inheritdoc/>
     public override string ToString() => FullName;
 
-    private static ReadOnlyMemory<byte> WriteValue(Schema schema, JsonElement json, string name)
+    private static ReadOnlyMemory<byte> WriteValue(Schema schema, JsonSource source, string name)
     {
+        JsonRules.Check(source);
+        var json = source.Value;
         if (schema.Wire == Keywords.Raw)
         {
             return json.ValueKind == JsonValueKind.String && json.TryGetBytesFromBase64(out var bytes)
                 ? bytes
-                : throw new JsonException($"{name}: expected {Scalar.Bytes.Expected}, such as \"AAE=\"");
+                : throw source.Error(json, name, $"expected {Scalar.Bytes.Expected}, such as \"AAE=\"");
         }
 
         var payload = new ArrayBufferWriter<byte>();
-        new PayloadWriter(payload).Write(schema, json, name);
+        new PayloadWriter(payload, source).Write(schema, json.ValueKind == JsonValueKind.Undefined ? PayloadWriter.Null : json, name);
         return payload.WrittenMemory;
-    }
-
-    private async IAsyncEnumerable<ReadOnlyMemory<byte>> WriteAllAsync(IAsyncEnumerable<JsonElement>? input, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        if (input is null)
-        {
-            yield break;
-        }
-
-        await foreach (var item in input.WithCancellation(cancellationToken).ConfigureAwait(false))
-        {
-            yield return WriteInput(item);
-        }
     }
 }

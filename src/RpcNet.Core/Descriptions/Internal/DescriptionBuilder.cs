@@ -61,7 +61,14 @@ internal sealed class DescriptionBuilder
         }
 
         var required = properties.Where(static p => p.Value![Keywords.Default] is null).Select(static p => (JsonNode)p.Key).ToArray();
-        return new JsonObject { ["type"] = "object", ["properties"] = properties, ["required"] = new JsonArray(required), [Keywords.Type] = Keywords.Arguments };
+        return new JsonObject
+        {
+            ["type"] = "object",
+            ["properties"] = properties,
+            ["required"] = new JsonArray(required),
+            [Keywords.Type] = Keywords.Arguments,
+            [Keywords.HasDefaults] = payload.HasDefaults,
+        };
     }
 
     private JsonObject DescribeError(RpcDeclaredError error)
@@ -88,6 +95,8 @@ internal sealed class DescriptionBuilder
 
         public bool IsRaw { get; private set; }
 
+        public bool HasDefaults { get; private set; } = true;
+
         public void Value<T>(bool isNotNull) => Values.Add(schemas.Describe<T>(isNotNull));
 
         public void OptionalValue<T>(bool isNotNull, T defaultValue)
@@ -101,12 +110,21 @@ internal sealed class DescriptionBuilder
             try
             {
                 var bytes = new ArrayBufferWriter<byte>();
-                MessagePackRpcSerializer.Default.Serialize(bytes, defaultValue);
+                if (defaultValue is null)
+                {
+                    bytes.Write([Nerdbank.MessagePack.MessagePackCode.Nil]);
+                }
+                else
+                {
+                    MessagePackRpcSerializer.Default.Serialize(bytes, defaultValue);
+                }
+
                 Values[^1][Keywords.Default] = Convert.ToBase64String(bytes.WrittenSpan);
             }
             catch (RpcSerializationException)
             {
                 // Only the application's own serializer can write the type, so tools have to give the argument.
+                HasDefaults = false;
             }
         }
 

@@ -11,14 +11,39 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
     /// <summary>From here on, only what must be there is written. A few types that refer to each other could otherwise fill any memory.</summary>
     private const int SoftLimit = 16 << 10;
 
+    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     private readonly HashSet<string> _open = [];
 
     public static string Write(Schema schema)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        using (var json = new Utf8JsonWriter(buffer, Readable))
         {
             new ExampleWriter(json).WriteValue(schema);
+        }
+
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
+
+    /// <summary>Returns the JSON of an optional argument's default value; null if it has none that can be shown.</summary>
+    public static string? FormatDefault(Member member)
+    {
+        if (member.Default is not { Length: < SoftLimit } payload)
+        {
+            return null;
+        }
+
+        var buffer = new ArrayBufferWriter<byte>();
+        try
+        {
+            using var json = new Utf8JsonWriter(buffer, Readable);
+            new PayloadReader(json, payload) { MaxJsonBytes = SoftLimit }.ReadAll(member.Schema);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The default comes from a peer, and a converter can throw any exception for it.
+            return null;
         }
 
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
@@ -95,7 +120,12 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
 
         foreach (var member in members?.All ?? [])
         {
-            if (CanOpen(member.Schema))
+            if (CanOpen(member.Schema) && FormatDefault(member) is { } known and not "null")
+            {
+                json.WritePropertyName(member.Name);
+                json.WriteRawValue(known, skipInputValidation: true);
+            }
+            else if (CanOpen(member.Schema))
             {
                 json.WritePropertyName(member.Name);
                 WriteValue(member.Schema);
@@ -140,7 +170,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
         _ => (schema.Scalar?.Name ?? schema.Format ?? schema.Type) switch
         {
             "boolean" => "true",
-            "number" or "half" => "1.5",
+            "number" or "single" or "half" => "1.5",
             "integer" or "unsigned" or "bigint" or "int128" or "uint128" => "1",
             "uri-reference" => "https://example.com",
             "version" => "1.2.3",

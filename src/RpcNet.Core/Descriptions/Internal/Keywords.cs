@@ -21,6 +21,9 @@ internal static class Keywords
     /// <summary>The MessagePack that stands for an argument that is left out, in base64.</summary>
     public const string Default = "x-msgpack-default";
 
+    /// <summary>On the arguments: true if each optional one has a <see cref="Default"/>. Servers of 0.2 describe optional arguments as required.</summary>
+    public const string HasDefaults = "x-msgpack-defaults";
+
     /// <summary>The arguments of a call: one is the value itself, several are an array.</summary>
     public const string Arguments = "arguments";
 

@@ -9,7 +9,7 @@ internal sealed class Members
     private const int MaxKey = 1023;
 
     private readonly Dictionary<string, Member> _byName = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Member> _byAnyCase = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, Member?> _byAnyCase = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, Member> _byWireName = new(StringComparer.Ordinal);
 
     public Members(JsonElement properties, JsonElement schema, Schema.Definitions definitions)
@@ -31,24 +31,28 @@ internal sealed class Members
             if (_byName.TryAdd(member.Name, member))
             {
                 all.Add(member);
-                _byAnyCase.TryAdd(member.Name, member);
+                _byAnyCase[member.Name] = _byAnyCase.ContainsKey(member.Name) ? null : member;
                 _byWireName.TryAdd(member.WireName, member);
             }
         }
 
         All = all;
+        HasDefaults = schema.TryGetProperty(Keywords.HasDefaults, out var hasDefaults) && hasDefaults.ValueKind == JsonValueKind.True;
         HasKeys = all.Count > 0 && all.TrueForAll(static m => m.Key is not null);
         ArrayLength = HasKeys ? all.Max(static m => m.Key!.Value) + 1 : 0;
     }
 
     public IReadOnlyList<Member> All { get; }
 
+    /// <summary>Whether arguments without a <see cref="Member.Default"/> are known to have none.</summary>
+    public bool HasDefaults { get; }
+
     /// <summary>Whether the object can be an array on the wire.</summary>
     public bool HasKeys { get; }
 
     public int ArrayLength { get; }
 
-    /// <summary>Finds what a person means. C# and JSON often differ in the case of names.</summary>
+    /// <summary>Finds what a person means. C# and JSON often differ in the case of names, so it only matters if two members do.</summary>
     public Member? Find(string name) => _byName.GetValueOrDefault(name) ?? _byAnyCase.GetValueOrDefault(name);
 
     /// <summary>Finds a member by its name or key on the wire.</summary>

@@ -12,11 +12,11 @@ internal sealed class PayloadReader(Utf8JsonWriter json, ReadOnlyMemory<byte> pa
 {
     private const int MaxDepth = 64;
 
-    /// <summary>One byte can stand for a long name, so the JSON can be far longer than the payload.</summary>
-    private const long MaxJsonBytes = 64 << 20;
-
     private ReadOnlyMemory<byte> _payload = payload;
     private int _depth;
+
+    /// <summary>One byte can stand for a long name, so the JSON can be far longer than the payload.</summary>
+    public long MaxJsonBytes { get; init; } = Math.Clamp(16L * payload.Length, 64 << 20, 1 << 30);
 
     /// <summary>Reads the only value.</summary>
     /// <exception cref="RpcSerializationException">The payload isn't such a value.</exception>

@@ -7,20 +7,26 @@ using RpcNet.Messages;
 namespace RpcNet.Descriptions.Internal;
 
 /// <summary>Converts JSON to MessagePack, as a schema says. Errors name the place in the JSON.</summary>
-internal sealed class PayloadWriter(IBufferWriter<byte> payload)
+internal sealed class PayloadWriter(IBufferWriter<byte> payload, JsonSource source)
 {
     public static readonly JsonElement Null = JsonElement.Parse("null");
 
     /// <summary>JSON can't be nested more deeply. But a schema can say that a value is in itself.</summary>
     private const int MaxDepth = 128;
 
+    private const string WithoutDefaults = "The server doesn't say its default values, so give every argument, or update RpcNet there";
+
+    private static readonly JsonElement NoArguments = JsonElement.Parse("{}");
+
     private int _depth;
 
     /// <summary>Writes the arguments of a call.</summary>
     /// <exception cref="JsonException">The JSON doesn't match.</exception>
-    public void WriteArguments(Members parameters, JsonElement json)
+    public void WriteArguments(Members parameters)
     {
-        var values = MatchArguments(parameters, json);
+        var isGiven = source.Value.ValueKind != JsonValueKind.Undefined;
+        var json = isGiven ? source.Value : NoArguments;
+        var values = isGiven || parameters is not { HasDefaults: false, All: [{ Schema.AllowsNull: true }] } ? MatchArguments(parameters, json) : [];
         if (parameters.All.Count > 1)
         {
             Header(parameters.All.Count, isMap: false);
@@ -32,15 +38,21 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
             {
                 payload.Write(bytes);
             }
+            else if (!parameters.HasDefaults && !values.ContainsKey(parameter.Name))
+            {
+                // Null would replace a default that the parameter may have.
+                var expected = parameter.Schema.IsAny ? "a value" : Expected(parameter.Schema.Resolved);
+                throw source.Error(json, parameter.Name, $"missing; expected {expected}{(parameter.Schema.AllowsNull ? ", or null" : "")}. {WithoutDefaults}");
+            }
             else
             {
-                Write(parameter.Schema, ValueOf(parameter, values, path: ""), parameter.Name);
+                Write(parameter.Schema, ValueOf(parameter, values, json, path: ""), parameter.Name);
             }
         }
     }
 
     /// <summary>The first argument can stand alone if no other is required, so a command keeps working when optional ones are added.</summary>
-    private static Dictionary<string, JsonElement> MatchArguments(Members parameters, JsonElement json)
+    private Dictionary<string, JsonElement> MatchArguments(Members parameters, JsonElement json)
     {
         var isObject = json.ValueKind == JsonValueKind.Object;
         if (parameters.All is [var first, ..] && parameters.All.Skip(1).All(static p => p.Default is not null))
@@ -70,7 +82,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     {
         if (schema.IsAny)
         {
-            WriteAny(schema, json);
+            WriteAny(schema, json, path);
         }
         else if (json.ValueKind != JsonValueKind.Null)
         {
@@ -90,12 +102,12 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     {
         if (++_depth > MaxDepth)
         {
-            throw Error(path, "nested too deeply");
+            throw source.Error(json, path, "nested too deeply");
         }
 
         if (schema.IsAny)
         {
-            WriteAny(schema, json);
+            WriteAny(schema, json, path);
         }
         else if (schema.Cases is { } cases)
         {
@@ -130,7 +142,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     {
         if (members is null)
         {
-            WriteAny(json);
+            WriteAny(json, path);
             return;
         }
 
@@ -145,7 +157,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
             {
                 if (members.FindOnWire(i.ToString(CultureInfo.InvariantCulture)) is { } member)
                 {
-                    Write(member.Schema, ValueOf(member, values, path), Join(path, member.Name));
+                    Write(member.Schema, ValueOf(member, values, json, path), Join(path, member.Name));
                 }
                 else
                 {
@@ -168,7 +180,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
                 WriteText(member.Name);
             }
 
-            Write(member.Schema, ValueOf(member, values, path), Join(path, member.Name));
+            Write(member.Schema, ValueOf(member, values, json, path), Join(path, member.Name));
         }
     }
 
@@ -179,23 +191,30 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
         if (cases.FirstOrDefault(c => c.Name == name) is not { } derived)
         {
             var names = string.Join(" or ", cases.Where(static c => c.Name is not null).Select(static c => $"\"{c.Name}\""));
-            throw Error(Join(path, Keywords.Discriminator), name is null ? $"missing; it must be {names}" : $"expected {names}, got \"{Shorten(name)}\"");
+            throw source.Error(
+                name is null ? json : type,
+                Join(path, Keywords.Discriminator),
+                name is null ? $"missing; it must be {names}" : $"expected {names}, got \"{Shorten(name)}\"");
         }
 
         Header(2, isMap: false);
-        WriteAny(derived.Tag);
+        WriteAny(derived.Tag, path);
         WriteNotNull(derived.Schema.Resolved, json, path);
     }
 
     private void WriteDictionary(Schema? keys, Schema values, JsonElement json, string path)
     {
         Header(json.EnumerateObject().Count(), isMap: true);
+        var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var entry in json.EnumerateObject())
         {
             var place = $"{path}[\"{Shorten(entry.Name)}\"]";
             if (keys is not null)
             {
-                WriteText(keys, entry.Name, place);
+                // Two texts can be the same key, such as "1" and "01".
+                var key = new ArrayBufferWriter<byte>();
+                new PayloadWriter(key, source).WriteText(keys, entry.Name, entry.Value, place);
+                payload.Write(seen.Add(Convert.ToBase64String(key.WrittenSpan)) ? key.WrittenSpan : throw source.Error(entry.Value, place, JsonRules.Twice));
             }
             else
             {
@@ -211,7 +230,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
         var length = json.GetArrayLength();
         if (schema.Places is { } places && places.Count != length)
         {
-            throw Error(path, $"expected {places.Count} elements, got {length}");
+            throw source.Error(json, path, $"expected {places.Count} elements, got {length}");
         }
 
         Header(length, isMap: false);
@@ -250,11 +269,11 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
         switch (json.ValueKind)
         {
             case JsonValueKind.String:
-                WriteText(schema, json.GetString()!, path);
+                WriteText(schema, json.GetString()!, json, path);
                 break;
             case JsonValueKind.Number when schema.Type != "string" || schema.Names is not null:
             case JsonValueKind.True or JsonValueKind.False when schema.Type == "boolean":
-                WriteText(schema, json.GetRawText(), path);
+                WriteText(schema, json.GetRawText(), json, path);
                 break;
             default:
                 throw Unexpected(path, Expected(schema), json);
@@ -262,19 +281,30 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     }
 
     /// <summary>Writes a value whose JSON is a text or a number, or the name of a dictionary's entry.</summary>
-    private void WriteText(Schema schema, string text, string path)
+    private void WriteText(Schema schema, string text, JsonElement at, string path)
     {
         if (schema.Names is { } names)
         {
-            WriteInteger(names.TryParse(text, out var number) ? number : throw Error(path, $"expected {Expected(schema)}, got \"{Shorten(text)}\""));
+            WriteInteger(names.TryParse(text, out var number) ? number : throw Unexpected(schema, text, at, path));
+            return;
         }
-        else if (schema.Scalar is not { } scalar)
+
+        if (schema.Scalar is not { } scalar)
         {
             WriteText(text);
+            return;
         }
-        else if (!IsInRange(schema, text) || !scalar.TryWrite(payload, text))
+
+        var plain = schema.Type == "integer" ? JsonNumbers.ToWhole(text) : text;
+        var written = IsInRange(schema, plain) ? scalar.Write(payload, plain) : throw Unexpected(schema, text, at, path);
+        if (!written.IsValid)
         {
-            throw Error(path, $"expected {Expected(schema)}, got \"{Shorten(text)}\"");
+            throw Unexpected(schema, text, at, path, written.Problem);
+        }
+
+        if (written.Warning is { } warning)
+        {
+            source.Warn(at, path, $"\"{Shorten(text)}\" {warning}");
         }
     }
 
@@ -286,38 +316,43 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
     {
         { Names: { } names } => names.Expected,
         { Minimum: { } least, Maximum: { } most } => $"a whole number from {least} to {most}",
+        { Type: "number" } => "a number such as 1.5",
         { Scalar: { } scalar } => scalar.Expected,
         { Type: "array" } => "an array",
         { Type: "string" } => "a text",
         _ => "an object",
     };
 
-    private static Dictionary<string, JsonElement> Match(JsonElement json, Members members, string path)
+    private Dictionary<string, JsonElement> Match(JsonElement json, Members members, string path)
     {
         var values = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
         foreach (var given in json.EnumerateObject())
         {
             if (members.Find(given.Name) is { } member)
             {
-                values[member.Name] = given.Value;
+                if (!values.TryAdd(member.Name, given.Value))
+                {
+                    throw source.Error(given.Value, Join(path, given.Name), JsonRules.Twice);
+                }
             }
             else if (given.Name != Keywords.Discriminator)
             {
-                throw Error(Join(path, given.Name), members.All.Count == 0 ? "there's no such name; nothing is expected" : $"there's no such name; there's {members}");
+                throw source.Error(
+                    given.Value, Join(path, given.Name), members.All.Count == 0 ? "there's no such name; nothing is expected" : $"there's no such name; there's {members}");
             }
         }
 
         return values;
     }
 
-    private static JsonElement ValueOf(Member member, Dictionary<string, JsonElement> values, string path) =>
+    private JsonElement ValueOf(Member member, Dictionary<string, JsonElement> values, JsonElement owner, string path) =>
         values.TryGetValue(member.Name, out var value) ? value
         : member.Schema.AllowsNull ? Null
-        : throw Error(Join(path, member.Name), $"missing; expected {Expected(member.Schema.Resolved)}");
+        : throw source.Error(owner, Join(path, member.Name), $"missing; expected {Expected(member.Schema.Resolved)}");
 
     private static string Join(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
 
-    private static void Require(JsonElement json, JsonValueKind kind, string expected, string path)
+    private void Require(JsonElement json, JsonValueKind kind, string expected, string path)
     {
         if (json.ValueKind != kind)
         {
@@ -325,18 +360,20 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
         }
     }
 
-    private static JsonException Unexpected(string path, string expected, JsonElement json) => Error(path, $"expected {expected}, got {Shorten(json.GetRawText())}");
+    private JsonException Unexpected(string path, string expected, JsonElement json) =>
+        source.Error(json, path, $"expected {expected}, got {Shorten(json.GetRawText().ReplaceLineEndings(" "))}");
+
+    private JsonException Unexpected(Schema schema, string text, JsonElement at, string path, string reason = "") =>
+        source.Error(at, path, $"expected {Expected(schema)}, got \"{Shorten(text)}\"{(reason.Length == 0 ? "" : $". {reason}")}");
 
     private static string Shorten(string text) => text.Length <= 40 ? text : $"{text[..40]}…";
 
-    private static JsonException Error(string path, string message) => new(path.Length == 0 ? message : $"{path}: {message}", path, lineNumber: null, bytePositionInLine: null);
-
     /// <summary>Writes JSON as MessagePack of the same form.</summary>
-    private void WriteAny(Schema schema, JsonElement json)
+    private void WriteAny(Schema schema, JsonElement json, string path)
     {
         if (schema.Wire != Keywords.Json)
         {
-            WriteAny(json);
+            WriteAny(json, path);
             return;
         }
 
@@ -348,11 +385,11 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
         }
         catch (InvalidDataException e)
         {
-            throw new JsonException(e.Message, e);
+            throw source.Error(json, path, e.Message);
         }
     }
 
-    private void WriteAny(JsonElement json)
+    private void WriteAny(JsonElement json, string path)
     {
         switch (json.ValueKind)
         {
@@ -361,15 +398,15 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
                 foreach (var property in json.EnumerateObject())
                 {
                     WriteText(property.Name);
-                    WriteAny(property.Value);
+                    WriteAny(property.Value, Join(path, property.Name));
                 }
 
                 break;
             case JsonValueKind.Array:
                 Header(json.GetArrayLength(), isMap: false);
-                foreach (var item in json.EnumerateArray())
+                foreach (var (index, item) in json.EnumerateArray().Index())
                 {
-                    WriteAny(item);
+                    WriteAny(item, $"{path}[{index}]");
                 }
 
                 break;
@@ -380,10 +417,14 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload)
                 WriteInteger(number);
                 break;
             case JsonValueKind.Number:
-                Scalar.Find("number")!.TryWrite(payload, json.GetRawText());
+                if (Scalar.Find("number")!.Write(payload, json.GetRawText()) is { IsValid: false } refused)
+                {
+                    throw source.Error(json, path, $"{Shorten(json.GetRawText())} doesn't fit into 64 bits. {refused.Problem}");
+                }
+
                 break;
             case JsonValueKind.True or JsonValueKind.False:
-                Scalar.Find("boolean")!.TryWrite(payload, json.GetRawText());
+                Scalar.Find("boolean")!.Write(payload, json.GetRawText());
                 break;
             case JsonValueKind.String:
                 WriteText(json.GetString()!);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using RpcNet.Input;
 using RpcNet.Serialization;
 
 namespace RpcNet.Descriptions.Internal;
@@ -24,22 +25,22 @@ internal abstract class Scalar(string name, string expected)
         new Of<DateTime>(
             "timestamp",
             "a date and time such as \"2026-01-31T12:00:00Z\"",
-            static text => DateTime.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal | DateTimeStyles.AssumeUniversal),
+            JsonTimes.ReadUtc,
             static (json, value) => json.WriteStringValue(value)),
         new Of<DateTimeOffset>(
             "timestamp-offset",
             "a date and time such as \"2026-01-31T12:00:00+01:00\"",
-            static text => DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal),
+            JsonTimes.ReadWithOffset,
             static (json, value) => json.WriteStringValue(value)),
         new Of<TimeSpan>(
             "duration",
-            "a duration such as \"00:00:01.5\" or \"1.12:00:00\"",
-            static text => TimeSpan.ParseExact(text, "c", CultureInfo.InvariantCulture),
+            "a duration such as \"30s\", \"00:00:01.5\" or \"1.12:00:00\"",
+            JsonTimes.ReadDuration,
             static (json, value) => json.WriteStringValue(value.ToString("c"))),
         new Of<TimeOnly>(
             "time",
             "a time such as \"12:30:00\"",
-            static text => TimeOnly.Parse(text, CultureInfo.InvariantCulture),
+            JsonTimes.ReadTimeOfDay,
             static (json, value) => json.WriteStringValue(value.ToString("O", CultureInfo.InvariantCulture))),
         new Of<DateOnly>(
             "date",
@@ -50,7 +51,7 @@ internal abstract class Scalar(string name, string expected)
         new Of<decimal>(
             "decimal",
             "a number",
-            static text => decimal.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture),
+            JsonNumbers.ReadDecimal,
             static (json, value) => json.WriteNumberValue(value)),
         new Of<BigInteger>("bigint", "a whole number", static text => BigInteger.Parse(text, CultureInfo.InvariantCulture), WriteBigNumber),
         new Of<Int128>("int128", "a whole number", static text => Int128.Parse(text, CultureInfo.InvariantCulture), WriteNumber),
@@ -65,16 +66,9 @@ internal abstract class Scalar(string name, string expected)
             "a whole number from 0",
             static text => ulong.Parse(text, CultureInfo.InvariantCulture),
             static (json, value) => json.WriteNumberValue(value)),
-        new Of<double>(
-            "number",
-            "a number",
-            static text => double.Parse(text, CultureInfo.InvariantCulture),
-            static (json, value) => json.WriteNumberValue(value)),
-        new Of<Half>(
-            "half",
-            "a number",
-            static text => Half.Parse(text, CultureInfo.InvariantCulture),
-            static (json, value) => json.WriteNumberValue((double)value)),
+        new Of<double>("number", "a number", JsonNumbers.ReadFloat<double>, WriteFloat),
+        new Of<float>("single", "a number", JsonNumbers.ReadFloat<float>, WriteFloat),
+        new Of<Half>("half", "a number", JsonNumbers.ReadFloat<Half>, static (json, value) => WriteFloat(json, (double)value)),
         new Of<bool>("boolean", "true or false", bool.Parse, static (json, value) => json.WriteBooleanValue(value)),
     }.ToDictionary(static s => s.Name, StringComparer.Ordinal);
 
@@ -86,8 +80,8 @@ internal abstract class Scalar(string name, string expected)
     public static Scalar? Find(string? name) => name is null ? null : ByName.GetValueOrDefault(name);
 
     /// <summary>Writes a text as MessagePack.</summary>
-    /// <returns>False if it isn't such a value.</returns>
-    public abstract bool TryWrite(IBufferWriter<byte> payload, string text);
+    /// <returns>A problem if it isn't such a value: a sentence that adds to <see cref="Expected"/>, or an empty one.</returns>
+    public abstract Reading<bool> Write(IBufferWriter<byte> payload, string text);
 
     /// <summary>Reads MessagePack and writes it as JSON.</summary>
     /// <exception cref="RpcSerializationException">The payload isn't such a value.</exception>
@@ -107,22 +101,44 @@ internal abstract class Scalar(string name, string expected)
     private static void WriteNumber<T>(Utf8JsonWriter json, T value)
         where T : IFormattable => json.WriteRawValue(value.ToString(null, CultureInfo.InvariantCulture));
 
-    private sealed class Of<T>(string name, string expected, Func<string, T> parse, Action<Utf8JsonWriter, T> write) : Scalar(name, expected)
+    /// <summary>JSON has no infinity, so that's a text.</summary>
+    private static void WriteFloat<T>(Utf8JsonWriter json, T value)
+        where T : INumberBase<T>
     {
-        public override bool TryWrite(IBufferWriter<byte> payload, string text)
+        if (T.IsFinite(value))
         {
-            T value;
+            WriteNumber(json, value);
+        }
+        else
+        {
+            json.WriteStringValue(value.ToString(null, CultureInfo.InvariantCulture));
+        }
+    }
+
+    private sealed class Of<T>(string name, string expected, Func<string, Reading<T>> read, Action<Utf8JsonWriter, T> write) : Scalar(name, expected)
+    {
+        public Of(string name, string expected, Func<string, T> parse, Action<Utf8JsonWriter, T> write)
+            : this(name, expected, text => new Reading<T>(parse(text)), write)
+        {
+        }
+
+        public override Reading<bool> Write(IBufferWriter<byte> payload, string text)
+        {
+            Reading<T> reading;
             try
             {
-                value = parse(text);
+                reading = read(text);
             }
             catch (Exception e) when (e is FormatException or OverflowException or ArgumentException)
             {
-                return false;
+                return Reading.Refuse<bool>("");
             }
 
-            MessagePackRpcSerializer.Default.Serialize(payload, value);
-            return true;
+            return reading.Select(value =>
+            {
+                MessagePackRpcSerializer.Default.Serialize(payload, value);
+                return true;
+            });
         }
 
         public override void Read(ref ReadOnlyMemory<byte> payload, Utf8JsonWriter json) => write(json, MessagePackRpcSerializer.Default.Deserialize<T>(ref payload));

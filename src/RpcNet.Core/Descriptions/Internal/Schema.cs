@@ -84,6 +84,7 @@ internal sealed class Schema
         Scalar = Scalar.Find(Wire) ?? Type switch
         {
             "integer" => Scalar.Find(Maximum > long.MaxValue ? "unsigned" : "integer"),
+            "number" when Format == "float" => Scalar.Find("single"),
             "number" or "boolean" => Scalar.Find(Type),
             _ => null,
         };

@@ -27,7 +27,7 @@ internal sealed class SchemaBuilder
         [typeof(uint)] = static () => Integer(uint.MinValue, uint.MaxValue),
         [typeof(long)] = static () => Integer(long.MinValue, long.MaxValue),
         [typeof(ulong)] = static () => Integer(ulong.MinValue, ulong.MaxValue),
-        [typeof(float)] = static () => new() { ["type"] = "number" },
+        [typeof(float)] = static () => new() { ["type"] = "number", ["format"] = "float" },
         [typeof(double)] = static () => new() { ["type"] = "number" },
         [typeof(Half)] = static () => Scalar("number", "half"),
         [typeof(decimal)] = static () => Scalar("number", "decimal"),
