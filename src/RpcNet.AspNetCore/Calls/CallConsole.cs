@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using RpcNet.Descriptions;
+using RpcNet.Descriptions.Internal;
 
 namespace RpcNet.AspNetCore.Calls;
 
@@ -15,6 +16,9 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         Outside the environment Development, a member doesn't call others for the users of its dashboard, because it may call more than they may. Run 'rpcnet dashboard' on your own machine: it calls with your certificate.
         """;
 
+    /// <summary>Leaves room for details and trailers.</summary>
+    private const int MaxFaultLength = 16_384;
+
     private static readonly TimeSpan UnaryTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Answers with a member's methods: the server's description, and an example for each.</summary>
@@ -26,7 +30,7 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
             var channel = await ConnectAsync(context.Request.Query["member"].ToString(), context.RequestAborted).ConfigureAwait(false);
             await using var closing = channel.ConfigureAwait(false);
             var description = await RpcServerDescription.GetAsync(channel.Invoker, cancellationToken: context.RequestAborted).ConfigureAwait(false);
-            var examples = description.Methods.ToDictionary(static m => m.FullName, static m => new Example(m.CreateExampleRequest(), m.CreateExampleInput()));
+            var examples = description.Methods.ToDictionary(static m => m.FullName, static m => new Example(m.CreateExampleRequest(), m.CreateExampleInput(), ListDefaults(m)));
             services = new Services { Description = description.Json, Examples = examples };
         }
         catch (RpcFaultException e)
@@ -44,6 +48,7 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         context.Response.ContentType = "application/jsonl";
         var started = time.GetTimestamp();
         CallEnd end;
+        var warnings = new List<string>();
         try
         {
             var call = await JsonSerializer.DeserializeAsync(context.Request.Body, CallJson.Default.Call, context.RequestAborted).ConfigureAwait(false)
@@ -53,10 +58,12 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
             var method = (await RpcServerDescription.GetAsync(channel.Invoker, call.Method, cancellationToken: context.RequestAborted).ConfigureAwait(false))
                 .Methods.FirstOrDefault(m => m.FullName == call.Method) ?? throw new RpcFaultException(RpcStatusCode.Unimplemented, $"{call.Member} doesn't serve {call.Method}.");
             var options = new RpcCallOptions { Timeout = method.Kind == RpcMethodKind.Unary ? UnaryTimeout : Timeout.InfiniteTimeSpan };
+            var request = Convert(ReadArguments(call), method.WriteRequest);
+            var input = ReadInput(call)?.Select(item => Convert(item, method.WriteInput)).ToList();
 
             // The question about the method isn't part of the call.
             started = time.GetTimestamp();
-            await foreach (var message in method.InvokeAsync(channel.Invoker, call.Arguments, call.Input?.ToAsyncEnumerable(), options, context.RequestAborted).ConfigureAwait(false))
+            await foreach (var message in method.InvokeConvertedAsync(channel.Invoker, request, input?.ToAsyncEnumerable(), options, context.RequestAborted).ConfigureAwait(false))
             {
                 await WriteLineAsync(context, JsonSerializer.SerializeToUtf8Bytes(new CallMessage(message), CallJson.Default.CallMessage)).ConfigureAwait(false);
             }
@@ -65,17 +72,43 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         }
         catch (RpcFaultException e)
         {
-            end = new CallEnd(e.Status.ToString(), RpcText.ToPrintable(FaultText.Of(e)), Measure());
+            end = new CallEnd(e.Status.ToString(), RpcText.ToPrintable(FaultText.Of(e), MaxFaultLength), Measure());
         }
         catch (JsonException e)
         {
             end = new CallEnd("Not sent", RpcText.ToPrintable(e.Message), Measure());
         }
 
+        end = end with { Warnings = warnings.Count > 0 ? warnings : null };
         await WriteLineAsync(context, JsonSerializer.SerializeToUtf8Bytes(end, CallJson.Default.CallEnd)).ConfigureAwait(false);
 
         double Measure() => Math.Round(time.GetElapsedTime(started).TotalMilliseconds, 2);
+
+        ReadOnlyMemory<byte> Convert(JsonSource source, Func<JsonSource, ReadOnlyMemory<byte>> write)
+        {
+            var payload = write(source);
+            warnings.AddRange(source.Warnings.Select(static w => RpcText.ToPrintable(w)));
+            return payload;
+        }
     }
+
+    private static Dictionary<string, string?>? ListDefaults(RpcMethodDescription method) =>
+        method.Request?.Members?.All.Where(static m => m.Default is not null).ToDictionary(static m => m.Name, ExampleWriter.FormatDefault);
+
+    private static JsonSource ReadArguments(Call call)
+    {
+        if (call.Fields is not { } fields)
+        {
+            return call.ArgumentsText is { } text ? JsonSource.ParseTyped(text, "The text") : new JsonSource(call.Arguments);
+        }
+
+        var members = fields.Select(static f => $"\"{JsonEncodedText.Encode(f.Key)}\":{JsonSource.ParseTyped(f.Value ?? "null", f.Key).Value.GetRawText()}");
+        return new JsonSource(JsonSource.ParseTyped($"{{{string.Join(',', members)}}}", "The form").Value);
+    }
+
+    private static IEnumerable<JsonSource>? ReadInput(Call call) =>
+        call.InputText?.Split('\n').Select(static (line, i) => JsonSource.ParseLine(line, i + 1)).OfType<JsonSource>()
+        ?? call.Input?.Select(static item => new JsonSource(item));
 
     private static async Task WriteLineAsync(HttpContext context, byte[] json)
     {
@@ -100,9 +133,10 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         public string? Problem { get; init; }
     }
 
-    /// <summary>JSON that the method accepts; null where it takes none.</summary>
-    internal sealed record Example(string? Request, string? Input);
+    /// <summary>JSON that the method accepts; null where it takes none. The defaults are those of the optional arguments.</summary>
+    internal sealed record Example(string? Request, string? Input, Dictionary<string, string?>? Defaults);
 
+    /// <summary>The page sends JSON as the texts that were typed, because JavaScript would round its numbers.</summary>
     internal sealed record Call
     {
         public required string Member { get; init; }
@@ -113,11 +147,20 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
 
         /// <summary>The client's stream.</summary>
         public JsonElement[]? Input { get; init; }
+
+        /// <summary>Instead of <see cref="Arguments"/>.</summary>
+        public string? ArgumentsText { get; init; }
+
+        /// <summary>Instead of <see cref="Arguments"/>: the JSON of each one, by name.</summary>
+        public Dictionary<string, string?>? Fields { get; init; }
+
+        /// <summary>Instead of <see cref="Input"/>: a line for each message.</summary>
+        public string? InputText { get; init; }
     }
 
     internal sealed record CallMessage(JsonElement Message);
 
-    internal sealed record CallEnd(string? Status, string? Text, double Duration);
+    internal sealed record CallEnd(string? Status, string? Text, double Duration, List<string>? Warnings = null);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

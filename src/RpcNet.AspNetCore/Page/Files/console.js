@@ -3,6 +3,7 @@
 import { post } from "./actions.js";
 import { $, el } from "./dom.js";
 import { byName, millis } from "./format.js";
+import { formatJson, splitObject } from "./json.js";
 
 const shown = 1000;
 
@@ -11,7 +12,7 @@ const shown = 1000;
 const invisible = /((?![\p{C}\p{Z}\p{DI}])\P{ASCII}\p{VS}?\p{Join_C}?|[#*0-9]\p{VS})|[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}]/gu;
 const escapeUnit = unit => `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
 const printable = (text = "") => text.replace(invisible, (found, visible) => visible ?? found.split("").map(escapeUnit).join(""));
-const toJson = (value, indent) => JSON.stringify(value ?? null, null, indent).split("\n").map(line => printable(line)).join("\n");
+const toJson = (json, isIndented) => formatJson(json, isIndented).split("\n").map(line => printable(line)).join("\n");
 
 // The first of several possible types, since most are "something or null".
 function resolve(schema, definitions) {
@@ -19,28 +20,41 @@ function resolve(schema, definitions) {
   return found ?? {};
 }
 
-// A field for one argument: its element, and a function that reads its value.
-function createField(schema, value) {
+/**
+ * Creates a field for one argument. The field of an optional one starts empty, and then the argument is left out.
+ * @param {any} schema
+ * @param {string} example JSON that the argument accepts.
+ * @param {string | null | undefined} byDefault The JSON of the default value; null if it isn't known, undefined if the argument is required.
+ * @returns {[HTMLElement, () => string | undefined]} The element, and a function that reads its JSON.
+ */
+function createField(schema, example, byDefault) {
   const type = Array.isArray(schema.type) ? schema.type[0] : schema.type;
-  if (type === "boolean") {
+  const isOptional = byDefault !== undefined;
+  const placeholder = isOptional ? printable(byDefault ? `default: ${byDefault}` : "default") : undefined;
+  if (type === "boolean" && !isOptional) {
     const box = el("input", { type: "checkbox" });
-    box.checked = value === true;
-    return [box, () => box.checked];
+    box.checked = example === "true";
+    return [box, () => String(box.checked)];
   }
-  if (schema.enum && !schema.enum.some(e => typeof e !== "string")) {
-    const list = el("select", {}, ...schema.enum.map(e => el("option", { value: e }, printable(e))));
-    list.value = value;
-    return [list, () => list.value];
+  if (type === "boolean" || (schema.enum && !schema.enum.some(e => typeof e !== "string"))) {
+    const choices = type === "boolean" ? ["true", "false"] : schema.enum;
+    const list = el("select", {}, ...isOptional ? [el("option", { value: "" }, placeholder)] : [], ...choices.map(e => el("option", { value: e }, printable(e))));
+    return [list, () => list.value === "" ? undefined : type === "boolean" ? list.value : JSON.stringify(list.value)];
   }
   if (type === "string") {
-    const text = el("input", { autocomplete: "off", spellcheck: "false" });
-    text.value = value ?? "";
-    return [text, () => text.value];
+    const text = el("input", { autocomplete: "off", spellcheck: "false", placeholder });
+    text.value = isOptional ? "" : JSON.parse(example) ?? "";
+    return [text, () => isOptional && text.value === "" ? undefined : JSON.stringify(text.value)];
   }
   const isNumber = type === "integer" || type === "number";
-  const json = isNumber ? el("input", { inputmode: "decimal" }) : el("textarea", { rows: 3, spellcheck: "false" });
-  json.value = isNumber ? value ?? "" : toJson(value, 2);
-  return [json, () => JSON.parse(json.value === "" ? "null" : json.value)];
+  const json = isNumber ? el("input", { inputmode: "decimal", placeholder }) : el("textarea", { rows: 3, spellcheck: "false", placeholder });
+  json.value = isOptional ? "" : toJson(example, true);
+  return [json, () => {
+    const typed = json.value.trim();
+    if (typed === "") return isOptional ? undefined : "null";
+    // As a text, "1,5" is refused as a number and not as JSON.
+    return isNumber && typed !== "null" && !typed.startsWith('"') ? JSON.stringify(typed) : json.value;
+  }];
 }
 
 export class Console {
@@ -114,43 +128,37 @@ export class Console {
     if (!method) return;
     const { examples, definitions } = this.#described;
     const example = examples[method.name];
-    const value = example.request ? JSON.parse(example.request) : undefined;
     const properties = method.request?.properties;
     const fields = [];
     if (!method.request) {
-      this.#read = () => undefined;
+      this.#read = () => ({});
     } else if (properties && !$("as-json").checked) {
+      const [values, defaults] = [splitObject(example.request), new Map(Object.entries(example.defaults ?? {}))];
       const readers = Object.entries(properties).map(([name, schema]) => {
-        const [field, read] = createField(resolve(schema, definitions), value?.[name]);
+        const [field, read] = createField(resolve(schema, definitions), values.get(name) ?? "null", defaults.get(name));
         fields.push(el("label", {}, el("span", {}, printable(name)), field));
         return [name, read];
       });
-      this.#read = () => Object.fromEntries(readers.map(([name, read]) => [name, read()]));
+      this.#read = () => ({ fields: Object.fromEntries(readers.map(([name, read]) => [name, read()])) });
     } else {
       const json = el("textarea", { rows: 6, spellcheck: "false" });
-      json.value = toJson(value, 2);
+      json.value = toJson(example.request, true);
       fields.push(el("label", { class: "wide" }, el("span", {}, "Arguments"), json));
-      this.#read = () => JSON.parse(json.value);
+      this.#read = () => ({ argumentsText: json.value });
     }
     this.#readInput = null;
     if (example.input) {
       const lines = el("textarea", { rows: 4, spellcheck: "false" });
-      lines.value = toJson(JSON.parse(example.input), 0);
+      lines.value = toJson(example.input, false);
       fields.push(el("label", { class: "wide" }, el("span", {}, "Stream to the server, a line for each message"), lines));
-      this.#readInput = () => lines.value.split("\n").filter(l => l.trim()).map(l => JSON.parse(l));
+      this.#readInput = () => lines.value;
     }
     $("arguments").replaceChildren(...fields);
   }
 
   async #call() {
     const answer = $("answer");
-    let call;
-    try {
-      call = { member: this.#member.value, method: this.#method.value, arguments: this.#read() ?? null, input: this.#readInput?.() };
-    } catch (e) {
-      answer.replaceChildren(el("p", { class: "alarm" }, `This isn't JSON: ${e.message}`));
-      return;
-    }
+    const call = { member: this.#member.value, method: this.#method.value, ...this.#read(), inputText: this.#readInput?.() };
     this.#running?.abort();
     const running = this.#running = new AbortController();
     const summary = el("p", {}, "Calling …");
@@ -173,17 +181,20 @@ export class Console {
     for (let part = await reader.read(); !part.done; part = await reader.read()) {
       const lines = (rest + part.value).split("\n");
       rest = lines.pop();
-      for (const line of lines) onLine(JSON.parse(line));
+      for (const line of lines) onLine(line);
     }
   }
 
-  #showLine(line, summary, messages) {
-    if ("message" in line) {
+  #showLine(json, summary, messages) {
+    const message = splitObject(json).get("message");
+    if (message !== undefined) {
       const kind = this.#described?.methods.find(m => m.name === this.#method.value)?.kind;
-      messages.append(`${toJson(line.message, kind === "ServerStreaming" || kind === "Bidirectional" ? 0 : 2)}\n`);
+      messages.append(`${toJson(message, kind !== "ServerStreaming" && kind !== "Bidirectional")}\n`);
       if (messages.childNodes.length > shown) messages.firstChild.remove();
       return;
     }
+    const line = JSON.parse(json);
+    summary.after(...(line.warnings ?? []).map(warning => el("p", {}, `${warning}.`)));
     summary.className = line.status ? "alarm" : "";
     summary.textContent = line.status ? `${line.status}: ${line.text} (${millis(line.duration)})` : `Answered in ${millis(line.duration)}`;
   }
