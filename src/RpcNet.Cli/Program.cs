@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using RpcNet.Cli.Browsers;
 using RpcNet.Cli.Certs;
 using RpcNet.Cli.Cluster;
@@ -6,7 +7,6 @@ using RpcNet.Cli.Commands;
 using RpcNet.Cli.Completion;
 using RpcNet.Cli.Doctor;
 using RpcNet.Cli.Services;
-using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli;
 
@@ -18,10 +18,11 @@ internal static class Program
         {
             return await RunAsync(args, new ToolConsole()).ConfigureAwait(false);
         }
-        catch (Exception e) when (PrintableException.Of(e) is PrintableException printable)
+        catch (Exception e)
         {
-            // The runtime prints an unexpected exception, and its message can quote a server.
-            throw printable;
+            // The runtime would print a stack trace, and the message as it is. That can quote a server.
+            await Console.Error.WriteLineAsync($"rpcnet: {e.GetType().Name}: {Secrets.HideSuspected(RpcText.ToPrintable(e.Message))}").ConfigureAwait(false);
+            return ExitCodes.Failed;
         }
     }
 
@@ -54,9 +55,26 @@ internal static class Program
             return ExitCodes.Usage;
         }
 
-        var code = await parsed.InvokeAsync(Protect(console, parsed, secrets), cancellationToken).ConfigureAwait(false);
+        console = Protect(console, parsed, secrets);
+        if (FindWrongValue(parsed, args) is { } mistake)
+        {
+            await console.Error.WriteLineAsync($"rpcnet: {mistake}").ConfigureAwait(false);
+            return ExitCodes.Usage;
+        }
+
+        foreach (var option in parsed.CommandResult.Command.Options.OfType<DurationOption>().Where(o => o.Warning is not null && RunsCommand(parsed)))
+        {
+            await console.Error.WriteLineAsync($"rpcnet: warning: {option.Warning}").ConfigureAwait(false);
+        }
+
+        var code = await parsed.InvokeAsync(console, cancellationToken).ConfigureAwait(false);
         return parsed.Errors.Count > 0 && code == ExitCodes.Failed ? ExitCodes.Usage : code;
     }
+
+    /// <summary>A wrong value gets one line. For a command line of the wrong form, the parser adds the help.</summary>
+    private static string? FindWrongValue(ParseResult parsed, string[] args) =>
+        parsed.Errors.FirstOrDefault(static e => e.SymbolResult is OptionResult { Tokens.Count: > 0 } or ArgumentResult { Tokens.Count: > 0 })?.Message
+        ?? (RunsCommand(parsed) ? args.Select((text, i) => GarbledText.Explain(text, $"Argument {i + 1}")).FirstOrDefault(static c => c is not null) : null);
 
     /// <summary>Otherwise the parser prints help, the version or completions.</summary>
     private static bool RunsCommand(ParseResult parsed) => parsed.Action == parsed.CommandResult.Command.Action;

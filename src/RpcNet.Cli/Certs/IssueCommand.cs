@@ -11,10 +11,11 @@ internal static class IssueCommand
         var node = new Argument<string>("NODE") { Description = "The node id of the member, or the name of the client. Each process needs its own." };
         var hosts = new Option<string[]>("--host")
         {
-            Description = "A name or IP address at which clients call the process. Can be repeated. Members find each other without it.",
+            Description = "A name or IP address at which clients call the process. Can be repeated, or a list. Members find each other without it.",
             HelpName = "NAME",
             AllowMultipleArgumentsPerToken = true,
         };
+        hosts.AcceptLists();
         var client = new Option<bool>("--client") { Description = "For a process that calls the members but must not join the cluster." };
         var admin = new Option<bool>("--operator")
         {
@@ -26,13 +27,7 @@ internal static class IssueCommand
             HelpName = "DIR",
             DefaultValueFactory = static _ => "certs",
         };
-        var days = new Option<int>("--days")
-        {
-            Description = "How long the certificate is valid.",
-            HelpName = "N",
-            DefaultValueFactory = static _ => (int)ClusterAuthority.DefaultValidity.TotalDays,
-        };
-        days.AcceptRange(1, 3650);
+        var days = DurationOption.InDays("--days", "How long the certificate is valid.", ClusterAuthority.DefaultValidity.TotalDays, min: 1, max: 3650);
         var force = new Option<bool>("--force") { Description = "Replaces the identity in the folder, for example to renew it. Running processes use it at once." };
         var cluster = AuthoritiesOption.CreateClusterOption();
         var command = new Command(
@@ -59,7 +54,7 @@ internal static class IssueCommand
         return command.Runs((result, console) =>
         {
             var (name, folder) = (result.GetValue(node)!, result.GetValue(output)!);
-            var validity = TimeSpan.FromDays(result.GetValue(days));
+            var validity = days.GetDuration(result);
             using var authority = authorities.Open(result, result.GetValue(cluster));
             var (kind, replace) = (result.GetValue(admin) ? "operator" : result.GetValue(client) ? "client" : "node", result.GetValue(force));
             using var certificate = kind switch

@@ -7,7 +7,7 @@ namespace RpcNet.Cli.Cluster;
 /// <summary>The options of commands that ask a member about its cluster.</summary>
 internal sealed class ClusterOptions
 {
-    public const string Variable = "RPCNET_CLUSTER";
+    public const string Variable = ConnectionOptions.ClusterVariable;
 
     private readonly Option<string?> _cluster = new("--cluster")
     {

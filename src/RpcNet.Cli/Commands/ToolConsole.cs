@@ -5,7 +5,7 @@ namespace RpcNet.Cli.Commands;
 /// <summary>What a command reads and writes. Results go to the output, everything else to the errors, so that results can be piped.</summary>
 internal sealed class ToolConsole : InvocationConfiguration
 {
-    public TextReader Input { get; init; } = Console.In;
+    public TextReader Input { get; init; } = Console.IsInputRedirected ? new PipedInput(Console.OpenStandardInput()) : Console.In;
 
     /// <summary>Whether somebody reads the output as it is. Otherwise it's for another program.</summary>
     public bool IsTerminal { get; init; } = !Console.IsOutputRedirected;

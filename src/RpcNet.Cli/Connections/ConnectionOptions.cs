@@ -1,5 +1,6 @@
 using System.CommandLine;
 using RpcNet.Cli.Commands;
+using RpcNet.Input;
 
 namespace RpcNet.Cli.Connections;
 
@@ -8,6 +9,7 @@ internal sealed class ConnectionOptions
 {
     public const string CertificatesVariable = "RPCNET_CERTS";
     public const string TokenVariable = "RPCNET_TOKEN";
+    public const string ClusterVariable = "RPCNET_CLUSTER";
     private const string DefaultFolder = "certs";
 
     private readonly Option<string?> _certificates = new("--certs")
@@ -36,17 +38,19 @@ internal sealed class ConnectionOptions
 
     private readonly Option<string?> _token = new("--token") { Description = $"Sends a bearer token with each call. Default: ${TokenVariable}.", HelpName = "TOKEN" };
 
-    private readonly Option<double> _timeout = new("--timeout")
+    private readonly DurationOption _timeout = DurationOption.InSeconds(
+        "--timeout", "How long connecting may take, and how long a call may take.", byDefault: 10, min: 0.01, max: 86_400);
+
+    private readonly Option<string?> _cluster = new("--cluster")
     {
-        Description = "How long connecting may take, and how long a call may take.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = static _ => 10,
+        Description = $"The address of any member, for a target 'cluster:TAGS'. Default: ${ClusterVariable}.",
+        HelpName = "HOST:PORT",
     };
 
     /// <summary>The target of commands that call services.</summary>
     public static Argument<string> CreateTarget() => new("TARGET")
     {
-        Description = "HOST:PORT, or 'director:HOST:PORT?role=worker' for the workers that a director knows.",
+        Description = "HOST:PORT, 'cluster:role=worker' for the members with these tags, or 'director:HOST:PORT?role=worker' for the workers that a director knows.",
     };
 
     /// <summary>For commands that print results.</summary>
@@ -55,26 +59,33 @@ internal sealed class ConnectionOptions
     /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
-        _timeout.AcceptRange(0.01, 86_400, "seconds");
         foreach (var option in (Option[])[_certificates, _authority, _serverName, _insecure, _token, _timeout])
         {
             command.Options.Add(option);
         }
     }
 
+    /// <summary>Adds the options to a command that has a <see cref="CreateTarget">target</see>.</summary>
+    public void AddWithClusterTo(Command command)
+    {
+        command.Options.Add(_cluster);
+        AddTo(command);
+    }
+
     public ConnectionSettings Read(ParseResult result)
     {
-        var named = result.GetValue(_certificates) ?? Environment.GetEnvironmentVariable(CertificatesVariable);
+        var named = ReadText(result, _certificates, CertificatesVariable);
         var folder = named is { Length: > 0 } ? named : Directory.Exists(DefaultFolder) ? DefaultFolder : null;
         return new ConnectionSettings
         {
             Certificates = folder is null ? null : Path.GetFullPath(folder),
             IsDefaultFolder = named is not { Length: > 0 },
-            Authority = result.GetValue(_authority) is { Length: > 0 } file ? Path.GetFullPath(file) : null,
-            ServerName = result.GetValue(_serverName),
+            Authority = ReadText(result, _authority) is { Length: > 0 } file ? Path.GetFullPath(file) : null,
+            ServerName = ReadText(result, _serverName) is { Length: > 0 } name ? name : null,
+            Cluster = ReadText(result, _cluster, ClusterVariable),
             Insecure = result.GetValue(_insecure),
-            Token = result.GetValue(_token) ?? Environment.GetEnvironmentVariable(TokenVariable),
-            Timeout = TimeSpan.FromSeconds(result.GetValue(_timeout)),
+            Token = ReadText(result, _token, TokenVariable),
+            Timeout = _timeout.GetDuration(result),
             IsTimeoutSet = result.GetResult(_timeout) is { Implicit: false },
         };
     }
@@ -83,7 +94,7 @@ internal sealed class ConnectionOptions
     public string Format(ParseResult result)
     {
         var text = result.GetValue(_insecure) ? " --insecure" : "";
-        foreach (var option in (Option<string?>[])[_certificates, _authority, _serverName])
+        foreach (var option in (Option<string?>[])[_cluster, _certificates, _authority, _serverName])
         {
             text += result.GetValue(option) is { Length: > 0 } value ? $" {option.Name} {Shell.Quote(value)}" : "";
         }
@@ -95,6 +106,9 @@ internal sealed class ConnectionOptions
     /// <exception cref="RpcFaultException">The server can't be reached, or one side doesn't trust the other. The message says why.</exception>
     public Task<ServerConnection> ConnectAsync(ParseResult result, string target, ToolConsole console, CancellationToken cancellationToken) =>
         ServerConnection.OpenAsync(target, Read(result), console, cancellationToken);
+
+    private static string? ReadText(ParseResult result, Option<string?> option, string? variable = null) =>
+        (result.GetValue(option) ?? (variable is null ? null : Environment.GetEnvironmentVariable(variable))) is { } text ? TypedText.Clean(text) : null;
 }
 
 /// <summary>How to connect: the values of <see cref="ConnectionOptions"/>.</summary>
@@ -110,7 +124,13 @@ internal sealed record ConnectionSettings
 
     public string? ServerName { get; init; }
 
+    /// <summary>The member that resolves a "cluster:" target.</summary>
+    public string? Cluster { get; init; }
+
     public bool Insecure { get; init; }
+
+    /// <summary>Whether to present no certificate. Only with <see cref="Insecure"/>.</summary>
+    public bool IsAnonymous { get; init; }
 
     public string? Token { get; init; }
 

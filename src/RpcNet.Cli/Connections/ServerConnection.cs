@@ -5,6 +5,9 @@ using Microsoft.Extensions.Hosting;
 using RpcNet.Cli.Commands;
 using RpcNet.Client;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Clients;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Input;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -13,22 +16,33 @@ namespace RpcNet.Cli.Connections;
 /// <summary>A channel to a target, with the certificates and the transport of this command.</summary>
 internal sealed class ServerConnection : IAsyncDisposable
 {
+    /// <summary>The most that a client can accept. The user has asked for the response, so its size is no reason to refuse it.</summary>
+    private const int MaxResponseBytes = 1 << 30;
+
     private readonly IHost _host;
 
-    private ServerConnection(IHost host, string target, ConnectionSettings settings)
+    /// <param name="host">Has the certificates and the transport.</param>
+    /// <param name="target">The target.</param>
+    /// <param name="members">The servers of the target, if it's "cluster:"; otherwise null.</param>
+    /// <param name="settings">How to connect.</param>
+    private ServerConnection(IHost host, string target, RpcTarget? members, ConnectionSettings settings)
     {
         _host = host;
         Settings = settings;
-        Channel = host.Services.GetRequiredService<IRpcChannelFactory>().Create(target, options =>
+        var channels = host.Services.GetRequiredService<ClientChannels>();
+        Channel = members is null ? channels.Create(target, Configure) : channels.CreateForMembers(members, Configure);
+
+        void Configure(RpcClientOptions options)
         {
             options.TargetHost = settings.ServerName;
             options.ConnectTimeout = settings.Timeout;
             options.DefaultTimeout = settings.Timeout;
+            options.MaxResponseBytes = MaxResponseBytes;
             if (settings.Token is { Length: > 0 } token)
             {
                 options.AddBearerToken((_, _) => new(token));
             }
-        });
+        }
     }
 
     public RpcChannel Channel { get; }
@@ -52,28 +66,9 @@ internal sealed class ServerConnection : IAsyncDisposable
             await console.Error.WriteLineAsync("rpcnet: --insecure: the server's certificate isn't checked. Anyone on the way can read and change the calls.").ConfigureAwait(false);
         }
 
-        if (GetEnvironments(target, settings) is [var isDevelopment])
-        {
-            return await ConnectAsync(target, settings, isDevelopment, cancellationToken).ConfigureAwait(false);
-        }
-
-        try
-        {
-            return await ConnectAsync(target, settings, isDevelopment: false, cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcFaultException e) when (IsDistrust(e))
-        {
-            try
-            {
-                return await ConnectAsync(target, settings with { Certificates = null }, isDevelopment: true, cancellationToken).ConfigureAwait(false);
-            }
-            catch (RpcFaultException)
-            {
-                // The first failure is about the certificates that are here.
-            }
-
-            throw;
-        }
+        return TargetText.TryParse(target, [], out var text, out _) && text.Scheme == TargetText.Cluster
+            ? await OpenClusterAsync(text.Tags, settings, cancellationToken).ConfigureAwait(false)
+            : await OpenAsync(target, members: null, settings, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -112,7 +107,7 @@ internal sealed class ServerConnection : IAsyncDisposable
         builder.Services.AddRpcClients();
         if (settings.Insecure)
         {
-            UncheckedCertificates.Replace(builder.Services);
+            UncheckedCertificates.Replace(builder.Services, settings.IsAnonymous);
         }
 
         var host = builder.Build();
@@ -128,13 +123,71 @@ internal sealed class ServerConnection : IAsyncDisposable
         }
     }
 
-    private static async Task<ServerConnection> ConnectAsync(string target, ConnectionSettings settings, bool isDevelopment, CancellationToken cancellationToken)
+    /// <summary>Operators can ask any member for the others. Other callers can ask a director.</summary>
+    private static async Task<ServerConnection> OpenClusterAsync(string tags, ConnectionSettings settings, CancellationToken cancellationToken)
+    {
+        if (settings.Cluster is not { Length: > 0 } address)
+        {
+            throw new UsageException($"Which cluster? Name any of its members with --cluster HOST:PORT, or once with: export {ConnectionOptions.ClusterVariable}=HOST:PORT");
+        }
+
+        var member = await OpenAsync(address, members: null, settings, cancellationToken).ConfigureAwait(false);
+        await using var closing = member.ConfigureAwait(false);
+        RpcTarget members;
+        try
+        {
+            members = await ClusterMembers.FindAsync(member.Channel, tags, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcFaultException refusal) when (refusal.Status is RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated or RpcStatusCode.Unimplemented)
+        {
+            try
+            {
+                return await OpenAsync($"{TargetText.Director}:{address}?{tags}", members: null, member.Settings, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcFaultException e)
+            {
+                throw new RpcFaultException(refusal.Status, $"{address} doesn't list its members: {refusal.Message} Nor does it as a director: {e.Message}", innerException: e);
+            }
+        }
+
+        return await OpenAsync(address, members, member.Settings, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Tries the certificates that may fit, until both sides accept them.</summary>
+    private static async Task<ServerConnection> OpenAsync(string target, RpcTarget? members, ConnectionSettings settings, CancellationToken cancellationToken)
+    {
+        var attempts = GetEnvironments(target, settings).Select(isDevelopment => (isDevelopment ? settings with { Certificates = null } : settings, isDevelopment)).ToList();
+        if (settings is { Insecure: true, IsDefaultFolder: true, IsAnonymous: false } && attempts is [({ Certificates: not null }, _) or (_, true), ..])
+        {
+            // Another user's development server refuses this user's certificates, but takes callers without one.
+            attempts.Add((settings with { IsAnonymous = true }, attempts[0].isDevelopment));
+        }
+
+        RpcFaultException? first = null;
+        foreach (var (own, isDevelopment) in attempts)
+        {
+            try
+            {
+                return await ConnectAsync(target, members, own, isDevelopment, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcFaultException e) when (first is not null || IsDistrust(e))
+            {
+                // The first failure is about the certificates that are here.
+                first ??= e;
+            }
+        }
+
+        throw first!;
+    }
+
+    private static async Task<ServerConnection> ConnectAsync(
+        string target, RpcTarget? members, ConnectionSettings settings, bool isDevelopment, CancellationToken cancellationToken)
     {
         var host = await CreateHostAsync(settings, isDevelopment, cancellationToken).ConfigureAwait(false);
         ServerConnection connection;
         try
         {
-            connection = new ServerConnection(host, target, settings);
+            connection = new ServerConnection(host, target, members, settings);
         }
         catch (ArgumentException e)
         {
@@ -200,9 +253,8 @@ internal sealed class ServerConnection : IAsyncDisposable
     /// <summary>Whether a server or director is addressed on this machine.</summary>
     private static bool IsLocal(string target)
     {
-        const string Director = "director:";
-        var addresses = target.StartsWith(Director, StringComparison.OrdinalIgnoreCase) ? target[Director.Length..].Split('?')[0] : target;
-        return addresses.Split(',', StringSplitOptions.TrimEntries).All(static a => HostPort.TryParse(a, out var endPoint) && endPoint switch
+        var addresses = TargetText.TryParse(target, [], out var text, out _) && text.Scheme == TargetText.Director ? text.Directors : target;
+        return ListText.Split(addresses).All(static a => HostPort.TryParse(a, out var endPoint) && endPoint switch
         {
             IPEndPoint ip => IPAddress.IsLoopback(ip.Address),
             DnsEndPoint name => name.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase),

@@ -4,10 +4,10 @@ using RpcNet.Transports;
 
 namespace RpcNet.Cli.Connections;
 
-/// <summary>Presents the certificates of another source, and accepts every server.</summary>
-internal sealed class UncheckedCertificates(IRpcCertificates presented) : IRpcCertificates, IAsyncDisposable
+/// <summary>Presents the certificates of another source, or none, and accepts every server.</summary>
+internal sealed class UncheckedCertificates(IRpcCertificates presented, bool isAnonymous) : IRpcCertificates, IAsyncDisposable
 {
-    public TlsIdentity? ClientIdentity => presented.ClientIdentity;
+    public TlsIdentity? ClientIdentity => isAnonymous ? null : presented.ClientIdentity;
 
     public TlsIdentity? ClusterIdentity => presented.ClusterIdentity;
 
@@ -22,12 +22,12 @@ internal sealed class UncheckedCertificates(IRpcCertificates presented) : IRpcCe
     public PeerCertificateValidator ValidateMember => ValidateServer;
 
     /// <summary>Replaces the certificates of a host.</summary>
-    public static void Replace(IServiceCollection services)
+    public static void Replace(IServiceCollection services, bool isAnonymous)
     {
         var original = services.Single(static s => s.ServiceType == typeof(IRpcCertificates));
         services.Remove(original);
         services.AddSingleton<IRpcCertificates>(provider =>
-            new UncheckedCertificates((IRpcCertificates)ActivatorUtilities.CreateInstance(provider, original.ImplementationType!)));
+            new UncheckedCertificates((IRpcCertificates)ActivatorUtilities.CreateInstance(provider, original.ImplementationType!), isAnonymous));
     }
 
     public TlsIdentity? GetServerIdentity(string? serverName) => presented.GetServerIdentity(serverName);

@@ -2,7 +2,7 @@ using System.CommandLine;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Connections;
 using RpcNet.Cli.Services;
-using RpcNet.Resolvers;
+using RpcNet.Input;
 
 namespace RpcNet.Cli.Doctor;
 
@@ -29,10 +29,11 @@ internal static class DoctorCommand
         connection.AddTo(command);
         return command.RunsAsync(async (result, console, token) =>
         {
-            var address = result.GetValue(target)!;
-            if (!HostPort.TryParse(address, out var endPoint))
+            var address = TypedText.Clean(result.GetValue(target)!);
+            var (endPoint, problem, _) = AddressText.Read(address);
+            if (problem is not null)
             {
-                throw new UsageException($"'{address}' isn't of the form HOST:PORT, such as orders.example:61000 or [::1]:61000.");
+                throw new UsageException($"'{address}' isn't of the form HOST:PORT. It {problem}.");
             }
 
             var hasProblem = false;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Connections;
 
@@ -19,14 +18,8 @@ internal static class BenchCommand
             HelpName = "CALLS",
             DefaultValueFactory = static _ => 64,
         };
-        var seconds = new Option<double>("--seconds", "-s")
-        {
-            Description = "How long to call.",
-            HelpName = "SECONDS",
-            DefaultValueFactory = static _ => 10,
-        };
+        var seconds = DurationOption.InSeconds("--seconds", "How long to call.", byDefault: 10, min: 0.1, max: 86_400, "-s");
         concurrency.AcceptRange(1, 10_000);
-        seconds.AcceptRange(0.1, 86_400);
         var command = new Command(
             "bench",
             """
@@ -39,7 +32,7 @@ internal static class BenchCommand
         {
             target, method, json, concurrency, seconds, asJson,
         };
-        connection.AddTo(command);
+        connection.AddWithClusterTo(command);
         return command.RunsAsync(async (result, console, token) =>
         {
             var server = await connection.ConnectAsync(result, result.GetValue(target)!, console, token).ConfigureAwait(false);
@@ -50,20 +43,10 @@ internal static class BenchCommand
                 throw new UsageException($"{description} takes a stream. Only methods without one can be measured.");
             }
 
-            var arguments = await JsonInput.ReadAsync(result.GetValue(json), console.Input, token).ConfigureAwait(false);
-            ReadOnlyMemory<byte> request;
-            try
-            {
-                request = description.WriteRequest(arguments);
-            }
-            catch (JsonException e)
-            {
-                throw new UsageException($"{e.Message}. An example: '{description.CreateExampleRequest()}'");
-            }
-
+            var request = await new JsonInput(description, console).ReadRequestAsync(result.GetValue(json), token).ConfigureAwait(false);
             var options = new RpcCallOptions { Timeout = server.Settings.Timeout };
             var bench = new Bench(call => description.InvokeRawAsync(server.Channel, request, options, call), TimeProvider.System);
-            var duration = TimeSpan.FromSeconds(result.GetValue(seconds));
+            var duration = seconds.GetDuration(result);
             var progress = console.IsErrorTerminal ? console.Error.Verbatim() : null;
             var measured = await bench.RunAsync(result.GetValue(concurrency), duration, progress, token).ConfigureAwait(false);
             if (result.GetValue(asJson))

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Connections;
-using RpcNet.Descriptions;
 
 namespace RpcNet.Cli.Services;
 
@@ -32,18 +30,19 @@ internal static class CallCommand
         {
             target, method, json, explain, metadata, asJson,
         };
-        connection.AddTo(command);
+        connection.AddWithClusterTo(command);
         return command.RunsAsync(async (result, console, token) =>
         {
             var explanation = result.GetValue(explain) ? new Explanation(TimeProvider.System) : null;
             var settings = connection.Read(result);
+            var entries = ReadMetadata(result.GetValue(metadata) ?? []);
             var server = await ServerConnection.OpenAsync(result.GetValue(target)!, settings, console, token).ConfigureAwait(false);
             await using var closing = server.ConfigureAwait(false);
             explanation?.Add("connect", server.ConnectTime);
             var description = await ServerMethods.FindAsync(server.Channel, result.GetValue(method)!, token).ConfigureAwait(false);
             explanation?.EndStep("ask what the method takes");
-            var call = new Call(description, result.GetValue(json), console, isIndented: console.IsTerminal && !result.GetValue(asJson));
-            var arguments = await call.ReadArgumentsAsync(token).ConfigureAwait(false);
+            var input = new JsonInput(description, console);
+            var request = await input.ReadRequestAsync(result.GetValue(json), token).ConfigureAwait(false);
             if (explanation is not null)
             {
                 await explanation.FollowAsync(server.Channel, token).ConfigureAwait(false);
@@ -51,8 +50,17 @@ internal static class CallCommand
 
             try
             {
-                var options = CreateOptions(result.GetValue(metadata) ?? [], description, settings);
-                await call.RunAsync(explanation?.Measure(server.Channel) ?? server.Channel, arguments, options, token).ConfigureAwait(false);
+                // A stream can go on for as long as someone watches it.
+                var isEndless = description.Kind != RpcMethodKind.Unary && !settings.IsTimeoutSet;
+                var options = new RpcCallOptions { Metadata = entries, Timeout = isEndless ? Timeout.InfiniteTimeSpan : settings.Timeout };
+                var invoker = explanation?.Measure(server.Channel) ?? server.Channel;
+                var stream = input.TakesStream ? input.ReadStreamAsync(token) : null;
+                await foreach (var message in description.InvokeConvertedAsync(invoker, request, stream, options, token).ConfigureAwait(false))
+                {
+                    console.Output.WriteJson(JsonOutput.Format(message, isIndented: console.IsTerminal && !result.GetValue(asJson)));
+                    await console.Output.FlushAsync(token).ConfigureAwait(false);
+                }
+
                 return ExitCodes.Ok;
             }
             finally
@@ -62,7 +70,7 @@ internal static class CallCommand
         });
     }
 
-    private static RpcCallOptions CreateOptions(string[] entries, RpcMethodDescription method, ConnectionSettings settings)
+    private static RpcMetadata ReadMetadata(string[] entries)
     {
         var metadata = new RpcMetadata();
         foreach (var entry in entries)
@@ -74,57 +82,28 @@ internal static class CallCommand
                 throw new UsageException($"--metadata '{(entry.IndexOfAny([':', ' ']) is > 0 and var end ? $"{entry[..(end + 1)]}…" : entry)}' isn't of the form NAME=VALUE.");
             }
 
-            metadata.Add(entry[..equals], entry[(equals + 1)..]);
-        }
-
-        // A stream can go on for as long as someone watches it.
-        var isEndless = method.Kind != RpcMethodKind.Unary && !settings.IsTimeoutSet;
-        return new RpcCallOptions { Metadata = metadata, Timeout = isEndless ? Timeout.InfiniteTimeSpan : settings.Timeout };
-    }
-
-    /// <summary>One call, from the user's JSON to the output.</summary>
-    private sealed class Call(RpcMethodDescription method, string? json, ToolConsole console, bool isIndented)
-    {
-        private bool TakesStream => method.Kind is RpcMethodKind.ClientStreaming or RpcMethodKind.Bidirectional;
-
-        public async Task<JsonElement> ReadArgumentsAsync(CancellationToken cancellationToken)
-        {
-            if (json == "-" && TakesStream)
-            {
-                return method.CreateExampleRequest() is not { } example ? default
-                    : throw new UsageException($"{method} reads a stream from the input, so its arguments can't come from there as well. Write them here: '{example}'");
-            }
-
-            var arguments = await JsonInput.ReadAsync(json, console.Input, cancellationToken).ConfigureAwait(false);
+            var (name, value) = (entry[..equals], entry[(equals + 1)..]);
             try
             {
-                _ = method.WriteRequest(arguments);
-                return arguments;
-            }
-            catch (JsonException e)
-            {
-                throw Explain(e, method.CreateExampleRequest());
-            }
-        }
-
-        public async Task RunAsync(RpcInvoker invoker, JsonElement arguments, RpcCallOptions options, CancellationToken cancellationToken)
-        {
-            var input = TakesStream ? JsonInput.ReadLinesAsync(console.Input, cancellationToken) : null;
-            try
-            {
-                await foreach (var message in method.InvokeAsync(invoker, arguments, input, options, cancellationToken).ConfigureAwait(false))
+                if (name.EndsWith("-bin", StringComparison.OrdinalIgnoreCase))
                 {
-                    console.Output.WriteJson(JsonOutput.Format(message, isIndented));
-                    await console.Output.FlushAsync(cancellationToken).ConfigureAwait(false);
+                    metadata.Add(name, Convert.FromBase64String(value));
+                }
+                else
+                {
+                    metadata.Add(name, value);
                 }
             }
-            catch (JsonException e)
+            catch (FormatException)
             {
-                throw Explain(e, method.CreateExampleInput());
+                throw new UsageException($"--metadata {name}: a name that ends in -bin takes bytes as base64.");
+            }
+            catch (ArgumentException e)
+            {
+                throw new UsageException($"--metadata {UsageException.MessageOf(e)}");
             }
         }
 
-        private static UsageException Explain(JsonException mistake, string? example) =>
-            new($"{mistake.Message}.{(example is null ? "" : $" An example: '{example}'")}".Replace("..", ".", StringComparison.Ordinal));
+        return metadata;
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using RpcNet.Cli.Commands;
 using RpcNet.Cli.Connections;
 using RpcNet.Descriptions;
+using RpcNet.Descriptions.Internal;
 
 namespace RpcNet.Cli.Services;
 
@@ -28,7 +29,7 @@ internal static class DescribeCommand
         {
             target, name, asJson,
         };
-        connection.AddTo(command);
+        connection.AddWithClusterTo(command);
         return command.RunsAsync(async (result, console, token) =>
         {
             var server = await connection.ConnectAsync(result, result.GetValue(target)!, console, token).ConfigureAwait(false);
@@ -95,14 +96,17 @@ internal static class DescribeCommand
         output.WriteLine($"  {input}{command}{arguments}{options}");
     }
 
+    private static string FormatDefault(Member parameter) =>
+        parameter.Default is null ? "" : ExampleWriter.FormatDefault(parameter) is { } value ? $" (optional) = {value}" : " (optional)";
+
     /// <summary>Formats a method as C# has it, with "stream of" for messages that follow each other.</summary>
     private static string FormatSignature(RpcMethodDescription method, TypeText types)
     {
         var parameters = method.Request switch
         {
             null => [],
-            { Members: { } members, Wire: Descriptions.Internal.Keywords.Arguments } =>
-                members.All.Select(m => $"{m.Name}: {types.Format(m.Schema)}{(m.Default is null ? "" : " (optional)")}").ToList(),
+            { Members: { } members, Wire: Keywords.Arguments } =>
+                members.All.Select(m => $"{m.Name}: {types.Format(m.Schema)}{FormatDefault(m)}").ToList(),
             var schema => [types.Format(schema)],
         };
         if (method.Input is { } input)

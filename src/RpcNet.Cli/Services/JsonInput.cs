@@ -2,13 +2,16 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using RpcNet.Cli.Commands;
+using RpcNet.Descriptions;
+using RpcNet.Descriptions.Internal;
+using RpcNet.Input;
 
 namespace RpcNet.Cli.Services;
 
-/// <summary>Reads the JSON that a user writes, in forms that people write.</summary>
-internal static class JsonInput
+/// <summary>Converts the JSON that a user gives on the command line, in a file or in the input to the payloads of a method.</summary>
+internal sealed class JsonInput(RpcMethodDescription method, ToolConsole console)
 {
-    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+    public bool TakesStream => method.Kind is RpcMethodKind.ClientStreaming or RpcMethodKind.Bidirectional;
 
     public static Argument<string?> CreateArgument() => new("JSON")
     {
@@ -17,44 +20,91 @@ internal static class JsonInput
     };
 
     /// <summary>Reads the arguments of a call.</summary>
-    /// <returns>An undefined element if there are none.</returns>
-    /// <exception cref="UsageException">The text isn't JSON.</exception>
-    public static async Task<JsonElement> ReadAsync(string? text, TextReader input, CancellationToken cancellationToken) => text switch
+    /// <param name="argument">The value of <see cref="CreateArgument"/>.</param>
+    /// <param name="cancellationToken">Ends the wait for the input.</param>
+    /// <exception cref="UsageException">The text isn't JSON, or doesn't match the method.</exception>
+    public async Task<ReadOnlyMemory<byte>> ReadRequestAsync(string? argument, CancellationToken cancellationToken)
     {
-        null or "" => default,
-        "-" => Parse(await ReadAsync(input.ReadToEnd, cancellationToken).ConfigureAwait(false), "The input"),
-        ['@', .. var file] => Parse(await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false), file),
-        _ => Parse(text, "The JSON"),
-    };
-
-    /// <summary>Reads one JSON value from each line until the input ends. Empty lines are skipped.</summary>
-    /// <exception cref="UsageException">A line isn't JSON.</exception>
-    public static async IAsyncEnumerable<JsonElement> ReadLinesAsync(TextReader input, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        for (var number = 1; await ReadAsync(input.ReadLine, cancellationToken).ConfigureAwait(false) is { } line; number++)
+        if (argument == "-" && TakesStream)
         {
-            if (!string.IsNullOrWhiteSpace(line))
+            return method.CreateExampleRequest() is not { } example ? default
+                : throw new UsageException($"{method} reads a stream from the input, so its arguments can't come from there as well. Write them here: '{example}'");
+        }
+
+        var (text, name) = argument switch
+        {
+            "-" => (await ReadInputAsync(console.Input.ReadToEnd, cancellationToken).ConfigureAwait(false), "The input"),
+            ['@', .. var file] => (await ReadFileAsync(file, cancellationToken).ConfigureAwait(false), file),
+            _ => (argument, null),
+        };
+        try
+        {
+            var source = name is not null ? JsonSource.ParseFile(text!, name)
+                : string.IsNullOrEmpty(text) ? new JsonSource(default)
+                : JsonSource.ParseTyped(text, "The JSON");
+            return Convert(source, method.WriteRequest);
+        }
+        catch (JsonException e)
+        {
+            var quotes = name is null && e.InnerException is JsonException ? " In a shell, put single quotes around the whole, or use @FILE." : "";
+            throw Explain(e, method.CreateExampleRequest(), quotes);
+        }
+    }
+
+    /// <summary>Reads a message from each line until the input ends. Empty lines are skipped.</summary>
+    /// <exception cref="UsageException">A line isn't JSON, or doesn't match the method.</exception>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadStreamAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        for (var number = 1; await ReadInputAsync(console.Input.ReadLine, cancellationToken).ConfigureAwait(false) is { } line; number++)
+        {
+            if (ConvertLine(line, number) is { } message)
             {
-                yield return Parse(line, FormattableString.Invariant($"Line {number} of the input"));
+                yield return message;
             }
         }
     }
 
-    /// <summary>Reading from a terminal can't be cancelled, so a cancelled read is left behind.</summary>
-    private static Task<T> ReadAsync<T>(Func<T> read, CancellationToken cancellationToken) =>
-        Task.Run(read, CancellationToken.None).WaitAsync(cancellationToken);
+    private static UsageException Explain(JsonException mistake, string? example, string advice = "") =>
+        new($"{mistake.Message.TrimEnd('.')}.{advice}{(example is null ? "" : $" An example: '{example}'")}");
 
-    private static JsonElement Parse(string json, string source)
+    private static async Task<string> ReadFileAsync(string file, CancellationToken cancellationToken)
+    {
+        if (file.Length == 0 || Directory.Exists(file))
+        {
+            throw new UsageException($"'@{file}' must name a file, such as @order.json.");
+        }
+
+        var text = TextFile.Decode(await File.ReadAllBytesAsync(file, cancellationToken).ConfigureAwait(false));
+        return text.IsValid ? text.Value : throw new UsageException($"{file}: {text.Problem}.");
+    }
+
+    private ReadOnlyMemory<byte>? ConvertLine(string line, int number)
     {
         try
         {
-            return JsonElement.Parse(json, Lenient);
+            return JsonSource.ParseLine(line, number) is { } source ? Convert(source, method.WriteInput) : default(ReadOnlyMemory<byte>?);
         }
         catch (JsonException e)
         {
-            throw new UsageException(
-                $"{source} isn't valid JSON: {e.Message.Split(" LineNumber:")[0]} "
-                + "Names and texts need double quotes, and the whole needs single quotes in a shell: '{\"name\":\"text\"}'");
+            throw Explain(e, method.CreateExampleInput());
         }
+    }
+
+    private ReadOnlyMemory<byte> Convert(JsonSource source, Func<JsonSource, ReadOnlyMemory<byte>> write)
+    {
+        var payload = write(source);
+        foreach (var warning in source.Warnings)
+        {
+            console.Error.WriteLine($"rpcnet: warning: {warning}.");
+        }
+
+        return payload;
+    }
+
+    /// <summary>Reading from a terminal can't be cancelled, so a cancelled read is left behind.</summary>
+    private async Task<string?> ReadInputAsync(Func<string?> read, CancellationToken cancellationToken)
+    {
+        var text = await Task.Run(read, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return console.Input is not PipedInput && GarbledText.Explain(text ?? "", "The input") is { } complaint ? throw new UsageException(complaint) : text;
     }
 }

@@ -24,7 +24,7 @@ internal static class MethodArgument
         {
             var arguments = context.ParseResult.CommandResult.Children.OfType<ArgumentResult>();
             return arguments.FirstOrDefault(static a => a.Argument.Name == "TARGET") is { Tokens: [var target, ..] }
-                ? Task.Run(() => ListAsync(target.Value, connection.Read(context.ParseResult))).GetAwaiter().GetResult().Select(static n => new CompletionItem(n))
+                ? Task.Run(() => ListAsync(target.Value, () => connection.Read(context.ParseResult))).GetAwaiter().GetResult().Select(static n => new CompletionItem(n))
                 : [];
         });
         return argument;
@@ -32,11 +32,13 @@ internal static class MethodArgument
 
     private static bool IsPlain(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-' or '/';
 
-    private static async Task<IReadOnlyList<string>> ListAsync(string target, ConnectionSettings settings)
+    private static async Task<IReadOnlyList<string>> ListAsync(string target, Func<ConnectionSettings> readSettings)
     {
-        using var limit = new CancellationTokenSource(settings.IsTimeoutSet ? settings.Timeout : Patience);
         try
         {
+            // The parser throws an InvalidOperationException for an option with a wrong value.
+            var settings = readSettings();
+            using var limit = new CancellationTokenSource(settings.IsTimeoutSet ? settings.Timeout : Patience);
             var server = await ServerConnection.OpenAsync(target, settings, new ToolConsole { Error = TextWriter.Null }, limit.Token).ConfigureAwait(false);
             await using var closing = server.ConfigureAwait(false);
             var names = await ServerMethods.ListAsync(server.Channel, "", limit.Token).ConfigureAwait(false);
@@ -44,7 +46,8 @@ internal static class MethodArgument
             // The shell runs what's in its line, so a server must not put anything else there.
             return [.. names.Where(static n => !n.StartsWith("rpcnet.", StringComparison.Ordinal) && n.All(IsPlain))];
         }
-        catch (Exception e) when (e is RpcFaultException or OperationCanceledException or UsageException or IOException or Hosting.RpcNetStartupException)
+        catch (Exception e) when (e is RpcFaultException or OperationCanceledException or UsageException or IOException or Hosting.RpcNetStartupException
+            or InvalidOperationException or ArgumentException)
         {
             // A shell has no place for errors while somebody types. The command itself explains them.
             return [];

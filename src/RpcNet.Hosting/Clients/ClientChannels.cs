@@ -76,6 +76,14 @@ internal sealed class ClientChannels(
     /// <summary>Returns the options for connections to the members of this process's cluster.</summary>
     public RpcChannelOptions MemberOptions() => Options(null!, new RpcClientOptions(), name: null, isMember: true, callsAsMember: SeparatesMembers);
 
+    /// <summary>Creates a channel to members that another process has reported. Their certificates are checked like those of a director's workers.</summary>
+    public RpcChannel CreateForMembers(RpcTarget members, Action<RpcClientOptions> configure)
+    {
+        var client = new RpcClientOptions();
+        configure(client);
+        return new RpcChannel(transport, Options(members, client, name: null, isMember: true, isReported: true), loggers, time);
+    }
+
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
