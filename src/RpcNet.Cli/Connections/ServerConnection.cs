@@ -19,6 +19,9 @@ internal sealed class ServerConnection : IAsyncDisposable
     /// <summary>The most that a client can accept. The user has asked for the response, so its size is no reason to refuse it.</summary>
     private const int MaxResponseBytes = 1 << 30;
 
+    /// <summary>The most that a client allows. A longer timeout is meant for the call.</summary>
+    private static readonly TimeSpan MaxConnectTimeout = TimeSpan.FromMinutes(5);
+
     private readonly IHost _host;
 
     /// <param name="host">Has the certificates and the transport.</param>
@@ -35,7 +38,7 @@ internal sealed class ServerConnection : IAsyncDisposable
         void Configure(RpcClientOptions options)
         {
             options.TargetHost = settings.ServerName;
-            options.ConnectTimeout = settings.Timeout;
+            options.ConnectTimeout = settings.Timeout < MaxConnectTimeout ? settings.Timeout : MaxConnectTimeout;
             options.DefaultTimeout = settings.Timeout;
             options.MaxResponseBytes = MaxResponseBytes;
             if (settings.Token is { Length: > 0 } token)
