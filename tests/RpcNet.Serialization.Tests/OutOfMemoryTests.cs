@@ -1,6 +1,5 @@
 using System.Runtime.Serialization;
 using Microsoft.Extensions.DependencyInjection;
-using RpcNet.Serialization.MessagePack;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
 
