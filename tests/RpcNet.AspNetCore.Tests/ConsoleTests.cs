@@ -35,7 +35,7 @@ public sealed class ConsoleTests(Browser browser)
         await CallAsync("amount", Amount, $$"""{ "Id": {{Id}}, "Amount": {{Amount}}, "Options": "True, 10, {}" }""");
         await page.GetByLabel("dryRun").SelectOptionAsync("false");
         await CallAsync("note", "\"a\"", "\"False, 10, {\\\"a\\\"}\"");
-        await CallAsync("amount", "1,5", "Not sent: amount: expected a number such as 1.5, got \"1,5\"");
+        await CallAsync("amount", "1,5", "Not sent: amount: expected a number, got \"1,5\"");
 
         await page.GetByLabel("As JSON").CheckAsync();
         await CallAsync("Arguments", $$"""{ "id": -{{Id}}, "amount": 0.10, } // as in the tool""", $"\"Id\": -{Id}, \"Amount\": 0.10,");

@@ -24,7 +24,7 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
     [InlineData("Time", "\"0001-01-01T00:00:00+01:00\"", "a date and time such as")]
     [InlineData("Clock", "\"2026-01-31T12:00:00\"", "a time such as")]
     [InlineData("Clock", "\"12:00:00+02:00\"", "a time such as")]
-    [InlineData("Weight", "\"1,5\"", "expected a number such as 1.5, got \"1,5\"")]
+    [InlineData("Weight", "\"1,5\"", "expected a number, got \"1,5\". Write it like 1234.5")]
     [InlineData("Weight", "1e999", "at most 1.797")]
     [InlineData("Weight", "1e-999", "would become 0")]
     [InlineData("Weight", "9007199254740993", "would become 9007199254740992")]

@@ -299,7 +299,7 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload, JsonSource sour
         var written = IsInRange(schema, plain) ? scalar.Write(payload, plain) : throw Unexpected(schema, text, at, path);
         if (!written.IsValid)
         {
-            throw Unexpected(schema, text, at, path, written.Problem);
+            throw Unexpected(schema, text, at, path, written.Problem.Length == 0 && schema.Type == "number" ? "Write it like 1234.5" : written.Problem);
         }
 
         if (written.Warning is { } warning)
@@ -316,7 +316,6 @@ internal sealed class PayloadWriter(IBufferWriter<byte> payload, JsonSource sour
     {
         { Names: { } names } => names.Expected,
         { Minimum: { } least, Maximum: { } most } => $"a whole number from {least} to {most}",
-        { Type: "number" } => "a number such as 1.5",
         { Scalar: { } scalar } => scalar.Expected,
         { Type: "array" } => "an array",
         { Type: "string" } => "a text",
