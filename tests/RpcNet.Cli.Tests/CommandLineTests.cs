@@ -54,7 +54,7 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
         Assert.Contains(message, Assert.Single(result.Errors.TrimEnd().Split('\n')), StringComparison.Ordinal);
     }
 
-    /// <summary>The fast tier gives each place one value, and the slow tier all of them.</summary>
+    /// <summary>Commands share options, so only the first place of each name gets all values. The fast tier gives it one, and skips the others.</summary>
     [Fact(Timeout = 900_000)]
     public async Task AnyValue_InAnyPlace_EndsWithAnExitCodeAndAReason()
     {
@@ -64,7 +64,9 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
         var places = Program.CreateRoot().Subcommands.SelectMany(c => ListPlaces(c, [c.Name])).ToList();
         Assert.InRange(places.Count, 100, 1000);
         var failures = new List<string>();
-        foreach (var words in places.SelectMany(place => (isAll ? Unusual : random.GetItems(Unusual, 1)).Select(place)).ToList())
+        var names = new HashSet<string>();
+        string[] ChooseValues(bool isFirst) => isFirst && isAll ? Unusual : random.GetItems(Unusual, isFirst || isAll ? 1 : 0);
+        foreach (var words in places.SelectMany(place => ChooseValues(names.Add(place.Name)).Select(place.Write)).ToList())
         {
             if (await FindFailureAsync(words) is { } failure)
             {
@@ -92,7 +94,7 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
     }
 
     /// <summary>For each option and argument, creates a command line that's right except for the value there.</summary>
-    private IEnumerable<Func<string, string[]>> ListPlaces(Command command, string[] path)
+    private IEnumerable<(string Name, Func<string, string[]> Write)> ListPlaces(Command command, string[] path)
     {
         if (command.Subcommands.Count > 0)
         {
@@ -101,7 +103,9 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
 
         var options = command.Options.Concat(command.Parents.OfType<Command>().SelectMany(static c => c.Options).OfType<Option<string>>());
         Symbol[] all = [.. command.Arguments, .. options];
-        return all.Select(place => new Func<string, string[]>(value => [.. path, .. all.SelectMany(s => Write(s, s == place ? Confine(s, value) : GetUsual(s, path[0])))]));
+        return all.Select(place => (
+            path[0] == "certs" ? $"certs {place.Name}" : place.Name,
+            new Func<string, string[]>(value => [.. path, .. all.SelectMany(s => Write(s, s == place ? Confine(s, value) : GetUsual(s, path[0])))])));
 
         static string[] Write(Symbol symbol, string? value) => value is null ? [] : symbol is Option<bool> ? [$"{symbol.Name}={value}"] : symbol is Option ? [symbol.Name, value] : [value];
     }
