@@ -19,7 +19,7 @@ internal static partial class ClusterLog
     public static partial void Failed(ILogger logger, string name);
 
     [LoggerMessage(3004, LogLevel.Information, "Node {Name} is suspected by {Accuser} (phi {Phi})")]
-    public static partial void Suspected(ILogger logger, string name, NodeId accuser, double? phi);
+    public static partial void Suspected(ILogger logger, string name, string accuser, object phi);
 
     [LoggerMessage(3005, LogLevel.Information, "Node {Name} recovered")]
     public static partial void Recovered(ILogger logger, string name);

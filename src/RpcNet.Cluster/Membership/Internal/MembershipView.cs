@@ -96,7 +96,7 @@ internal sealed class MembershipView : ISwimEffects
                 break;
             case SwimEventKind.Suspected:
                 var suspect = MemberOf(e.Record!, MemberState.Suspect);
-                ClusterLog.Suspected(_logger, suspect.Name, e.Accuser, e.Phi);
+                ClusterLog.Suspected(_logger, suspect.Name, NameOf(e.Accuser), (object?)e.Phi ?? "not measured here");
                 _events.Add(new NodeSuspect(at, suspect, e.Accuser, e.Phi));
                 break;
             case SwimEventKind.Recovered:
@@ -201,6 +201,8 @@ internal sealed class MembershipView : ISwimEffects
         Tags = record.Tags,
         State = state,
     };
+
+    private string NameOf(NodeId id) => id == _local.Id ? _local.Name : _known.TryGetValue(id, out var known) ? known.Member.Name : id.Value;
 
     private static string NamesOf(ImmutableArray<ClusterMember> members) =>
         members.IsEmpty ? "none" : string.Join(", ", members.Take(MaxNamesLogged).Select(static m => m.Id)) + (members.Length > MaxNamesLogged ? ", ..." : "");
