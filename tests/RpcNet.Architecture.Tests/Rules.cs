@@ -18,7 +18,7 @@ internal static class Rules
         ["RpcNet.Batching"] = ["RpcNet.Abstractions"],
         ["RpcNet.AI"] = ["RpcNet.Abstractions", "RpcNet.Core", "RpcNet.Cluster", "RpcNet.Hosting", "RpcNet.Batching"],
         ["RpcNet.Authentication.JwtBearer"] = ["RpcNet.Abstractions", "RpcNet.Core", "RpcNet.Hosting"],
-        ["RpcNet.OpenTelemetry"] = [],
+        ["RpcNet.OpenTelemetry"] = ["RpcNet.Core"],
         ["RpcNet.ServiceDiscovery"] = ["RpcNet.Core", "RpcNet.Hosting"],
         ["RpcNet.Aspire.Hosting"] = ["RpcNet.Abstractions", "RpcNet.Core", "RpcNet.Cluster", "RpcNet.Hosting"],
         ["RpcNet.Testing"] = ["RpcNet.Abstractions", "RpcNet.Core", "RpcNet.Cluster", "RpcNet.Hosting"],

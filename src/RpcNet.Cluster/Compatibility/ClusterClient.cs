@@ -101,7 +101,7 @@ public sealed class ClusterClient : RpcInvoker
         var transport = _channels?.Transport ?? _registry.Transport ?? throw new ArgumentException("The registry has no connections: give it a WorkerChannelPool.");
         var shared = _registry.Target(_registry.AmongWorkers(tags));
         var target = new RpcTarget(shared.Name, shared.CreateSelector!, _channels?.Subchannels ?? shared.Subchannels);
-        var options = new RpcChannelOptions { Target = target, Tls = RpcChannelOptions.NoTls, Retries = _options.Retries, DefaultTimeout = _options.DefaultTimeout };
+        var options = new RpcChannelOptions { Target = target, Tls = RpcChannelOptions.NoTls, Retries = _options.Retries, DefaultTimeout = _options.DefaultTimeout, Host = _registry.Host };
         return new RpcChannel(transport, options, _loggers, _registry.Time);
     }
 }

@@ -119,7 +119,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.ReceiveAsync(_router, method, request, input, options, onlyServer: null, cancellationToken, CancellationToken.None);
+        StreamingCalls.ReceiveAsync(_router, method, request, input, options, onlyServer: null, cancellationToken);
 
     /// <summary>Closes the connections permanently. Calls in flight and later calls fail with Unavailable and the reason.</summary>
     /// <param name="reason">The end of a sentence, such as "worker-a failed". Only the first call's reason is used.</param>

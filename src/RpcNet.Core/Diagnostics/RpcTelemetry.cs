@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace RpcNet.Diagnostics;
@@ -53,26 +54,54 @@ internal static partial class RpcTelemetry
 
     /// <summary>Starts the span of an outgoing call. Returns null without a listener.</summary>
     public static Activity? StartClient(RpcMethod method, in RpcPeer peer, ILogger logger) =>
-        Source.HasListeners() ? Start(method, ActivityKind.Client, parent: default, PeerTags(method, peer), logger) : null;
+        Source.HasListeners() ? Start(method, PeerTags(method, peer), logger) : null;
 
-    /// <summary>Starts the span of an incoming call, as a child of the caller's span. Returns null without a listener.</summary>
-    public static Activity? StartServer(RpcMethod method, string? traceParent, string? traceState, ILogger logger)
+    /// <summary>
+    /// Starts the activity of an incoming call, as a child of the caller's span. Without a listener, only a call with a trace or baggage
+    /// gets one, for the handler's logs and calls. ASP.NET Core does the same.
+    /// </summary>
+    public static Activity? StartServer(RpcMethod method, IPEndPoint caller, string? traceParent, string? traceState, string? baggage, ILogger logger)
     {
-        if (!Source.HasListeners())
+        var hasParent = ActivityContext.TryParse(traceParent, traceState, isRemote: true, out var parent);
+        Activity? activity = null;
+        try
         {
-            return null;
+            activity = Source.HasListeners() ? Source.CreateActivity(method.FullName, ActivityKind.Server, parent, MethodTags(method)) : null;
+            if (activity is { IsAllDataRequested: true })
+            {
+                SetPeer(activity, caller);
+            }
+            else if (activity is null && (hasParent || baggage is not null))
+            {
+                activity = new Activity(method.FullName) { TraceStateString = parent.TraceState };
+                activity = hasParent ? activity.SetParentId(traceParent!) : activity;
+            }
+
+            // Before the start, so that processors see it.
+            if (baggage is not null)
+            {
+                CallBaggage.Restore(activity, baggage);
+            }
+
+            activity?.Start();
+        }
+        catch (Exception e)
+        {
+            LogListenerFailed(logger, e);
         }
 
-        ActivityContext.TryParse(traceParent, traceState, isRemote: true, out var parent);
-        return Start(method, ActivityKind.Server, parent, MethodTags(method), logger);
+        return activity;
     }
+
+    /// <summary>Adds the other end of the connection to a span.</summary>
+    public static void SetPeer(Activity activity, IPEndPoint? peer) =>
+        activity.SetTag("network.peer.address", peer?.Address.ToString()).SetTag("network.peer.port", peer?.Port);
 
     /// <summary>Ends the span of an outgoing call and records its duration.</summary>
     public static void EndClient(Activity? activity, RpcMethod method, in RpcPeer peer, TimeSpan duration, Exception? error, ILogger logger)
     {
         var tags = Tags(method, StatusOf(error), isError: error is not null);
-        tags.Add("server.address", peer.Address);
-        tags.Add("server.port", peer.Port);
+        AddServer(ref tags, peer);
         Record(ClientDuration, duration, tags, logger);
         End(activity, tags, error, logger);
     }
@@ -111,11 +140,11 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static Activity? Start(RpcMethod method, ActivityKind kind, in ActivityContext parent, in TagList tags, ILogger logger)
+    private static Activity? Start(RpcMethod method, in TagList tags, ILogger logger)
     {
         try
         {
-            return Source.StartActivity(method.FullName, kind, parent, tags);
+            return Source.StartActivity(method.FullName, ActivityKind.Client, parentContext: default, tags);
         }
         catch (Exception e)
         {
@@ -130,9 +159,17 @@ internal static partial class RpcTelemetry
     private static TagList PeerTags(RpcMethod method, in RpcPeer peer)
     {
         var tags = MethodTags(method);
-        tags.Add("server.address", peer.Address);
-        tags.Add("server.port", peer.Port);
+        AddServer(ref tags, peer);
         return tags;
+    }
+
+    private static void AddServer(ref TagList tags, in RpcPeer peer)
+    {
+        tags.Add("server.address", peer.Address);
+        if (peer.Port is not null)
+        {
+            tags.Add("server.port", peer.Port);
+        }
     }
 
     private static TagList Tags(RpcMethod method, RpcStatusCode status, bool isError)
@@ -180,7 +217,7 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static RpcStatusCode StatusOf(Exception? error) => error switch
+    public static RpcStatusCode StatusOf(Exception? error) => error switch
     {
         null => RpcStatusCode.Ok,
         RpcFaultException fault => fault.Status,
@@ -188,7 +225,7 @@ internal static partial class RpcTelemetry
         _ => RpcStatusCode.Unknown,
     };
 
-    private static string NameOf(RpcStatusCode status) => status switch
+    public static string NameOf(RpcStatusCode status) => status switch
     {
         RpcStatusCode.Ok => "OK",
         RpcStatusCode.Cancelled => "CANCELLED",
@@ -216,10 +253,10 @@ internal static partial class RpcTelemetry
 /// <summary>A server's address for tags. The port is boxed only once.</summary>
 internal readonly record struct RpcPeer(string Address, object? Port)
 {
-    public static RpcPeer From(global::System.Net.EndPoint endPoint) => endPoint switch
+    public static RpcPeer From(EndPoint endPoint) => endPoint switch
     {
-        global::System.Net.IPEndPoint ip => new(ip.Address.ToString(), ip.Port),
-        global::System.Net.DnsEndPoint dns => new(dns.Host, dns.Port),
+        IPEndPoint ip => new(ip.Address.ToString(), ip.Port),
+        DnsEndPoint dns => new(dns.Host, dns.Port),
         _ => new(endPoint.ToString() ?? "", null),
     };
 }

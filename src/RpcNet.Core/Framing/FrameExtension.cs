@@ -10,12 +10,16 @@ internal struct FrameExtension
     public long? TimeoutMicroseconds;
     public string? TraceParent;
     public string? TraceState;
+    public string? Baggage;
     public RpcMetadata? Metadata;
     public RpcMetadata? Trailers;
     public string? Message;
     public FaultData? Fault;
     public byte? Codec;
     public string? Method;
+
+    /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
+    public const int BaggageOverhead = 4;
 
     /// <summary>100 years. Prevents overflows when the deadline is calculated.</summary>
     private const long MaxTimeoutMicroseconds = 100L * 365 * 24 * 3600 * 1_000_000;
@@ -33,6 +37,7 @@ internal struct FrameExtension
         (TimeoutMicroseconds is null ? 0 : 1)
         + (TraceParent is null ? 0 : 1)
         + (TraceState is null ? 0 : 1)
+        + (Baggage is null ? 0 : 1)
         + (Metadata is { Count: > 0 } ? 1 : 0)
         + (Trailers is { Count: > 0 } ? 1 : 0)
         + (Message is null ? 0 : 1)
@@ -90,6 +95,7 @@ internal struct FrameExtension
         }
 
         WriteText(ref writer, ExtensionKey.Method, Method);
+        WriteText(ref writer, ExtensionKey.Baggage, Baggage);
         writer.Flush();
     }
 
@@ -125,6 +131,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.TraceState:
                 result.TraceState = reader.ReadString();
+                break;
+            case ExtensionKey.Baggage:
+                result.Baggage = reader.ReadString();
                 break;
             case ExtensionKey.Metadata:
                 result.Metadata = ReadMetadata(ref reader);

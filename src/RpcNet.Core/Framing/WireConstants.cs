@@ -37,6 +37,7 @@ internal static class ExtensionKey
     public const int Method = 9;
     public const int Error = 10;
     public const int Invalid = 11;
+    public const int Baggage = 12;
 }
 
 /// <summary>Keys in SETTINGS.</summary>

@@ -201,6 +201,7 @@ public sealed class CodecFuzzTests(ITestOutputHelper output)
         TimeoutMicroseconds = random.Next(2) == 0 ? null : random.NextInt64(1L << random.Next(1, 51)),
         TraceParent = random.Next(2) == 0 ? null : "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
         TraceState = random.Next(3) != 0 ? null : "vendor=1",
+        Baggage = random.Next(3) != 0 ? null : "tenant=north",
         Metadata = random.Next(2) == 0 ? null : RandomMetadata(random),
         Trailers = random.Next(3) != 0 ? null : RandomMetadata(random),
         Message = random.Next(3) != 0 ? null : "résumé " + random.Next(),
@@ -271,6 +272,7 @@ public sealed class CodecFuzzTests(ITestOutputHelper output)
         Assert.Equal(expected.TimeoutMicroseconds, actual.TimeoutMicroseconds);
         Assert.Equal(expected.TraceParent, actual.TraceParent);
         Assert.Equal(expected.TraceState, actual.TraceState);
+        Assert.Equal(expected.Baggage, actual.Baggage);
         Assert.Equal(Text(expected.Metadata), Text(actual.Metadata));
         Assert.Equal(Text(expected.Trailers), Text(actual.Trailers));
         Assert.Equal(expected.Message, actual.Message);

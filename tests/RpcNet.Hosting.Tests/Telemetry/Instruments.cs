@@ -43,7 +43,7 @@ internal static class Instruments
 
     public static InstrumentSpec[] All { get; } =
     [
-        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address", "server.port"]) { Optional = ["error.type"] },
+        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address"]) { Optional = ["server.port", "error.type"] },
         new("rpc.server.call.duration", "Histogram", "s", Call) { Optional = ["error.type"] },
         new("rpcnet.client.connections", "UpDownCounter", "{connection}", "network.transport") { Optional = ["rpcnet.quic.failure"] },
         new("rpcnet.client.calls", "UpDownCounter", "{call}"),

@@ -129,11 +129,13 @@ public sealed class TelemetryTests
             {
                 ["rpc.system.name"] = "rpcnet", ["rpc.method"] = "test.v1.Greeter/Greet", ["rpc.response.status_code"] = "OK",
                 ["server.address"] = back.EndPoint!.Address.ToString(), ["server.port"] = back.EndPoint.Port,
+                ["network.peer.address"] = back.EndPoint.Address.ToString(), ["network.peer.port"] = back.EndPoint.Port,
             },
             client);
         Assert.Equal(
             new Dictionary<string, object?> { ["rpc.system.name"] = "rpcnet", ["rpc.method"] = "test.v1.Greeter/Greet", ["rpc.response.status_code"] = "OK" },
-            chain[4].TagObjects.ToDictionary());
+            chain[4].TagObjects.Where(static t => !t.Key.StartsWith("network.peer.", StringComparison.Ordinal)).ToDictionary());
+        Assert.Equal(front.EndPoint!.Address.ToString(), chain[4].GetTagItem("network.peer.address"));
     }
 
     [Fact(Timeout = 60_000)]

@@ -177,7 +177,9 @@ internal abstract partial class ServerCall(bool isInLane)
     }
 
     private ValueTask<RpcFaultException?> HandleAsync() =>
-        RpcTelemetry.IsServerEnabled || Connection.Server.CallObserver is not null ? HandleMeasuredAsync() : RunPipelineAsync();
+        RpcTelemetry.IsServerEnabled || Connection.Server.CallObserver is not null || (_extension.TraceParent ?? _extension.Baggage) is not null
+            ? HandleMeasuredAsync()
+            : RunPipelineAsync();
 
     /// <summary>Handles the call within a span and records its duration.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -186,7 +188,8 @@ internal abstract partial class ServerCall(bool isInLane)
         var time = Connection.Time;
         var started = time.GetTimestamp();
         var method = Method.Descriptor;
-        var activity = RpcTelemetry.StartServer(method, _extension.TraceParent, _extension.TraceState, Connection.Logger);
+        var activity = RpcTelemetry.StartServer(
+            method, Connection.Transport.RemoteEndPoint, _extension.TraceParent, _extension.TraceState, _extension.Baggage, Connection.Logger);
         var fault = await RunPipelineAsync().ConfigureAwait(false);
         var duration = time.GetElapsedTime(started);
         RpcTelemetry.EndServer(activity, method, duration, fault, Connection.Logger);

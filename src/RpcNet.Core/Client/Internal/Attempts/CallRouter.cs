@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
@@ -25,6 +26,7 @@ internal sealed class CallRouter
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
         Picker = new ServerPicker(selector, subchannels, Recorder, logger);
+        Telemetry = new ClientTelemetry(options.Target.Name, options.Target.EndPoint, options.Host, Time, logger);
     }
 
     public EndpointSelector Selector { get; }
@@ -44,6 +46,8 @@ internal sealed class CallRouter
     public AttemptRecorder Recorder { get; }
 
     public ServerPicker Picker { get; }
+
+    public ClientTelemetry Telemetry { get; }
 
     public bool IsClosed => _closure is not null;
 

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using RpcNet.Balancing;
+using RpcNet.Diagnostics;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -50,6 +51,9 @@ internal class ClientCall : ICallOwner
 
     /// <summary>The metadata of the attempt that counts.</summary>
     public ReceivedMetadata? Received { get; set; }
+
+    /// <summary>Null unless a listener measures the call.</summary>
+    public ClientSpan? Span { get; set; }
 
     /// <summary>Whether anything has happened besides a first attempt.</summary>
     public bool HasHistory => _history is not null;
@@ -148,6 +152,7 @@ internal class ClientCall : ICallOwner
             MayHaveExecuted = true;
         }
 
+        Span?.Server ??= server.Address;
         recorder.OnFault(this, attempt, fault);
         history.Add(attempt, fault, isKnownServer: HasOneServer || server.HasAnswered || Router.Selector.Pool.WatchesHealth);
         history.Servers.Add(server);
@@ -165,6 +170,7 @@ internal class ClientCall : ICallOwner
             ExceptionDispatchInfo.Throw(Conclude(fault, attempt.Received));
         }
 
+        Span?.OnAttemptFailed(server.Address, fault.Status);
         var patience = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle } ? ReconnectAfterSilence : ReconnectAfterClose;
         history.Servers.Add(server, decision.Action, decision.Action == RetryAction.Reconnect ? Deadlines.After(patience, Router.Time) : long.MaxValue);
         if (decision.Cost != RetryCost.None)
@@ -255,6 +261,7 @@ internal class ClientCall : ICallOwner
     protected void Reset()
     {
         (Router, Options, OnlyServer, CancellationToken) = (null!, null, null, default);
+        Span = null;
         (_history, Received, MayHaveExecuted, _hasDeliveredMetadata) = (null, null, false, false);
     }
 }

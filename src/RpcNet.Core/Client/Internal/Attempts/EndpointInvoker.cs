@@ -23,5 +23,5 @@ internal sealed class EndpointInvoker(CallRouter router, RpcEndpoint endpoint) :
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.ReceiveAsync(router, method, request, input, options, endpoint, cancellationToken, CancellationToken.None);
+        StreamingCalls.ReceiveAsync(router, method, request, input, options, endpoint, cancellationToken);
 }

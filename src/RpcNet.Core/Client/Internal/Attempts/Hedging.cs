@@ -65,6 +65,7 @@ internal static class Hedging
         {
             var second = await call.PickAsync().ConfigureAwait(false);
             router.Recorder.OnHedged(call.Method, first, second.Endpoint, delay);
+            call.Span?.OnHedged(second.Endpoint.Address);
             return second;
         }
 

@@ -34,7 +34,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         endpoint = Select(call);
         if (endpoint is not null && (_fixed is not null && call.OnlyServer is null ? _fixed : subchannels.TryUse(endpoint)) is { } lease)
         {
-            // With nowhere else to go, the wait for the connection is part of the attempt, so filters and spans include it.
+            // With nowhere else to go, the wait for the connection is part of the attempt, so filters include it.
             if ((call.HasOneServer && !call.HasHistory) || lease.Subchannel.IsConnected)
             {
                 return lease;
@@ -95,6 +95,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
             call.History.Servers.Add(endpoint);
         }
 
+        call.Span?.Server = endpoint.Address;
         var received = call.Options is null or { OnResponseMetadata: null, OnTrailers: null } ? null : new ReceivedMetadata();
         if (call.HasOneServer)
         {

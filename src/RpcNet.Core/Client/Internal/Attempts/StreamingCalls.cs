@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Balancing;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
@@ -9,18 +10,48 @@ namespace RpcNet.Client.Internal;
 /// </summary>
 internal static class StreamingCalls
 {
-    public static async ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
+    public static ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
         CallRouter router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
         RpcCallOptions? options,
         RpcEndpoint? onlyServer,
+        CancellationToken cancellationToken) => router.Telemetry.IsEnabled
+        ? router.Telemetry.MeasureAsync(
+            method,
+            (router, method, request, input, options, onlyServer, cancellationToken),
+            static (c, span) => SendAsync(c.router, c.method, c.request, c.input, c.options, c.onlyServer, span, c.cancellationToken))
+        : SendAsync(router, method, request, input, options, onlyServer, span: null, cancellationToken);
+
+    public static IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
+        CallRouter router,
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput>? input,
+        RpcCallOptions? options,
+        RpcEndpoint? onlyServer,
+        CancellationToken callToken) => router.Telemetry.IsEnabled
+        ? router.Telemetry.MeasureStreamAsync(
+            method,
+            (router, method, request, input, options, onlyServer, callToken),
+            static (c, span) => ReceiveAsync(c.router, c.method, c.request, c.input, c.options, c.onlyServer, span, c.callToken, CancellationToken.None),
+            CancellationToken.None)
+        : ReceiveAsync(router, method, request, input, options, onlyServer, span: null, callToken, CancellationToken.None);
+
+    private static async ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
+        CallRouter router,
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput> input,
+        RpcCallOptions? options,
+        RpcEndpoint? onlyServer,
+        ClientSpan? span,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(input);
         cancellationToken.ThrowIfCancellationRequested();
-        var call = new ClientCall();
+        var call = new ClientCall { Span = span };
         call.Start(router, method, options, onlyServer, cancellationToken);
         input = new CommittingInput<TInput>(input, call);
         return await call.FinishAsync(call.RunAsync(
@@ -31,13 +62,14 @@ internal static class StreamingCalls
 
     /// <param name="callToken">The token that was passed to the method.</param>
     /// <param name="enumerationToken">The token that was passed to WithCancellation. The caller gets the one that was cancelled.</param>
-    public static async IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
+    private static async IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
         CallRouter router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         RpcEndpoint? onlyServer,
+        ClientSpan? span,
         CancellationToken callToken,
         [EnumeratorCancellation] CancellationToken enumerationToken = default)
     {
@@ -45,7 +77,7 @@ internal static class StreamingCalls
             ? CancellationTokenSource.CreateLinkedTokenSource(callToken, enumerationToken)
             : null;
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
-        var call = new ClientCall();
+        var call = new ClientCall { Span = span };
         call.Start(router, method, options, onlyServer, token);
         input = input is null ? null : new CommittingInput<TInput>(input, call);
         var stream = new ResponseStream<TOutput>(

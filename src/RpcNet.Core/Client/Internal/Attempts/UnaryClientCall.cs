@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 using RpcNet.Balancing;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
@@ -31,6 +32,29 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
         TRequest request,
         RpcCallOptions? options,
         RpcEndpoint? onlyServer,
+        CancellationToken cancellationToken) => router.Telemetry.IsEnabled
+        ? MeasureAsync(router, method, request, options, onlyServer, cancellationToken)
+        : StartAsync(router, method, request, options, onlyServer, span: null, cancellationToken);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static ValueTask<TResponse> MeasureAsync(
+        CallRouter router,
+        RpcUnaryMethod<TRequest, TResponse> method,
+        TRequest request,
+        RpcCallOptions? options,
+        RpcEndpoint? onlyServer,
+        CancellationToken cancellationToken) => router.Telemetry.MeasureAsync(
+        method,
+        (router, method, request, options, onlyServer, cancellationToken),
+        static (c, span) => StartAsync(c.router, c.method, c.request, c.options, c.onlyServer, span, c.cancellationToken));
+
+    private static ValueTask<TResponse> StartAsync(
+        CallRouter router,
+        RpcUnaryMethod<TRequest, TResponse> method,
+        TRequest request,
+        RpcCallOptions? options,
+        RpcEndpoint? onlyServer,
+        ClientSpan? span,
         CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)
@@ -40,7 +64,7 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
 
         var call = Pool.Rent();
         call.Start(router, method, options, onlyServer, cancellationToken);
-        (call._method, call._request) = (method, request);
+        (call._method, call._request, call.Span) = (method, request, span);
         var task = new ValueTask<TResponse>(call, call._completion.Version);
         call.Await(call.BeginAsync());
         return task;

@@ -224,22 +224,37 @@ internal sealed partial class ClientConnection
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,
         };
-        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity)
+        var activity = Activity.Current;
+        if (activity is { IdFormat: ActivityIdFormat.W3C })
         {
             extension.TraceParent = activity.Id;
             extension.TraceState = activity.TraceStateString;
         }
 
+        var start = buffer.Count;
         if (!extension.IsEmpty)
         {
             extension.Write(buffer);
         }
+
+        if ((activity is not null || CallBaggage.Store is not null) && CallBaggage.Collect(activity) is { } baggage)
+        {
+            // Baggage gets the room that is left, so it never fails a call. An empty extension has no map header yet.
+            extension.Baggage = BaggageText.Write(baggage, MaxExtensionBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
+            if (extension.Baggage is not null)
+            {
+                buffer.Truncate(start);
+                extension.Write(buffer);
+            }
+        }
     }
+
+    private int MaxExtensionBytes => Math.Min(_peer.MaxMetadataBytes, ushort.MaxValue);
 
     /// <exception cref="RpcFaultException">ResourceExhausted; the metadata is larger than the server allows.</exception>
     public void CheckMetadata(int extensionLength)
     {
-        var limit = Math.Min(_peer.MaxMetadataBytes, ushort.MaxValue);
+        var limit = MaxExtensionBytes;
         if (extensionLength > limit)
         {
             throw Faults.MetadataTooLarge(extensionLength, limit);

@@ -1,3 +1,5 @@
+using RpcNet.Diagnostics;
+
 namespace RpcNet.Client.Internal;
 
 /// <summary>Sends attempts to one server. All members may be called concurrently.</summary>
@@ -5,6 +7,9 @@ internal interface ISubchannel
 {
     /// <summary>Whether a connection is ready for calls.</summary>
     bool IsConnected { get; }
+
+    /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
+    ClientTelemetry? Telemetry => null;
 
     /// <summary>The connections that take new calls, now or when their silent server answers again.</summary>
     IEnumerable<ClientConnection> Connections { get; }

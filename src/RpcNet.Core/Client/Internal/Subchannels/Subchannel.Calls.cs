@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using RpcNet.Diagnostics;
 using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
@@ -15,141 +13,9 @@ internal sealed partial class Subchannel
         TRequest request,
         CallSetup setup,
         TimeSpan? timeout,
-        CancellationToken cancellationToken) => RpcTelemetry.IsClientEnabled
-        ? MeasureUnaryAsync(method, request, setup, timeout, cancellationToken)
-        : UnaryAsync(method, request, setup, timeout, cancellationToken);
-
-    private ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
-        RpcUnaryMethod<TRequest, TResponse> method,
-        TRequest request,
-        in CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken) => _pipelines.IsEmpty
         ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
         : FilterUnaryAsync(method, request, setup, timeout, cancellationToken);
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private async ValueTask<TResponse> MeasureUnaryAsync<TRequest, TResponse>(
-        RpcUnaryMethod<TRequest, TResponse> method,
-        TRequest request,
-        CallSetup setup,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken)
-    {
-        var started = _time.GetTimestamp();
-        var activity = RpcTelemetry.StartClient(method, _peer, _logger);
-        try
-        {
-            var response = await UnaryAsync(method, request, setup, timeout, cancellationToken).ConfigureAwait(false);
-            RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), error: null, _logger);
-            return response;
-        }
-        catch (Exception e)
-        {
-            RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), e, _logger);
-            throw;
-        }
-    }
-
-    /// <inheritdoc/>
-    public ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        CallSetup setup,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken)
-    {
-        return RpcTelemetry.IsClientEnabled
-            ? MeasureClientStreamingAsync(method, request, input, setup, timeout, cancellationToken)
-            : ClientStreamingAsync(method, request, input, setup, timeout, cancellationToken);
-    }
-
-    private async ValueTask<TOutput> MeasureClientStreamingAsync<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        CallSetup setup,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken)
-    {
-        var started = _time.GetTimestamp();
-        var activity = RpcTelemetry.StartClient(method, _peer, _logger);
-        try
-        {
-            var output = await ClientStreamingAsync(method, request, input, setup, timeout, cancellationToken).ConfigureAwait(false);
-            RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), error: null, _logger);
-            return output;
-        }
-        catch (Exception e)
-        {
-            RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), e, _logger);
-            throw;
-        }
-    }
-
-    /// <inheritdoc/>
-    public IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        CallSetup setup,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken) => RpcTelemetry.IsClientEnabled
-        ? MeasureStreamingAsync(method, request, input, setup, timeout, cancellationToken)
-        : StreamingAsync(method, request, input, setup, timeout, cancellationToken);
-
-    private async IAsyncEnumerable<TOutput> MeasureStreamingAsync<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        CallSetup setup,
-        TimeSpan? timeout,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var started = _time.GetTimestamp();
-        var caller = Activity.Current;
-        var activity = RpcTelemetry.StartClient(method, _peer, _logger);
-        Exception? error = null;
-        try
-        {
-            var items = StreamingAsync(method, request, input, setup, timeout, cancellationToken).GetAsyncEnumerator(cancellationToken);
-            await using (items.ConfigureAwait(false))
-            {
-                while (true)
-                {
-                    try
-                    {
-                        // An iterator runs in its consumer's context, so the span is current only while the call itself runs.
-                        Activity.Current = activity ?? Activity.Current;
-                        if (!await items.MoveNextAsync().ConfigureAwait(false))
-                        {
-                            yield break;
-                        }
-                    }
-                    catch (Exception e)
-                    {
-                        error = e;
-                        throw;
-                    }
-                    finally
-                    {
-                        if (activity is not null)
-                        {
-                            Activity.Current = caller;
-                        }
-                    }
-
-                    yield return items.Current;
-                }
-            }
-        }
-        finally
-        {
-            RpcTelemetry.EndClient(activity, method, _peer, _time.GetElapsedTime(started), error, _logger);
-        }
-    }
 
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -302,7 +168,8 @@ internal sealed partial class Subchannel
         return context.FinalResponse;
     }
 
-    private async ValueTask<TOutput> ClientStreamingAsync<TRequest, TInput, TOutput>(
+    /// <inheritdoc/>
+    public async ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
@@ -331,7 +198,8 @@ internal sealed partial class Subchannel
         return context.FinalResponse;
     }
 
-    private IAsyncEnumerable<TOutput> StreamingAsync<TRequest, TInput, TOutput>(
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,

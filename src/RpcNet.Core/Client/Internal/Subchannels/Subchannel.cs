@@ -17,7 +17,6 @@ internal sealed partial class Subchannel : ISubchannel
     private readonly RpcChannelOptions _options;
     private readonly TimeProvider _time;
     private readonly Connector[] _connectors;
-    private readonly RpcPeer _peer;
     private readonly ILogger _logger;
     private uint _next;
     private uint _nextAwaited;
@@ -31,7 +30,7 @@ internal sealed partial class Subchannel : ISubchannel
     public Subchannel(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random, Action<RpcChannelStateChange> stateChanged)
     {
         _options = options;
-        _peer = RpcPeer.From(options.EndPoint);
+        Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         _time = time;
         _logger = logger;
         _connectors = new Connector[options.Connections];
@@ -43,6 +42,8 @@ internal sealed partial class Subchannel : ISubchannel
 
         _pipelines = new FilterPipelines(options.Filters);
     }
+
+    public ClientTelemetry Telemetry { get; }
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 

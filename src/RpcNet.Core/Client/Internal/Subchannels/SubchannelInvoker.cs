@@ -16,15 +16,23 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
 
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        subchannel.InvokeUnaryAsync(method, request, SetupOf(options), options?.Timeout, cancellationToken);
+        MeasureAsync(method, () => subchannel.InvokeUnaryAsync(method, request, SetupOf(options), options?.Timeout, cancellationToken));
 
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        subchannel.InvokeClientStreamingAsync(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+        MeasureAsync(method, () => subchannel.InvokeClientStreamingAsync(method, request, input, SetupOf(options), options?.Timeout, cancellationToken));
 
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        subchannel.InvokeStreaming(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken)
+    {
+        var items = subchannel.InvokeStreaming(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+        return subchannel.Telemetry is { IsEnabled: true } telemetry
+            ? telemetry.MeasureStreamAsync(method, items, static (items, _) => items, CancellationToken.None)
+            : items;
+    }
+
+    private ValueTask<T> MeasureAsync<T>(RpcMethod method, Func<ValueTask<T>> call) =>
+        subchannel.Telemetry is { IsEnabled: true } telemetry ? telemetry.MeasureAsync(method, call, static (call, _) => call()) : call();
 
     private CallSetup SetupOf(RpcCallOptions? options) => new(this, options?.Metadata, Received: null);
 }

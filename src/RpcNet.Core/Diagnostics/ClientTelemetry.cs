@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using System.Net;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.Lifetime;
+
+namespace RpcNet.Diagnostics;
+
+/// <summary>Measures the calls to one target. Each call has one span and one duration, which cover all of its attempts.</summary>
+/// <param name="target">The target's name.</param>
+/// <param name="address">The target's address; null if a resolver finds its servers.</param>
+/// <param name="host">The host that the calls belong to, if any.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">Where failures of listeners go.</param>
+internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHost? host, TimeProvider time, ILogger logger)
+{
+    private readonly RpcPeer? _address = address is null ? null : RpcPeer.From(address);
+
+    /// <summary>Whether anything listens. Otherwise calls must bypass this class, which allocates.</summary>
+    public bool IsEnabled => RpcTelemetry.IsClientEnabled || host?.OutgoingCalls is not null;
+
+    /// <summary>Measures a call that has one response.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<T> MeasureAsync<TState, T>(RpcMethod method, TState state, Func<TState, ClientSpan?, ValueTask<T>> call)
+    {
+        var started = time.GetTimestamp();
+        var span = Start(method);
+        Exception? error = null;
+        try
+        {
+            return await call(state, span).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            error = e;
+            throw;
+        }
+        finally
+        {
+            End(span, method, started, error);
+        }
+    }
+
+    /// <summary>Measures a call whose response is a stream, from its first read to its end.</summary>
+    public async IAsyncEnumerable<T> MeasureStreamAsync<TState, T>(
+        RpcMethod method, TState state, Func<TState, ClientSpan?, IAsyncEnumerable<T>> call, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var started = time.GetTimestamp();
+        var span = Start(method);
+        Exception? error = null;
+        try
+        {
+            var items = call(state, span).GetAsyncEnumerator(cancellationToken);
+            await using (items.ConfigureAwait(false))
+            {
+                while (true)
+                {
+                    try
+                    {
+                        // Each step of an iterator starts in its consumer's context, and restores it at the end.
+                        Activity.Current = span?.Activity ?? Activity.Current;
+                        if (!await items.MoveNextAsync().ConfigureAwait(false))
+                        {
+                            yield break;
+                        }
+                    }
+                    catch (Exception e)
+                    {
+                        error = e;
+                        throw;
+                    }
+
+                    yield return items.Current;
+                }
+            }
+        }
+        finally
+        {
+            End(span, method, started, error);
+        }
+    }
+
+    private ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
+        ? new ClientSpan(RpcTelemetry.StartClient(method, _address ?? new RpcPeer(target, Port: null), logger)) { Server = address as IPEndPoint }
+        : null;
+
+    private void End(ClientSpan? span, RpcMethod method, long started, Exception? error)
+    {
+        var duration = time.GetElapsedTime(started);
+        if (span is not null)
+        {
+            var server = _address ?? (span.Server is { } last ? RpcPeer.From(last) : new RpcPeer(target, Port: null));
+            span.End(_address is null ? target : null);
+            RpcTelemetry.EndClient(span.Activity, method, server, duration, error, logger);
+        }
+
+        if (host?.OutgoingCalls is { } observer && !BuiltInServices.Contains(method))
+        {
+            observer.OnCallEnded(target, method, duration, RpcTelemetry.StatusOf(error), error);
+        }
+    }
+}
