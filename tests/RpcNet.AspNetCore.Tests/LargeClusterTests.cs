@@ -47,7 +47,7 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
         for (var i = 1; i <= Updates; i++)
         {
             _admin.Send(FakeAdmin.Update(members.Select(m => m with { InFlight = i })) with { Traffic = CallAll(members, i) });
-            await Expect(tab.Page.Locator("#summary")).ToContainTextAsync($"{i * Members:N0} calls/s");
+            await Expect(tab.Page.Locator("#summary")).ToContainTextAsync($"{i * Members} calls/s");
         }
 
         var frames = await tab.Page.EvaluateAsync<double[]>("window.frames");

@@ -20,6 +20,7 @@ public sealed class PageTests(Browser browser)
         await Expect(tab.Row("worker-b")).ToHaveAttributeAsync("data-state", "failed");
         await Expect(tab.Page.Locator("#summary")).ToContainTextAsync("3 members, 1 failed");
         await Expect(tab.Page.Locator("#announcement")).ToContainTextAsync("worker-b failed");
+        await Expect(tab.Page.Locator("#events .alarm")).ToContainTextAsync("worker-b failed");
 
         // Nobody needs it any more.
         await tab.Row("worker-b").GetByRole(AriaRole.Button, new() { Name = "Forget worker-b" }).ClickAsync();
@@ -51,6 +52,34 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
+    public async Task Workers_AllDrained_WarnsFirst_AndThenShowsThatCallsFail()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: calls wait 2 s for a worker before they fail");
+        await using var cluster = await TestCluster.StartAsync();
+        await using var tab = await browser.OpenAsync(cluster.Page);
+        var (page, dialog) = (tab.Page, tab.Page.GetByRole(AriaRole.Dialog));
+        await Expect(page.Locator("header")).ToContainTextAsync("Cluster rpcnet");
+        await Expect(page.Locator("#environment")).ToHaveTextAsync("Development");
+        await Expect(page.Locator("#targets")).ToContainTextAsync("cluster:role=worker");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Drain worker-a" }).ClickAsync();
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Drain", Exact = true }).ClickAsync();
+        await Expect(page.Locator("#roles")).ToContainTextAsync("worker 1 of 2");
+        await Expect(page.Locator("#problems li")).ToHaveCountAsync(0);
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Drain worker-b" }).ClickAsync();
+        await Expect(dialog).ToContainTextAsync("worker-b is the last member with the role worker that takes calls.");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Drain anyway" }).ClickAsync();
+        await Expect(page.Locator("#problems")).ToContainTextAsync("No member with the role worker takes calls");
+        await Expect(page.Locator("#problems li").First).ToContainTextAsync("from director to cluster:role=worker failed with Unavailable");
+        await Expect(page.Locator("#summary")).ToContainTextAsync("100 % fail. Servers: 0 calls/s");
+        await Expect(page.Locator("#events")).ToContainTextAsync("worker-b was drained by a browser at 127.0.0.1 from the dashboard");
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Undo" }).ClickAsync();
+        await Expect(page.Locator("#problems li")).ToHaveCountAsync(0);
+        tab.AssertNoErrors();
+    }
+
+    [Fact(Timeout = 120_000)]
     public async Task Timeline_Dragged_ShowsTheMembersAsTheyWere()
     {
         var (admin, now) = (new FakeAdmin(), DateTimeOffset.UtcNow);
@@ -70,6 +99,9 @@ public sealed class PageTests(Browser browser)
         });
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await AssertMembersAsync("a alive", "c draining");
+
+        // The member that failed is gone, so nothing needs action.
+        await Expect(tab.Page.Locator("#events .alarm")).ToHaveCountAsync(0);
 
         // A drag on the slider, from its end to a third of its length.
         var slider = tab.Page.GetByRole(AriaRole.Slider);

@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 using RpcNet.AspNetCore.Calls;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Admin;
 using static Microsoft.Playwright.Assertions;
 
 namespace RpcNet.AspNetCore.Tests;
@@ -15,8 +16,8 @@ public sealed class PicturesTests(Browser browser)
     private const int Interval = 3;
 
     [Theory(Timeout = 120_000)]
-    [InlineData("light", 1360, 800, ColorScheme.Light)]
-    [InlineData("dark", 1360, 800, ColorScheme.Dark)]
+    [InlineData("light", 1360, 860, ColorScheme.Light)]
+    [InlineData("dark", 1360, 860, ColorScheme.Dark)]
     [InlineData("phone", 390, 780, ColorScheme.Light)]
     public async Task Page_OfACluster_FitsIntoItsWindow(string name, int width, int height, ColorScheme colors)
     {
@@ -38,7 +39,7 @@ public sealed class PicturesTests(Browser browser)
 
             // A browser that's too far behind would begin again.
             var rate = update.Traffic!.Methods.Sum(static m => m.Calls.Values.Sum()) / (double)Interval;
-            await Expect(tab.Page.Locator("#summary")).ToContainTextAsync($"{Math.Round(rate, MidpointRounding.AwayFromZero):N0} calls/s");
+            await Expect(tab.Page.Locator("#summary")).ToContainTextAsync($"Servers: {CallTotals.FormatRate(rate)} calls/s");
         }
 
 

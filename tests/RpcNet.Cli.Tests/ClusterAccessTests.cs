@@ -49,7 +49,7 @@ public sealed class ClusterAccessTests : IAsyncLifetime
         // The director passes it on to the worker.
         Assert.Equal(0, (await RunAsync(who, "drain", "worker", "--cluster", address)).Code);
         var events = await RunAsync(who, "events", "--cluster", address);
-        Assert.Contains($"worker gets no new calls. '{who}' at 127.0.0.1 through director asked for it", events.Output, StringComparison.Ordinal);
+        Assert.Contains($"worker was drained by {who} at 127.0.0.1", events.Output, StringComparison.Ordinal);
     }
 
     [Fact(Timeout = 60_000)]

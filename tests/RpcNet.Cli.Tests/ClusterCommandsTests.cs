@@ -50,7 +50,8 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         Assert.Matches(@"^MEMBER\s+STATE\s+SINCE\s+CALLS\s", lines[0]);
         Assert.Equal(["director", "worker-a", "worker-b"], lines[1..4].Select(static l => l.Split(' ')[0]));
         Assert.All(lines[1..4], static l => Assert.Matches(@"^\S+\s+alive\s+\d+ s\s+0\s", l));
-        Assert.Contains("3 members, none failed, as director sees it", result.Output, StringComparison.Ordinal);
+        Assert.Contains("Cluster rpcnet (Development), as director sees it: 3 members", result.Output, StringComparison.Ordinal);
+        Assert.Contains("by role: director 1 of 1, worker 2 of 2", result.Output, StringComparison.Ordinal);
     }
 
     [Fact(Timeout = 60_000)]
@@ -137,6 +138,55 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
     }
 
     [Fact(Timeout = 60_000)]
+    public async Task Drain_OfTheLastWorker_Warns_AndTopShowsThatCallsFail()
+    {
+        await Tool.RunAsync("tag", "director", "label=front", "--cluster", Address);
+        var first = await Tool.RunAsync("drain", "worker-a", "--cluster", Address);
+        Assert.Equal((0, ""), (first.Code, first.Errors));
+        var last = await Tool.RunAsync("drain", "worker-b", "--cluster", Address);
+        Assert.Equal(0, last.Code);
+        Assert.StartsWith("rpcnet: warning: worker-b is the last member with the role worker that takes calls.", last.Errors, StringComparison.Ordinal);
+        await Eventually.TrueAsync(() => Registry.Workers.All(static w => w.State == RpcEndpointState.Draining), "the director knows that both drain");
+
+        await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:role=worker");
+        var echo = channel.CreateClient<IEcho>().WithTimeout(TimeSpan.FromMilliseconds(90));
+        var top = Tool.RunAsync("top", "--once", "--cluster", Address);
+        while (!top.IsCompleted)
+        {
+            await Assert.ThrowsAsync<RpcFaultException>(async () => await echo.EchoAsync("x", Token));
+            await Task.WhenAny(top, Task.Delay(20, Token));
+        }
+
+        var lines = (await top).Output.Split(Environment.NewLine);
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', lines));
+        Assert.EndsWith("Cluster rpcnet (Development), as front sees it", lines[0], StringComparison.Ordinal);
+        Assert.StartsWith("PROBLEM  Calls of test.v1.Echo/Echo from front to cluster:role=worker failed with Unavailable", lines[1], StringComparison.Ordinal);
+        Assert.Contains("PROBLEM  No member with the role worker takes calls: worker-a is draining and worker-b is draining", lines);
+        Assert.Contains(lines, static l => l.EndsWith("calls/s, 100 % fail. Servers: 0 calls/s. 3 members, 2 draining", StringComparison.Ordinal));
+        Assert.Contains("Callers outside the cluster aren't measured", lines);
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Drain_WithWait_EndsAfterTheCalls_OrAtItsLimit()
+    {
+        await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:role=worker");
+        var running = await StartCallsUntilBothWorkAsync(channel.CreateClient<IEcho>());
+        var late = await Tool.RunAsync("drain", "worker-a", "--wait-timeout", "100ms", "--json", "--cluster", Address);
+        Assert.Equal(68, late.Code);
+        Assert.False(JsonElement.Parse(late.Output).GetProperty("callsEnded").GetBoolean());
+        foreach (var wrong in (string[][])[["--undo", "--wait"], ["--wait-timeout", "soon"], ["--wait-timeout", "00:30"], ["--wait-timeout", "0"]])
+        {
+            Assert.Equal(2, (await Tool.RunAsync(["drain", "worker-a", .. wrong, "--cluster", Address])).Code);
+        }
+
+        _gate.Opened.SetResult();
+        await Task.WhenAll(running);
+        var done = await Tool.RunAsync("drain", "--wait", "worker-a", "--cluster", Address);
+        Assert.Equal(0, done.Code);
+        Assert.EndsWith($"worker-a has finished its calls.{Environment.NewLine}", done.Output, StringComparison.Ordinal);
+    }
+
+    [Fact(Timeout = 60_000)]
     public async Task Evict_ALiveMember_StopsItsProcessInOrder()
     {
         var lifetime = _members["worker-b"].Services.GetRequiredService<IHostApplicationLifetime>();
@@ -217,13 +267,13 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         await Tool.RunAsync("drain", "worker-a", "--cluster", Address);
         var past = await Tool.RunAsync("events", "--cluster", Address);
         Assert.Matches(@"\d\d:\d\d:\d\d  worker-a joined at ", past.Output);
-        Assert.Matches(@"worker-a gets no new calls\. '.+' at 127\.0\.0\.1 through director asked for it", past.Output);
+        Assert.Matches(@"worker-a was drained by .+ at 127\.0\.0\.1", past.Output);
 
         var (output, errors, address) = (new SharedWriter(), new SharedWriter(), _members["worker-b"].Address);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var following = Program.RunAsync(
             ["events", "--follow", "--cluster", address], new() { Output = output, Error = errors, IsTerminal = false }, ended.Token);
-        await output.WaitForAsync("worker-a gets no new calls");
+        await output.WaitForAsync("worker-a was drained");
         await CrashAsync("worker-b");
         await output.WaitForAsync("worker-b failed");
         Assert.Contains($"{address} no longer answers", errors.ToString(), StringComparison.Ordinal);
@@ -231,7 +281,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         await output.WaitForAsync("worker-a gets calls again");
         await ended.CancelAsync();
         Assert.Equal(130, await following);
-        Assert.Single(output.ToString().Split(Environment.NewLine), static l => l.Contains("worker-a gets no new calls", StringComparison.Ordinal));
+        Assert.Single(output.ToString().Split(Environment.NewLine), static l => l.Contains("worker-a was drained", StringComparison.Ordinal));
     }
 
     [Fact(Timeout = 60_000)]

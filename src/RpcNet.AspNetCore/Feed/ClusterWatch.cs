@@ -165,12 +165,13 @@ internal sealed class ClusterWatch : IAsyncDisposable
         Events = _events.Select(PageEvent.From),
     };
 
-    private static PageUpdate Describe(ClusterUpdate update) => new()
+    private PageUpdate Describe(ClusterUpdate update) => new()
     {
         Time = update.Time.ToUnixTimeMilliseconds(),
         Observer = update.Observer,
         HasQuorum = update.HasQuorum,
         Traffic = update.Traffic is null ? null : PageTraffic.From(update.Traffic),
+        Summary = PageSummary.From(_view),
     };
 
     private static string Serialize(PageUpdate update) => JsonSerializer.Serialize(update, PageJson.Default.PageUpdate);

@@ -2,7 +2,7 @@ using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Feed;
 
-/// <summary>The calls of an interval, added up in three ways.</summary>
+/// <summary>The calls of an interval, added up in several ways.</summary>
 internal sealed record PageTraffic
 {
     public required PageCalls Total { get; init; }
@@ -12,15 +12,23 @@ internal sealed record PageTraffic
 
     public required Dictionary<string, PageCalls> Methods { get; init; }
 
+    /// <summary>The calls that members made; null if nobody measures them.</summary>
+    public PageCalls? Callers { get; init; }
+
+    /// <summary>The calls that members made, by target.</summary>
+    public required Dictionary<string, PageCalls> Targets { get; init; }
+
     public static PageTraffic From(Traffic traffic) => new()
     {
         Total = PageCalls.Sum(traffic.Methods),
-        Members = Group(traffic, static m => m.Member),
-        Methods = Group(traffic, static m => m.Method),
+        Members = Group(traffic.Methods, static m => m.Member),
+        Methods = Group(traffic.Methods, static m => m.Method),
+        Callers = traffic.Callers is null ? null : PageCalls.Sum(traffic.Callers),
+        Targets = Group(traffic.Callers ?? [], static m => m.Target ?? ""),
     };
 
-    private static Dictionary<string, PageCalls> Group(Traffic traffic, Func<MethodTraffic, string> key) =>
-        traffic.Methods.GroupBy(key, StringComparer.Ordinal).ToDictionary(static g => g.Key, static g => PageCalls.Sum([.. g]), StringComparer.Ordinal);
+    private static Dictionary<string, PageCalls> Group(List<MethodTraffic> rows, Func<MethodTraffic, string> key) =>
+        rows.GroupBy(key, StringComparer.Ordinal).ToDictionary(static g => g.Key, static g => PageCalls.Sum([.. g]), StringComparer.Ordinal);
 }
 
 /// <summary>Calls per second, and how long they took in milliseconds.</summary>
@@ -29,6 +37,9 @@ internal sealed record PageCalls
     public double Rate { get; init; }
 
     public double Errors { get; init; }
+
+    /// <summary>The errors that need action.</summary>
+    public double Alarms { get; init; }
 
     public double? P50 { get; init; }
 
@@ -39,18 +50,17 @@ internal sealed record PageCalls
 
     public static PageCalls Sum(IReadOnlyCollection<MethodTraffic> methods)
     {
-        var failures = methods.SelectMany(static m => m.Calls).Where(static c => c.Key != RpcStatusCode.Ok)
-            .GroupBy(static c => c.Key, static c => c.Value).OrderByDescending(static g => g.Sum()).Select(static g => $"{g.Sum()} {g.Key}").ToList();
+        var totals = new CallTotals(methods);
         return new PageCalls
         {
-            Rate = Math.Round(methods.Sum(static m => m.Calls.Values.Sum() / m.Interval.TotalSeconds), 2),
-            Errors = Math.Round(methods.Sum(static m => m.Calls.Where(static c => c.Key != RpcStatusCode.Ok).Sum(static c => c.Value) / m.Interval.TotalSeconds), 2),
-            P50 = Percentile(methods, 0.5),
-            P99 = Percentile(methods, 0.99),
-            Failures = failures.Count == 0 ? null : string.Join(", ", failures),
+            Rate = Math.Round(totals.Calls, 2),
+            Errors = Math.Round(totals.Errors, 2),
+            Alarms = Math.Round(totals.Alarms, 2),
+            P50 = ToMilliseconds(totals.Percentile(0.5)),
+            P99 = ToMilliseconds(totals.Percentile(0.99)),
+            Failures = totals.Statuses,
         };
     }
 
-    private static double? Percentile(IEnumerable<MethodTraffic> methods, double share) =>
-        DurationBuckets.Percentile(methods.SelectMany(static m => m.Durations), share)?.TotalMilliseconds is { } time ? Math.Round(time, 3) : null;
+    private static double? ToMilliseconds(TimeSpan? time) => time is { } value ? Math.Round(value.TotalMilliseconds, 3) : null;
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Feed;
@@ -27,6 +26,8 @@ internal sealed record PageUpdate
     public IEnumerable<PageEvent>? Events { get; init; }
 
     public PageTraffic? Traffic { get; init; }
+
+    public PageSummary? Summary { get; init; }
 }
 
 /// <summary>A member, with what a row shows.</summary>
@@ -36,9 +37,13 @@ internal sealed record PageMember
 
     public required string Name { get; init; }
 
-    /// <summary>One of "failed", "suspect", "ejected", "draining" and "alive": the first that applies.</summary>
+    /// <summary>A <see cref="MemberCondition"/> in lower case.</summary>
     public required string State { get; init; }
 
+    /// <summary>When the member got into <see cref="State"/>; null if nobody knows.</summary>
+    public long? StateSince { get; init; }
+
+    /// <summary>When its process started, unless it's failed or suspect.</summary>
     public long Since { get; init; }
 
     public string? Address { get; init; }
@@ -67,14 +72,8 @@ internal sealed record PageMember
     {
         Id = member.Id,
         Name = member.Name,
-        State = member switch
-        {
-            { State: MemberState.Failed } => "failed",
-            { State: MemberState.Suspect } => "suspect",
-            { Ejected: not null } => "ejected",
-            { IsDraining: true } => "draining",
-            _ => "alive",
-        },
+        State = member.GetCondition().ToWord(),
+        StateSince = member.GetConditionSince()?.ToUnixTimeMilliseconds(),
         Since = member.Since.ToUnixTimeMilliseconds(),
         Address = member.Address,
         IsDraining = member.IsDraining,

@@ -4,7 +4,7 @@ using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Browsers;
 
-/// <summary>The admin service of whichever member answers.</summary>
+/// <summary>The admin service of whichever member answers. The tool's certificate names the user, so requests don't.</summary>
 internal sealed class ClusterAdmin(ClusterClient client) : IAdminService
 {
     public async IAsyncEnumerable<ClusterUpdate> WatchAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -16,13 +16,13 @@ internal sealed class ClusterAdmin(ClusterClient client) : IAdminService
     }
 
     public ValueTask<ActionResult> DrainAsync(ActionRequest request, CancellationToken cancellationToken) =>
-        new(client.CallAsync(service => service.DrainAsync(request, cancellationToken)));
+        new(client.CallAsync(service => service.DrainAsync(request with { OnBehalfOf = null }, cancellationToken)));
 
     public ValueTask<ActionResult> ResumeAsync(ActionRequest request, CancellationToken cancellationToken) =>
-        new(client.CallAsync(service => service.ResumeAsync(request, cancellationToken)));
+        new(client.CallAsync(service => service.ResumeAsync(request with { OnBehalfOf = null }, cancellationToken)));
 
     public ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken) =>
-        new(client.CallAsync(service => service.EvictAsync(request, cancellationToken)));
+        new(client.CallAsync(service => service.EvictAsync(request with { OnBehalfOf = null }, cancellationToken)));
 
     public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) =>
         new(client.CallAsync(service => service.SetTagsAsync(request, cancellationToken)));

@@ -10,6 +10,8 @@ namespace RpcNet.Cli.Cluster;
 /// <summary>Asks a member about its cluster, and another one if it stops while somebody watches.</summary>
 internal sealed class ClusterClient : IAsyncDisposable
 {
+    private static readonly TimeSpan GlanceTimeout = TimeSpan.FromSeconds(5);
+
     private readonly ConnectionSettings _settings;
     private readonly ToolConsole _console;
     private ServerConnection _connection;
@@ -51,6 +53,20 @@ internal sealed class ClusterClient : IAsyncDisposable
     /// <summary>Returns the cluster as it is now.</summary>
     public async Task<ClusterView> ReadAsync(WatchRequest request, CancellationToken cancellationToken) =>
         ClusterView.Empty.Apply(await CallAsync(service => service.WatchAsync(request, cancellationToken).FirstAsync(cancellationToken)).ConfigureAwait(false));
+
+    /// <summary>Returns the members, or no members if the user may not watch or the answer takes long.</summary>
+    public async Task<ClusterView> TryReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return ClusterView.Empty.Apply(
+                await Service.WithTimeout(GlanceTimeout).WatchAsync(new WatchRequest(), cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false));
+        }
+        catch (RpcFaultException)
+        {
+            return ClusterView.Empty;
+        }
+    }
 
     /// <summary>Returns the cluster after each change. When the member stops, another one goes on.</summary>
     public async IAsyncEnumerable<ClusterView> FollowAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -28,7 +28,9 @@ internal static class Json
         State = m.State.ToString().ToLowerInvariant(),
         m.Since,
         m.IsDraining,
+        DrainingSince = m.IsDraining ? m.DrainChangedAt : null,
         m.Ejected,
+        m.EjectedSince,
         m.EjectedUntil,
         m.Phi,
         m.InFlight,
@@ -42,19 +44,51 @@ internal static class Json
 
     public static object Of(AdminEvent e) => new { e.Time, Kind = e.Kind.ToString(), e.Member, e.Observer, e.Text };
 
-    public static object Of(ClusterView view, Traffic traffic) => new
+    public static object Of(ClusterView view, IEnumerable<MemberInfo> members)
     {
-        view.Last.Time,
-        InFlight = view.Members.Values.Where(static m => m.InFlight is not null).ToDictionary(static m => m.Id, static m => m.InFlight),
-        Methods = traffic.Methods.Select(static m => new
+        var summary = new ClusterSummary(view);
+        return new
         {
-            m.Member,
-            m.Method,
-            Seconds = m.Interval.TotalSeconds,
-            Calls = m.Calls.ToDictionary(static c => c.Key.ToString(), static c => c.Value),
-            P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
-            P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
-        }),
-        Samples = traffic.Samples.Select(static s => new { s.Time, s.Member, s.Method, Status = s.Status.ToString(), Ms = s.Duration.TotalMilliseconds, s.Caller }),
+            view.Last.Time,
+            view.Last.Observer,
+            view.Last.HasQuorum,
+            Members = members.Select(Of),
+            view.Last.Cluster,
+            view.Last.Environment,
+            Roles = RolesOf(summary),
+            summary.Problems,
+        };
+    }
+
+    public static object Of(ClusterView view, Traffic traffic)
+    {
+        var summary = new ClusterSummary(view);
+        return new
+        {
+            view.Last.Time,
+            InFlight = view.Members.Values.Where(static m => m.InFlight is not null).ToDictionary(static m => m.Id, static m => m.InFlight),
+            Methods = traffic.Methods.Select(Of),
+            Samples = traffic.Samples.Select(static s => new { s.Time, s.Member, s.Method, Status = s.Status.ToString(), Ms = s.Duration.TotalMilliseconds, s.Caller }),
+            Callers = traffic.Callers?.Select(Of),
+            traffic.UnmeasuredCallers,
+            view.Last.Cluster,
+            view.Last.Environment,
+            Roles = RolesOf(summary),
+            summary.Problems,
+        };
+    }
+
+    private static object Of(MethodTraffic m) => new
+    {
+        m.Member,
+        m.Target,
+        m.Method,
+        Seconds = m.Interval.TotalSeconds,
+        Calls = m.Calls.ToDictionary(static c => c.Key.ToString(), static c => c.Value),
+        P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
+        P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
     };
+
+    private static IEnumerable<object> RolesOf(ClusterSummary summary) =>
+        summary.Roles.Where(static r => r.Name is not null).Select(static r => new { r.Name, Members = r.Members.Count, r.TakingCalls });
 }

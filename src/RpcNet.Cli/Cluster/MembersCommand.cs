@@ -26,7 +26,7 @@ internal static class MembersCommand
             var view = await client.ReadAsync(new WatchRequest(), token).ConfigureAwait(false);
             if (options.IsJson(result))
             {
-                Json.Write(console.Output, new { view.Last.Time, view.Last.Observer, view.Last.HasQuorum, Members = Sort(view).Select(Json.Of) });
+                Json.Write(console.Output, Json.Of(view, Sort(view)));
             }
             else
             {
@@ -50,7 +50,7 @@ internal static class MembersCommand
             table.Add(
                 m.Name,
                 Words.StateOf(m),
-                Words.For(now - m.Since),
+                m.GetConditionSince() is { } since ? Words.For(now - since) : null,
                 m.InFlight?.ToString(CultureInfo.InvariantCulture),
                 Words.Milliseconds(m.RoundTrip),
                 m.Phi?.ToString("0.0", CultureInfo.InvariantCulture),
@@ -64,9 +64,9 @@ internal static class MembersCommand
         var notes = members.Where(static m => m.Ejected is not null)
             .Select(m => $"{m.Name} gets fewer or no calls: ejected {m.Ejected}{(m.EjectedUntil > now ? $"; back in {Words.For(m.EjectedUntil.Value - now)}" : "")}")
             .Concat(members.Where(static m => m.Problem is not null).Select(static m => $"{m.Name} tells only a part: {m.Problem}"));
-        var down = members.Count(static m => m.State == MemberState.Failed);
-        var summary = $"{Words.Members(view)}, {(down == 0 ? "none" : down)} failed, as {view.Last.Observer} sees it{(view.Last.HasQuorum ? "" : ". This side of the cluster has no quorum")}";
-        return [.. table.ToLines(), "", .. notes.Prepend(summary)];
+        var summary = new ClusterSummary(view);
+        string?[] lines = [$"{Words.Title(view)}: {summary.Members}", summary.RoleCounts, .. Words.Problems(summary), .. notes];
+        return [.. table.ToLines(), "", .. lines.OfType<string>()];
     }
 
     /// <summary>What needs attention comes first.</summary>

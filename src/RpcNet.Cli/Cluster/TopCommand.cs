@@ -12,7 +12,7 @@ internal static class TopCommand
     {
         var options = new ClusterOptions();
         var once = new Option<bool>("--once") { Description = "Measures for a second, prints the result and ends." };
-        var command = new Command("top", "Shows where the calls of a cluster go: rates, errors and latencies by member and by method, and who is down.") { once };
+        var command = new Command("top", "Shows the calls of a cluster: what callers see, rates, errors and latencies by member and by method, and who is down.") { once };
         return options.AddTo(command).RunsAsync(async (result, console, token) =>
         {
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
@@ -44,55 +44,56 @@ internal static class TopCommand
         });
     }
 
-    /// <summary>A summary, who is down, and a table by member and one by method.</summary>
+    /// <summary>What needs action, a summary, and tables of the calls that members make and serve.</summary>
     public static IEnumerable<string> Describe(ClusterView view, Traffic traffic)
     {
-        var (total, now) = (new Row(traffic.Methods), view.Last.Time);
-        yield return $"{Time(now)}  {Words.Rate(total.Calls)} calls/s, {Words.Rate(total.Errors)} errors/s, {Words.Members(view)}{(view.Last.HasQuorum ? "" : ", no quorum on this side")}";
-        foreach (var down in view.Members.Values.Where(static m => m.State == MemberState.Failed).OrderByDescending(static m => m.Since))
-        {
-            yield return $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})";
-        }
+        var (summary, now) = (new ClusterSummary(view), view.Last.Time);
+        string?[] lines =
+        [
+            $"{Time(now)}  {Words.Title(view)}",
+            .. Words.Problems(summary),
+            .. view.Members.Values.Where(static m => m.State == MemberState.Failed).OrderByDescending(static m => m.Since)
+                .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})"),
+            $"{summary.Calls}. {summary.Members}",
+            summary.RoleCounts,
+            .. summary.Unmeasured?.Split(". ") ?? [],
+            .. traffic.Callers is [_, ..] callers ? ByMethod(callers).ToLines().Prepend("") : [],
+            .. ByMember(view, traffic).ToLines().Prepend(""),
+            .. traffic.Methods.Count == 0 ? [] : ByMethod(traffic.Methods).ToLines().Prepend(""),
+        ];
+        return lines.OfType<string>();
+    }
 
-        var byMember = traffic.Methods.ToLookup(static m => m.Member, StringComparer.Ordinal);
-        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT");
-        foreach (var (member, row) in view.Members.Values.Where(static m => m.State != MemberState.Failed).Select(m => (Member: m, Row: new Row(byMember[m.Id])))
+    private static Table ByMember(ClusterView view, Traffic traffic)
+    {
+        var (total, byMember) = (new CallTotals(traffic.Methods).Calls, traffic.Methods.ToLookup(static m => m.Member, StringComparer.Ordinal));
+        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT", "ROLE");
+        foreach (var (member, row) in view.Members.Values.Where(static m => m.State != MemberState.Failed).Select(m => (Member: m, Row: new CallTotals(byMember[m.Id])))
             .OrderByDescending(static m => m.Row.Calls).ThenBy(static m => m.Member.Name, StringComparer.Ordinal))
         {
-            var share = total.Calls == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{100 * row.Calls / total.Calls:0} %");
+            var share = total == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{100 * row.Calls / total:0} %");
             table.Add(
-                member.Name, Words.StateOf(member), Words.Rate(row.Calls), share, Words.Rate(row.Errors), row.Median, row.Slow,
-                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?");
+                member.Name, Words.StateOf(member), Words.Rate(row.Calls), share, Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99),
+                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?", MemberConditions.RoleOf(member.Tags));
         }
 
-        var methods = new Table("METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "ERRORS");
-        foreach (var (method, row) in traffic.Methods.GroupBy(static m => m.Method, StringComparer.Ordinal).Select(static g => (g.Key, Row: new Row(g))).OrderByDescending(static m => m.Row.Calls))
-        {
-            methods.Add(method, Words.Rate(row.Calls), Words.Rate(row.Errors), row.Median, row.Slow, row.Statuses);
-        }
-
-        foreach (var line in table.ToLines().Prepend("").Concat(traffic.Methods.Count == 0 ? [] : methods.ToLines().Prepend("")))
-        {
-            yield return line;
-        }
+        return table;
     }
+
+    /// <summary>Served calls have no target, so their table has no such column.</summary>
+    private static Table ByMethod(List<MethodTraffic> rows)
+    {
+        var table = new Table("MEMBERS CALL", "METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "ERRORS");
+        foreach (var (key, row) in rows.GroupBy(static m => (m.Target, m.Method)).Select(static g => (g.Key, Row: new CallTotals(g)))
+            .OrderByDescending(static m => m.Row.Alarms).ThenByDescending(static m => m.Row.Calls))
+        {
+            table.Add(key.Target, key.Method, Words.Rate(row.Calls), Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99), row.Statuses);
+        }
+
+        return table;
+    }
+
+    private static string? Latency(CallTotals row, double share) => Words.Milliseconds(row.Percentile(share));
 
     private static string Time(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
-
-    /// <summary>The sum of several rows.</summary>
-    private sealed class Row(IEnumerable<MethodTraffic> methods)
-    {
-        private readonly List<MethodTraffic> _methods = [.. methods];
-
-        public double Calls => _methods.Sum(static m => m.Calls.Values.Sum() / m.Interval.TotalSeconds);
-
-        public double Errors => _methods.Sum(static m => m.Calls.Where(static c => c.Key != RpcStatusCode.Ok).Sum(static c => c.Value) / m.Interval.TotalSeconds);
-
-        public string? Median => Words.Milliseconds(DurationBuckets.Percentile(_methods.SelectMany(static m => m.Durations), 0.5));
-
-        public string? Slow => Words.Milliseconds(DurationBuckets.Percentile(_methods.SelectMany(static m => m.Durations), 0.99));
-
-        public string Statuses => string.Join(", ", _methods.SelectMany(static m => m.Calls).Where(static c => c.Key != RpcStatusCode.Ok)
-            .GroupBy(static c => c.Key, static c => c.Value).OrderByDescending(static g => g.Sum()).Select(static g => $"{g.Sum()} {g.Key}"));
-    }
 }

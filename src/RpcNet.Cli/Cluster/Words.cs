@@ -7,24 +7,26 @@ namespace RpcNet.Cli.Cluster;
 /// <summary>How the commands write states, times and numbers.</summary>
 internal static class Words
 {
-    public static string StateOf(MemberInfo member) => member switch
-    {
-        { State: MemberState.Failed } => "FAILED",
-        { State: MemberState.Suspect } => "suspect",
-        { IsDraining: true } => "draining",
-        { Ejected: not null } => "ejected",
-        _ => "alive",
-    };
+    public static string StateOf(MemberInfo member) => member.State == MemberState.Failed ? "FAILED" : member.GetCondition().ToWord();
 
     /// <summary>What needs attention comes first.</summary>
-    public static int RankOf(MemberInfo member) => member switch
+    public static int RankOf(MemberInfo member) => member.GetCondition() switch
     {
-        { State: MemberState.Failed } => 0,
-        { State: MemberState.Suspect } => 1,
-        { Ejected: not null } => 2,
-        { IsDraining: true } => 3,
-        _ => 4,
+        MemberCondition.Failed => 0,
+        MemberCondition.Suspect => 1,
+        MemberCondition.Ejected => 2,
+        MemberCondition.Alive => 4,
+        _ => 3,
     };
+
+    /// <summary>Such as "Cluster shop (Production), as worker-1 sees it".</summary>
+    public static string Title(ClusterView view) =>
+        $"{(view.Last.Cluster is { } name ? $"Cluster {name}" : "The cluster")}{(view.Last.Environment is { } environment ? $" ({environment})" : "")}, "
+        + $"as {view.GetName(view.Last.Observer)} sees it";
+
+    /// <summary>A line for each sentence, since a screen cuts long lines.</summary>
+    public static IEnumerable<string> Problems(ClusterSummary summary) =>
+        summary.Problems.SelectMany(static p => p.Split(". ", 2).Select(static (line, i) => $"{(i == 0 ? "PROBLEM" : ""),-9}{line}"));
 
     /// <summary>A duration in its largest unit, such as "14 min".</summary>
     public static string For(TimeSpan time) => time switch
@@ -39,10 +41,7 @@ internal static class Words
     public static string? Milliseconds(TimeSpan? time) => time is not { } value ? null
         : $"{value.TotalMilliseconds.ToString(value.TotalMilliseconds < 1 ? "0.00" : value.TotalMilliseconds < 10 ? "0.0" : "0", CultureInfo.InvariantCulture)} ms";
 
-    public static string Members(ClusterView view) => view.Members.Count == 1 ? "1 member" : $"{view.Members.Count} members";
-
-    public static string Rate(double perSecond) =>
-        perSecond.ToString(perSecond is 0 or >= 10 ? "0" : "0.0", CultureInfo.InvariantCulture);
+    public static string Rate(double perSecond) => CallTotals.FormatRate(perSecond);
 
     private static string Number(double value, string unit) => string.Create(CultureInfo.InvariantCulture, $"{value:0} {unit}");
 }

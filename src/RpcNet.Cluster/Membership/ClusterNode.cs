@@ -163,6 +163,8 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         })
         .ToList()) ?? [];
 
+    internal string ClusterName => _settings.ClusterName;
+
     /// <summary>How long this node has known each member to be in its state.</summary>
     internal IReadOnlyDictionary<NodeId, TimeSpan> StateAges =>
         _loop.Read(static (machine, now) => machine.Table.Live.Concat(machine.Table.Dead).ToDictionary(static e => e.Id, e => now - e.StateSince)) ?? [];

@@ -7,7 +7,7 @@ internal static partial class AdminLog
 {
     public const string Category = "RpcNet.Admin";
 
-    [LoggerMessage(2200, LogLevel.Warning, "{Text}. {By} asked for it")]
+    [LoggerMessage(2200, LogLevel.Warning, "{Text}. Requested by {By}")]
     public static partial void Applied(ILogger logger, string text, string by);
 
     [LoggerMessage(2201, LogLevel.Error, "Stopped to observe the cluster for the admin service. The next watcher starts it again")]

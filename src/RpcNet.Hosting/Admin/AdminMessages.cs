@@ -54,6 +54,18 @@ internal sealed record ClusterUpdate
     /// <summary>The calls since the last message that had them; null if the members haven't been asked again since.</summary>
     [Key(6)]
     public Traffic? Traffic { get; init; }
+
+    /// <summary>The cluster's name; null from a member of 0.2.</summary>
+    [Key(7)]
+    public string? Cluster { get; init; }
+
+    /// <summary>The observer's environment, such as Production; null from a member of 0.2.</summary>
+    [Key(8)]
+    public string? Environment { get; init; }
+
+    /// <summary>The roles that have lost a member in the last hour. They may have none left.</summary>
+    [Key(9)]
+    public List<string>? FormerRoles { get; init; }
 }
 
 /// <summary>A member. What only the member itself can tell is missing until it has answered the observer.</summary>
@@ -119,6 +131,14 @@ internal sealed record MemberInfo
     [Key(15)]
     public DateTimeOffset? EjectedUntil { get; init; }
 
+    /// <summary>When the member was last drained or resumed; null if it never was, or nobody knows.</summary>
+    [Key(16)]
+    public DateTimeOffset? DrainChangedAt { get; init; }
+
+    /// <summary>When the member was ejected; null if it isn't, or nobody knows.</summary>
+    [Key(17)]
+    public DateTimeOffset? EjectedSince { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => Tags.GetValueOrDefault("zone");
 }
@@ -133,12 +153,20 @@ internal sealed record Traffic
     /// <summary>Some of the calls, with the failed ones first.</summary>
     [Key(1)]
     public List<CallSample> Samples { get; init; } = [];
+
+    /// <summary>The calls that members made: a row for each caller, target and method. Null from a member of 0.2.</summary>
+    [Key(2)]
+    public List<MethodTraffic>? Callers { get; init; }
+
+    /// <summary>The ids of the live members whose own calls <see cref="Callers"/> lacks.</summary>
+    [Key(3)]
+    public List<string>? UnmeasuredCallers { get; init; }
 }
 
 /// <summary>The calls of one method at one member.</summary>
 internal sealed record MethodTraffic
 {
-    /// <summary>The id of the member that served the calls.</summary>
+    /// <summary>The id of the member that served the calls, or that made them if the row has a <see cref="Target"/>.</summary>
     [Key(0)]
     public required string Member { get; init; }
 
@@ -156,6 +184,14 @@ internal sealed record MethodTraffic
     /// <summary>The calls by their duration. <see cref="DurationBuckets"/> adds up those of several rows and reads percentiles.</summary>
     [Key(4)]
     public Dictionary<int, long> Durations { get; init; } = [];
+
+    /// <summary>What the member called, such as "cluster:role=worker"; null for calls that it served.</summary>
+    [Key(5)]
+    public string? Target { get; init; }
+
+    /// <summary>Why the last call failed that needs action, if the caller's side decided that.</summary>
+    [Key(6)]
+    public string? Reason { get; init; }
 }
 
 /// <summary>A call that has ended, without its contents.</summary>

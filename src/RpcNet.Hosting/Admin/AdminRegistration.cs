@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -11,7 +12,7 @@ internal static class AdminRegistration
     /// <summary>Serves the admin service in a member of a cluster.</summary>
     public static void Add(IServiceCollection services, ServerRegistration server)
     {
-        services.AddSingleton(static p => new CallMeter(p.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(static p => new CallMeter(p.GetRequiredService<LocalHost>(), p.GetRequiredService<TimeProvider>()));
         services.AddSingleton(static p => new Journal(new Lazy<ClusterNode>(p.GetRequiredService<ClusterNode>), Registry(p), p.GetRequiredService<TimeProvider>()));
         services.AddSingleton(static p => new MemberService(
             p.GetRequiredService<ClusterNode>(),
@@ -34,6 +35,7 @@ internal static class AdminRegistration
             p.GetRequiredService<MemberService>(),
             p.GetRequiredService<Journal>(),
             p.GetRequiredService<IRpcContextAccessor>(),
+            p.GetService<IHostEnvironment>()?.EnvironmentName,
             p.GetRequiredService<ILoggerFactory>(),
             p.GetRequiredService<TimeProvider>()));
         services.AddSingleton<IAdminService>(static p => p.GetRequiredService<AdminService>());

@@ -14,6 +14,7 @@ internal sealed class AdminService(
     MemberService local,
     Journal journal,
     IRpcContextAccessor calls,
+    string? environment,
     ILoggerFactory loggers,
     TimeProvider time) : IAdminService
 {
@@ -31,7 +32,15 @@ internal sealed class AdminService(
         var changes = new Changes(request);
         await foreach (var round in FollowAsync(request, cancellationToken).ConfigureAwait(false))
         {
-            var header = new ClusterUpdate { Time = time.GetUtcNow(), Observer = node.Local.Id.Value, HasQuorum = node.HasQuorum };
+            var header = new ClusterUpdate
+            {
+                Time = time.GetUtcNow(),
+                Observer = node.Local.Id.Value,
+                HasQuorum = node.HasQuorum,
+                Cluster = node.ClusterName,
+                Environment = environment,
+                FormerRoles = journal.History.FindFormerRoles(time.GetUtcNow() - Journal.Retention),
+            };
             if (changes.Next(round, journal, header) is { } update)
             {
                 yield return update;
@@ -66,7 +75,8 @@ internal sealed class AdminService(
 
         var text = isRemoved ? $"{member.Name} had failed, and all members forget it" : $"{member.Name} was forgotten already";
         AdminLog.Applied(_logger, text, by);
-        return Record(new ActionResult { Member = member.Id.Value, Text = text }, by);
+        journal.Add(AdminEventKind.Action, member.Id, $"The failed member {member.Name} was removed by {by}");
+        return new ActionResult { Member = member.Id.Value, Text = text };
     }
 
     public ValueTask<ActionResult> SetTagsAsync(TagsRequest request, CancellationToken cancellationToken) => ApplyAsync(
@@ -113,7 +123,7 @@ internal sealed class AdminService(
         var member = Find(name);
         if (member.IsLocal)
         {
-            return Record(await local.ApplyAsync(action, cancellationToken).ConfigureAwait(false), action.By);
+            return Record(await local.ApplyAsync(action, cancellationToken).ConfigureAwait(false), member, action);
         }
 
         if (member.State == MemberState.Failed || registry.Value.Members.FirstOrDefault(w => w.Identity == member.Identity) is not { } worker)
@@ -125,8 +135,10 @@ internal sealed class AdminService(
         {
             using var use = registry.Value.Use(worker);
             return Record(
-                await use.CreateClient<IMemberService>().WithTimeout(ActionTimeout).ApplyAsync(action, cancellationToken).ConfigureAwait(false),
-                action.By);
+                await use.CreateClient<IMemberService>().WithTimeout(ActionTimeout)
+                    .ApplyAsync(action with { By = $"{action.By} through {node.Local.Name}" }, cancellationToken).ConfigureAwait(false),
+                member,
+                action);
         }
         catch (RpcFaultException e) when (e.Status is RpcStatusCode.Unimplemented or RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded
             or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated)
@@ -138,18 +150,21 @@ internal sealed class AdminService(
     }
 
     /// <summary>Remembers an action here, since the member concerned may be gone soon.</summary>
-    private ActionResult Record(ActionResult result, string by)
+    private ActionResult Record(ActionResult result, ClusterMember member, MemberAction action)
     {
-        journal.Add(AdminEventKind.Action, new NodeId(result.Member), $"{result.Text}. {by} asked for it");
+        journal.Add(AdminEventKind.Action, member.Id, EventTexts.Describe(action, member.Name));
         return result;
     }
 
-    /// <summary>Who asks, for the log of the member concerned.</summary>
+    /// <summary>Who asks, for the events and the log. A remote caller's own name always shows, since nothing proves for whom it acts.</summary>
     private string DescribeCaller(string? onBehalfOf)
     {
-        var call = calls.Context;
-        var name = call?.User.Identity?.Name;
-        var caller = call is null ? $"the application on {node.Local.Name}" : $"{(name is null ? "Somebody" : $"'{name}'")} at {call.RemoteEndPoint?.Address} through {node.Local.Name}";
-        return onBehalfOf is { Length: > 0 } user ? $"'{(user.Length > 100 ? user[..100] : user)}', for whom {caller} calls," : caller;
+        var user = onBehalfOf is { Length: > 100 } ? onBehalfOf[..100] : onBehalfOf;
+        if (calls.Context is not { } call)
+        {
+            return string.IsNullOrEmpty(user) ? $"the application on {node.Local.Name}" : $"{user} from the dashboard";
+        }
+
+        return $"{call.User.Identity?.Name ?? "an unnamed caller"} at {call.RemoteEndPoint?.Address}{(string.IsNullOrEmpty(user) ? "" : $" for {user}")}";
     }
 }

@@ -1,14 +1,15 @@
 using System.Collections.Concurrent;
 using System.Net;
+using RpcNet.Lifetime;
 using RpcNet.Server;
 
 namespace RpcNet.Hosting.Admin;
 
 /// <summary>
-/// Counts the calls of this process's server while somebody asks for the numbers. The counts only grow, so several can ask and each subtracts
+/// Counts the calls that this process serves and makes while somebody asks for the numbers. The counts only grow, so several can ask and each subtracts
 /// what it got before.
 /// </summary>
-internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
+internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserver, IDisposable
 {
     /// <summary>How long it measures after the last question. Observers of large clusters ask every few seconds.</summary>
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
@@ -17,7 +18,7 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
 
     private const int MaxSamples = 64;
 
-    private readonly ConcurrentDictionary<RpcMethod, Counts> _methods = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<RpcMethod, CallCounts> _methods = new(ReferenceEqualityComparer.Instance);
     private readonly RecentItems<(DateTimeOffset Time, RpcMethod Method, IPEndPoint Caller, TimeSpan Duration, RpcStatusCode Status)> _samples = new(MaxSamples);
     private readonly Lock _gate = new();
     private RpcServer? _server;
@@ -26,6 +27,8 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
 
     /// <summary>Whether calls are being measured.</summary>
     public bool IsOn => _server?.CallObserver is not null;
+
+    public OutgoingCallMeter Outgoing { get; } = new();
 
     public int InFlight => _server?.CallsInFlight ?? 0;
 
@@ -37,6 +40,7 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
         lock (_gate)
         {
             _server?.CallObserver = this;
+            host.OutgoingCalls = Outgoing;
             _end ??= time.CreateTimer(static meter => ((CallMeter)meter!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _end.Change(Lease, Timeout.InfiniteTimeSpan);
         }
@@ -46,11 +50,10 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
     {
         if (!_methods.TryGetValue(method, out var counts))
         {
-            counts = _methods.GetOrAdd(method, static _ => new Counts());
+            counts = _methods.GetOrAdd(method, static _ => new CallCounts());
         }
 
-        Interlocked.Increment(ref counts.Statuses[Math.Clamp((int)status, 0, Counts.MaxStatus)]);
-        Interlocked.Increment(ref counts.Durations[DurationBuckets.BucketOf(duration)]);
+        counts.Add(status, duration);
 
         // Failed calls are rarer and more interesting. A storm of them must not cost more than a moment of each interval.
         var interval = status == RpcStatusCode.Ok ? SampleInterval : SampleInterval / 10;
@@ -62,13 +65,7 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
     }
 
     /// <summary>The calls of each method since the process started, as far as they were measured.</summary>
-    public List<MethodTraffic> Read(string member) => [.. _methods.Select(m => new MethodTraffic
-    {
-        Member = member,
-        Method = m.Key.FullName,
-        Calls = NotZero(m.Value.Statuses).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Calls),
-        Durations = NotZero(m.Value.Durations).ToDictionary(static c => c.Index, static c => c.Calls),
-    })];
+    public List<MethodTraffic> Read(string member) => [.. _methods.Select(m => m.Value.Read(member, m.Key.FullName))];
 
     public List<CallSample> ReadSamples(string member, ref long cursor) => _samples.ReadAfter(ref cursor).ConvertAll(s => new CallSample
     {
@@ -86,15 +83,12 @@ internal sealed class CallMeter(TimeProvider time) : ICallObserver, IDisposable
         _end?.Dispose();
     }
 
-    private static IEnumerable<(int Index, long Calls)> NotZero(long[] counts) => counts.Index().Where(static c => c.Item > 0);
-
-    private void Stop() => _server?.CallObserver = null;
-
-    private sealed class Counts
+    private void Stop()
     {
-        public const int MaxStatus = (int)RpcStatusCode.Unauthenticated;
-
-        public readonly long[] Statuses = new long[MaxStatus + 1];
-        public readonly long[] Durations = new long[DurationBuckets.Count];
+        lock (_gate)
+        {
+            _server?.CallObserver = null;
+            host.OutgoingCalls = null;
+        }
     }
 }

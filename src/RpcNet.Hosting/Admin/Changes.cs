@@ -11,6 +11,7 @@ internal sealed class Changes(WatchRequest request)
     private Dictionary<NodeIdentity, Answer> _counted = [];
     private int _questions;
     private bool _hadQuorum;
+    private List<string> _formerRoles = [];
     private long _ownEvents;
     private long _otherEvents;
 
@@ -30,8 +31,10 @@ internal sealed class Changes(WatchRequest request)
                 : [],
             Traffic = request.Traffic && round.Questions != _questions ? Count(round) : null,
         };
-        var isNew = _sent is null || _hadQuorum != update.HasQuorum || update.Traffic is not null || update.Members.Count + update.Removed.Count + update.Events.Count > 0;
-        (_sent, _hadQuorum, _questions) = (members, update.HasQuorum, round.Questions);
+        var formerRoles = header.FormerRoles ?? [];
+        var isNew = _sent is null || !_formerRoles.SequenceEqual(formerRoles)
+            || _hadQuorum != update.HasQuorum || update.Traffic is not null || update.Members.Count + update.Removed.Count + update.Events.Count > 0;
+        (_sent, _hadQuorum, _formerRoles, _questions) = (members, update.HasQuorum, formerRoles, round.Questions);
         return isNew ? update : null;
     }
 
@@ -49,17 +52,23 @@ internal sealed class Changes(WatchRequest request)
         var grown = _counted.Where(c => before.TryGetValue(c.Key, out var old) && !ReferenceEquals(old, c.Value)).ToList();
         return new Traffic
         {
-            Methods = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key]))],
+            Methods = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key], static r => r.Methods))],
+            Callers = [.. grown.SelectMany(c => Subtract(c.Value, before[c.Key], static r => r.OwnCalls))],
+            UnmeasuredCallers =
+            [
+                .. round.Members.Where(static m => m.Info.State != MemberState.Failed && (m.Problem is not null || m.Last?.Report is { Methods: not null, OwnCalls: null }))
+                    .Select(static m => m.Info.Id),
+            ],
             Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples).OrderBy(static s => s.Status == RpcStatusCode.Ok).ThenByDescending(static s => s.Time).Take(MaxSamples)],
         };
     }
 
-    private static IEnumerable<MethodTraffic> Subtract(Answer now, Answer before)
+    private static IEnumerable<MethodTraffic> Subtract(Answer now, Answer before, Func<MemberReport, List<MethodTraffic>?> getRows)
     {
-        var old = before.Report.Methods!.ToDictionary(static m => m.Method, StringComparer.Ordinal);
-        foreach (var method in now.Report.Methods!)
+        var old = (getRows(before.Report) ?? []).ToDictionary(static m => (m.Target, m.Method));
+        foreach (var method in getRows(now.Report) ?? [])
         {
-            var previous = old.GetValueOrDefault(method.Method);
+            var previous = old.GetValueOrDefault((method.Target, method.Method));
             var calls = Subtract(method.Calls, previous?.Calls);
             if (calls.Count > 0)
             {

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Diagnostics;
@@ -92,6 +94,8 @@ internal sealed class ClusterObserver(
 
     private async Task RunAsync(Round round, CancellationToken cancellationToken)
     {
+        // The questions serve all watchers, so they don't belong to the first one's trace.
+        Activity.Current = null;
         var members = new Dictionary<NodeIdentity, ObservedMember>();
         try
         {
@@ -190,6 +194,11 @@ internal sealed class ClusterObserver(
                 history.Failures[id] = time.GetUtcNow() - age;
             }
 
+            foreach (var (id, tags) in report.FailedTags ?? [])
+            {
+                history.Tags[id] = tags.ToFrozenDictionary(StringComparer.Ordinal);
+            }
+
             foreach (var e in worker is null ? [] : report.Events)
             {
                 // The local journal has the rest.
@@ -242,10 +251,11 @@ internal sealed class ClusterObserver(
             {
                 var since = now - ages.GetValueOrDefault(member.Id);
                 observed.Update(
-                    member,
+                    history.AddTags(member),
                     member.State == MemberState.Failed ? history.Correct(member.Id, since) : since,
                     member.IsLocal ? null : node.GetPhi(member.Id),
-                    [.. ejections[member.Id.Value]]);
+                    [.. ejections[member.Id.Value]],
+                    journal.History.FindDrainChange(member.Identity));
             }
         }
     }
@@ -271,6 +281,12 @@ internal sealed class ClusterObserver(
     internal sealed record History(NodeIdentity? Witness, DateTimeOffset ObservedSince)
     {
         public ConcurrentDictionary<string, DateTimeOffset> Failures { get; } = new(StringComparer.Ordinal);
+
+        public ConcurrentDictionary<string, FrozenDictionary<string, string>> Tags { get; } = new(StringComparer.Ordinal);
+
+        /// <summary>Gives a member that failed before this one joined its label and its other tags.</summary>
+        public ClusterMember AddTags(ClusterMember member) =>
+            member is { State: MemberState.Failed, Tags.Count: 0 } && Tags.TryGetValue(member.Id.Value, out var tags) ? member with { Tags = tags } : member;
 
         /// <summary>Returns when a member failed.</summary>
         /// <param name="id">The member.</param>

@@ -17,11 +17,17 @@ internal sealed record ClusterView
     /// <summary>The calls of the last interval; null before the members have been asked twice.</summary>
     public Traffic? Traffic { get; init; }
 
+    public FailingCalls Failing { get; init; } = FailingCalls.None;
+
+    /// <summary>Returns a member's label, or its id if there's no label or no such member.</summary>
+    public string GetName(string id) => Members.GetValueOrDefault(id)?.Name ?? id;
+
     /// <summary>Returns the cluster after a message.</summary>
     public ClusterView Apply(ClusterUpdate update) => new()
     {
         Last = update,
         Members = Members.RemoveRange(update.Removed).SetItems(update.Members.Select(static m => KeyValuePair.Create(m.Id, m))),
         Traffic = update.Traffic ?? Traffic,
+        Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,
     };
 }

@@ -73,6 +73,33 @@ internal sealed record MemberReport
     /// <summary>How long ago other members failed, by their ids. Only if the request asks for the history.</summary>
     [Key(10)]
     public Dictionary<string, TimeSpan> Failures { get; init; } = [];
+
+    /// <summary>Like <see cref="Methods"/>, for the calls that the member made. Always null from a member of 0.2.</summary>
+    [Key(11)]
+    public List<MethodTraffic>? OwnCalls { get; init; }
+
+    /// <summary>Null from a member of 0.2.</summary>
+    [Key(12)]
+    public DrainReport? Drain { get; init; }
+
+    /// <summary>The last tags of failed members, by their ids. Only if the request asks for the history.</summary>
+    [Key(13)]
+    public Dictionary<string, Dictionary<string, string>>? FailedTags { get; init; }
+}
+
+/// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>
+internal sealed record DrainReport
+{
+    [Key(0)]
+    public bool IsDraining { get; init; }
+
+    /// <summary>When the member was last drained or resumed; null if it's still as it started.</summary>
+    [Key(1)]
+    public DateTimeOffset? ChangedAt { get; init; }
+
+    /// <summary>The version of the member's tags.</summary>
+    [Key(2)]
+    public ulong Incarnation { get; init; }
 }
 
 /// <summary>A decision to send no calls to a member for a while.</summary>
@@ -87,6 +114,10 @@ internal sealed record Ejection
 
     [Key(2)]
     public DateTimeOffset Until { get; init; }
+
+    /// <summary>Null from a member of 0.2.</summary>
+    [Key(3)]
+    public DateTimeOffset? Since { get; init; }
 }
 
 /// <summary>A change to a member.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
-using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -19,6 +18,8 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
 
     /// <summary>When this member began to watch.</summary>
     public DateTimeOffset StartedAt { get; private set; } = DateTimeOffset.MaxValue;
+
+    public MemberHistory History { get; } = new();
 
     /// <summary>The members that this one has ejected.</summary>
     public List<Ejection> Ejections => [.. _ejections.Values];
@@ -51,7 +52,8 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         registry.Value.Endpoints.Removed += (change, _) => _ejections.TryRemove(((Worker)change.Endpoint).Id.Value, out Ejection? _);
         await foreach (var change in node.Value.SubscribeAsync(stoppingToken).ConfigureAwait(false))
         {
-            if (Describe(change) is var (kind, text))
+            History.Record(change);
+            if (EventTexts.Describe(change, GetName) is var (kind, text))
             {
                 var tags = (change as TagsChanged)?.PreviousTags ?? (change as MemberEvent)?.Member.Tags;
                 Add(kind, (change as MemberEvent)?.Member.Id, text, change.Timestamp, tags?.ToDictionary());
@@ -59,32 +61,7 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         }
     }
 
-    private static (AdminEventKind Kind, string Text)? Describe(ClusterEvent change) => change switch
-    {
-        NodeJoined e => (AdminEventKind.Joined, $"{e.Member.Name} joined at {e.Member.Address}"),
-        NodeLeft e => (AdminEventKind.Left, $"{e.Member.Name} left"),
-        NodeFailed e => (AdminEventKind.Failed, $"{e.Member.Name} failed"),
-        NodeSuspect e => (
-            AdminEventKind.Suspected,
-            string.Create(CultureInfo.InvariantCulture, $"{e.Member.Name} doesn't answer {e.Accuser}{(e.Phi is >= 1 ? $" (φ {e.Phi:0.0})" : "")}")),
-        NodeRecovered e => (AdminEventKind.Recovered, $"{e.Member.Name} answers again"),
-        TagsChanged e when DescribeTags(e) == $"without {LocalHost.StartingTag}" => (AdminEventKind.TagsChanged, $"{e.Member.Name} is ready"),
-        TagsChanged e => (AdminEventKind.TagsChanged, $"{e.Member.Name} has new tags: {DescribeTags(e)}"),
-        NodeIdConflict e => (AdminEventKind.Other, $"{e.OtherAddress} uses the same node id as {e.Member.Name}"),
-        PartitionDetected e => (
-            AdminEventKind.Partition,
-            $"Partition: {e.Reachable.Length} members on this side, {e.Unreachable.Length} unreachable; this side has {(e.HasQuorum ? "the" : "no")} quorum"),
-        PartitionHealed e => (AdminEventKind.Partition, $"The partition is over: {e.Returned.Length} members are back, {e.Missing.Length} aren't"),
-        QuorumChanged e => (AdminEventKind.Quorum, e.HasQuorum ? "This side has the quorum" : $"This side has lost the quorum; {e.Missing.Length} members are missing"),
-        _ => null,
-    };
-
-    private static string DescribeTags(TagsChanged change)
-    {
-        var (before, now) = (change.PreviousTags, change.Member.Tags);
-        var set = now.Where(t => !before.TryGetValue(t.Key, out var old) || old != t.Value).Select(static t => $"{t.Key}={t.Value}");
-        return string.Join(", ", set.Concat(before.Keys.Where(k => !now.ContainsKey(k)).Select(static k => $"without {k}")));
-    }
+    private string GetName(NodeId id) => (node.Value.Members.FirstOrDefault(m => m.Id == id) ?? node.Value.FailedMembers.FirstOrDefault(m => m.Id == id))?.Name ?? id.Value;
 
     private void OnRouted(RpcEndpointChange change)
     {
@@ -93,7 +70,7 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         if (change.State == RpcEndpointState.Ejected && worker.Ejection is { } ejection)
         {
             var pause = time.GetElapsedTime(time.GetTimestamp(), ejection.Until);
-            _ejections[worker.Id.Value] = new Ejection { Member = worker.Id.Value, Reason = ejection.Reason, Until = time.GetUtcNow() + pause };
+            _ejections[worker.Id.Value] = new Ejection { Member = worker.Id.Value, Reason = ejection.Reason, Since = time.GetUtcNow(), Until = time.GetUtcNow() + pause };
             Add(
                 AdminEventKind.Ejected,
                 worker.Id,

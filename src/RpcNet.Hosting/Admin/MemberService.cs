@@ -26,7 +26,8 @@ internal sealed class MemberService(
             meter.Keep();
         }
 
-        var id = node.Local.Id.Value;
+        var local = node.Local;
+        var id = local.Id.Value;
         var (events, samples) = (request.EventCursor, request.SampleCursor);
         return new(new MemberReport
         {
@@ -41,6 +42,14 @@ internal sealed class MemberService(
             SampleCursor = samples,
             Ejections = journal.Ejections,
             Failures = request.History ? FindFailures() : [],
+            OwnCalls = request.Traffic ? meter.Outgoing.Read(id) : null,
+            Drain = new DrainReport
+            {
+                IsDraining = MemberConditions.IsDraining(local.Tags),
+                ChangedAt = journal.History.FindDrainChange(local.Identity),
+                Incarnation = local.Incarnation,
+            },
+            FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
         });
     }
 

@@ -36,12 +36,20 @@ internal sealed class ObservedMember(ClusterMember member)
         Tags = member.Tags.ToDictionary(),
     };
 
-    public void Update(ClusterMember member, DateTimeOffset since, double? phi, IReadOnlyList<(string By, Ejection Ejection)> ejections)
+    /// <param name="member">What gossip says.</param>
+    /// <param name="since">When the member got into its state.</param>
+    /// <param name="phi">Null unless the observer monitors the member.</param>
+    /// <param name="ejections">Who has ejected it.</param>
+    /// <param name="drainChangedAt">When the observer saw it being drained or resumed. The member's own report counts more.</param>
+    public void Update(
+        ClusterMember member, DateTimeOffset since, double? phi, IReadOnlyList<(string By, Ejection Ejection)> ejections, DateTimeOffset? drainChangedAt = null)
     {
         var tags = ReferenceEquals(member.Tags, _member.Tags) ? Info.Tags : member.Tags.ToDictionary();
         _member = member;
         var report = Last?.Report;
         since = member.State == MemberState.Alive && report is not null ? report.StartedAt : since;
+        var drain = report?.Drain;
+        var isDraining = drain is not null && drain.Incarnation > member.Incarnation ? drain.IsDraining : MemberConditions.IsDraining(member.Tags);
         var info = Info with
         {
             Name = member.Name,
@@ -49,7 +57,9 @@ internal sealed class ObservedMember(ClusterMember member)
             Address = member.Address.Port == 0 ? null : member.Address.ToString(),
             State = member.State,
             Since = (since - Info.Since).Duration() < ClockPrecision ? Info.Since : since,
-            IsDraining = member.Tags.TryGetValue(MemberService.DrainingTag, out var draining) && !draining.Equals("false", StringComparison.OrdinalIgnoreCase),
+            IsDraining = isDraining,
+            DrainChangedAt = drain?.IsDraining == isDraining ? drain.ChangedAt ?? (isDraining ? report!.StartedAt : null) : drainChangedAt,
+            EjectedSince = ejections.Min(static e => e.Ejection.Since),
             Ejected = ejections.Count == 0 ? null : Describe(ejections),
             EjectedUntil = ejections.Count == 0 ? null : ejections.Max(static e => e.Ejection.Until),
             Phi = phi is { } value ? value <= 1 ? 0 : Math.Round(value, 1) : null,

@@ -27,8 +27,8 @@ internal sealed class Shop(DateTimeOffset now)
     public ClusterUpdate Begin() => FakeAdmin.Update(_members.Select(m => m.Id switch
     {
         "worker-5" => m with { State = MemberState.Failed, Since = now.AddSeconds(-96), InFlight = null, Phi = null },
-        "worker-3" => m with { IsDraining = true, Tags = new(m.Tags) { ["draining"] = "true" }, InFlight = 1 },
-        "worker-8" => m with { Ejected = "by director: 5 consecutive calls failed", EjectedUntil = now.AddSeconds(28), InFlight = 0 },
+        "worker-3" => m with { IsDraining = true, DrainChangedAt = now.AddMinutes(-4), Tags = new(m.Tags) { ["draining"] = "true" }, InFlight = 1 },
+        "worker-8" => m with { Ejected = "by director: 5 consecutive calls failed", EjectedSince = now.AddSeconds(-6), EjectedUntil = now.AddSeconds(28), InFlight = 0 },
         _ => m,
     })) with
     {
@@ -39,11 +39,11 @@ internal sealed class Shop(DateTimeOffset now)
             .. Enumerable.Range(1, 9).Select(i => Event(-51.8 + (0.4 * i), AdminEventKind.Joined, $"worker-{i}", $"joined at 10.0.{((i - 1) / 3) + 1}.{10 + i}:61000")),
             Event(-31, AdminEventKind.Ejected, "worker-4", "", "director sends no calls to worker-4 for 10 s: its calls take 170 ms (geometric mean), those of the others 9 ms"),
             Event(-30.8, AdminEventKind.Returned, "worker-4", "", "director sends calls to worker-4 again"),
-            Event(-17, AdminEventKind.Suspected, "worker-9", "doesn't answer worker-2 (φ 2.1)"),
+            Event(-17, AdminEventKind.Suspected, "worker-9", "doesn't answer worker-2"),
             Event(-16.9, AdminEventKind.Recovered, "worker-9", "answers again"),
-            Event(-4, AdminEventKind.TagsChanged, "worker-3", "has new tags: draining=true"),
-            Event(-4, AdminEventKind.Action, "worker-3", "gets no new calls and finishes its 4 calls. 'alice' at 10.0.1.4 through director asked for it"),
-            Event(-1.65, AdminEventKind.Suspected, "worker-5", "doesn't answer worker-1 (φ 4.6)"),
+            Event(-4, AdminEventKind.TagsChanged, "worker-3", "gets no new calls"),
+            Event(-4, AdminEventKind.Action, "worker-3", "was drained by alice from the dashboard"),
+            Event(-1.65, AdminEventKind.Suspected, "worker-5", "doesn't answer worker-1"),
             Event(-1.6, AdminEventKind.Failed, "worker-5", "failed"),
             Event(-0.1, AdminEventKind.Ejected, "worker-8", "", "director sends no calls to worker-8 for 30 s: 5 consecutive calls failed"),
         ],
@@ -61,12 +61,21 @@ internal sealed class Shop(DateTimeOffset now)
             "worker-8" => ago.TotalSeconds > 6,
             _ => true,
         }).ToList();
+        List<MethodTraffic> served = [.. serving.SelectMany(m => Methods.Select(x => Count(m, x, busy / serving.Count * (0.85 + (0.3 * _random.NextDouble())), ago)))];
         return new ClusterUpdate
         {
             Observer = "director",
             HasQuorum = true,
+            Cluster = "shop",
+            Environment = "Production",
             Time = now - ago,
-            Traffic = new Traffic { Methods = [.. serving.SelectMany(m => Methods.Select(x => Count(m, x, busy / serving.Count * (0.85 + (0.3 * _random.NextDouble())), ago)))] },
+            Traffic = new Traffic
+            {
+                Methods = served,
+
+                // Failed calls succeed at another worker.
+                Callers = [.. served.Select(static m => m with { Member = "director", Target = "cluster:role=worker", Calls = new() { [RpcStatusCode.Ok] = m.Calls[RpcStatusCode.Ok] } })],
+            },
         };
     }
 

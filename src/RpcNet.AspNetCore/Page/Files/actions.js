@@ -29,7 +29,8 @@ export class Actions {
   #message = $("message");
   #hiding;
 
-  constructor() {
+  constructor(cluster) {
+    this.cluster = cluster;
     const [text, undo, close] = this.#message.children;
     this.parts = { text, undo };
     close.addEventListener("click", () => this.#message.hidden = true);
@@ -43,10 +44,14 @@ export class Actions {
     $("confirm-title").textContent = question.title;
     $("confirm-text").textContent = question.text;
     const button = this.#dialog.querySelector("[value=yes]");
-    button.textContent = question.button;
+    const warning = action !== "resume" && Object.hasOwn(this.cluster.summary.warnings, member.id) ? this.cluster.summary.warnings[member.id] : null;
+    $("confirm-warning").textContent = warning ? `${warning}.` : "";
+    $("confirm-warning").hidden = !warning;
+    button.textContent = warning ? `${question.button} anyway` : question.button;
     this.#dialog.returnValue = "";
     this.#dialog.onclose = () => this.#dialog.returnValue === "yes" && this.#apply(action, member);
     this.#dialog.showModal();
+    if (warning) this.#dialog.querySelector("[value=no]").focus();
   }
 
   async #apply(action, member) {

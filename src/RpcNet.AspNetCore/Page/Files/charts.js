@@ -17,11 +17,11 @@ function line(points, { width, height, window, now, top }) {
   return data;
 }
 
-// A bar for each moment with errors.
-function bars(points, { width, height, window, now, top }) {
+// A bar for each moment with errors of a kind: "errors", or the "alarms" among them.
+function bars(points, kind, { width, height, window, now, top }) {
   const from = now - window;
-  return points.filter(p => p.errors > 0 && p.time >= from)
-    .map(p => `M${((p.time - from) / window * width).toFixed(1)} ${height}V${Math.min(height - 3, height - p.errors / top * (height - 2)).toFixed(1)}`).join("");
+  return points.filter(p => p[kind] > 0 && p.time >= from)
+    .map(p => `M${((p.time - from) / window * width).toFixed(1)} ${height}V${Math.min(height - 3, height - p[kind] / top * (height - 2)).toFixed(1)}`).join("");
 }
 
 const highest = points => points.reduce((top, p) => Math.max(top, p.rate), 0);
@@ -30,13 +30,15 @@ const highest = points => points.reduce((top, p) => Math.max(top, p.rate), 0);
 export class Sparkline {
   #calls = svg("path", { class: "calls" });
   #errors = svg("path", { class: "errors" });
-  element = svg("svg", { class: "sparkline", viewBox: "0 0 64 16", "aria-hidden": "true" }, this.#calls, this.#errors);
+  #alarms = svg("path", { class: "alarms" });
+  element = svg("svg", { class: "sparkline", viewBox: "0 0 64 16", "aria-hidden": "true" }, this.#calls, this.#errors, this.#alarms);
 
   draw(series, now) {
     const points = series?.points ?? [];
     const frame = { width: 64, height: 16, window: 60_000, now, top: highest(points) || 1 };
     setAttribute(this.#calls, "d", line(points, frame));
-    setAttribute(this.#errors, "d", bars(points, frame));
+    setAttribute(this.#errors, "d", bars(points, "errors", frame));
+    setAttribute(this.#alarms, "d", bars(points, "alarms", frame));
   }
 }
 
@@ -45,11 +47,12 @@ export class CallsChart {
   #area = svg("path", { class: "area" });
   #calls = svg("path", { class: "calls" });
   #errors = svg("path", { class: "errors" });
+  #alarms = svg("path", { class: "alarms" });
   #top = el("span", { class: "top" });
   #caption = el("figcaption");
 
   constructor(figure) {
-    const drawing = svg("svg", { viewBox: "0 0 400 72", preserveAspectRatio: "none", "aria-hidden": "true" }, this.#area, this.#calls, this.#errors);
+    const drawing = svg("svg", { viewBox: "0 0 400 72", preserveAspectRatio: "none", "aria-hidden": "true" }, this.#area, this.#calls, this.#errors, this.#alarms);
     figure.append(drawing, this.#top, this.#caption);
   }
 
@@ -61,11 +64,12 @@ export class CallsChart {
     const calls = line(points, frame);
     setAttribute(this.#calls, "d", calls);
     setAttribute(this.#area, "d", calls ? `${calls}V72H${calls.slice(1).split(" ")[0]}Z` : "");
-    setAttribute(this.#errors, "d", bars(points, frame));
+    setAttribute(this.#errors, "d", bars(points, "errors", frame));
+    setAttribute(this.#alarms, "d", bars(points, "alarms", frame));
     const last = points.at(-1);
     setText(this.#top, highestRate > 0 ? `${rate(highestRate)}/s` : "");
     setText(this.#caption, last
-      ? `${rate(last.rate)} calls/s now, ${last.errors > 0 ? `${rate(last.errors)} fail (bars)` : "none fail"}. Last ${span(window)}`
+      ? `${rate(last.rate)} calls/s now${last.errors > 0 ? `, ${rate(last.errors)} fail (bars)` : ""}. Last ${span(window)}`
       : "Measuring …");
   }
 }

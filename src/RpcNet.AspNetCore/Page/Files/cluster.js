@@ -8,7 +8,7 @@ class Series {
   points = [];
 
   add(time, calls) {
-    this.points.push({ time, rate: calls?.rate ?? 0, errors: calls?.errors ?? 0 });
+    this.points.push({ time, rate: calls?.rate ?? 0, errors: calls?.errors ?? 0, alarms: calls?.alarms ?? 0 });
     while (this.points[0].time < time - kept) this.points.shift();
   }
 
@@ -23,10 +23,12 @@ export class Cluster {
   observer = "";
   hasQuorum = true;
   problem = null;
+  summary = { text: "", problems: [], warnings: {} };
   total = new Series();
-  traffic = { total: null, members: {}, methods: {} };
+  traffic = { total: null, members: {}, methods: {}, targets: {} };
   memberCalls = new Map();
   methodCalls = new Map();
+  targetCalls = new Map();
   #ahead = 0;
 
   // The time at the member that answers. The browser's clock may differ.
@@ -50,6 +52,7 @@ export class Cluster {
     }
     this.observer = update.observer;
     this.hasQuorum = update.hasQuorum;
+    this.summary = update.summary;
     for (const member of update.members) this.members.set(member.id, member);
     for (const id of update.removed ?? []) this.members.delete(id);
     if (update.events.length > 0) {
@@ -67,6 +70,7 @@ export class Cluster {
     this.total.add(time, traffic.total);
     this.#addTo(this.memberCalls, time, traffic.members);
     this.#addTo(this.methodCalls, time, traffic.methods);
+    this.#addTo(this.targetCalls, time, traffic.targets);
   }
 
   #addTo(all, time, calls) {

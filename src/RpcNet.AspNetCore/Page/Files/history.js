@@ -31,8 +31,15 @@ function memberAt(id, current, events, time) {
 
   const tags = future.find(e => e.tags)?.tags ?? current?.tags ?? past.findLast(e => e.tags)?.tags ?? {};
   const ejections = ejectionsAt(past);
-  if (state === "alive") state = ejections.length > 0 ? "ejected" : isDraining(tags) ? "draining" : "alive";
-  return { id, name: tags.label ?? id, state, since, tags, isDraining: isDraining(tags), address: current?.address, ejected: ejections[0]?.text };
+  let stateSince = since;
+  if (state === "alive") {
+    state = isDraining(tags) ? "draining" : ejections.length > 0 ? "ejected" : "alive";
+
+    // An event has the tags until then.
+    const changed = past.findLast(e => e.kind === "tagschanged" && e.time >= (since ?? 0) && isDraining(e.tags ?? {}) !== isDraining(tags));
+    stateSince = state === "ejected" ? ejections[0].time : changed?.time ?? (state === "alive" ? since : undefined);
+  }
+  return { id, name: tags.label ?? current?.name ?? id, state, stateSince, tags, isDraining: isDraining(tags), address: current?.address, ejected: ejections[0]?.text };
 }
 
 function stateAt(current, past, future, time) {

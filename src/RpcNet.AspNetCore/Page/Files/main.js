@@ -4,14 +4,14 @@ import { Actions } from "./actions.js";
 import { Cluster } from "./cluster.js";
 import { Console } from "./console.js";
 import { $, el, setText } from "./dom.js";
-import { count, rate, span } from "./format.js";
+import { span } from "./format.js";
 import { membersAt } from "./history.js";
 import { MembersTable } from "./members.js";
 import { Timeline } from "./timeline.js";
 import { TrafficView } from "./traffic.js";
 
 const cluster = new Cluster();
-const table = new MembersTable(cluster, new Actions());
+const table = new MembersTable(cluster, new Actions(cluster));
 const traffic = new TrafficView(cluster);
 const timeline = new Timeline(cluster, () => showSoon());
 const calls = new Console(cluster);
@@ -44,28 +44,36 @@ function showProblem() {
 }
 
 function showSummary() {
-  const members = [...cluster.members.values()];
-  const failed = members.filter(m => m.state === "failed").length;
-  const { total } = cluster.traffic;
-  const parts = [
-    count(members.length, "member"),
-    failed ? `${failed} failed` : "none failed",
-    ...(total ? [`${rate(total.rate)} calls/s`, total.errors > 0 ? `${rate(total.errors)} errors/s` : "no errors"] : []),
-    ...(cluster.hasQuorum ? [] : ["no quorum on this side"]),
-  ];
-  setText($("summary"), parts.join(", "));
+  const { summary } = cluster;
+  const failed = [...cluster.members.values()].filter(m => m.state === "failed").length;
+  const name = summary.cluster ? `Cluster ${summary.cluster}` : "RpcNet cluster";
+  setText($("cluster"), name);
+  setText($("environment"), summary.environment ?? "");
+  $("environment").hidden = !summary.environment;
   setText($("source"), `as ${cluster.members.get(cluster.observer)?.name ?? cluster.observer} sees it`);
-  document.title = `${failed ? `(${failed} failed) ` : ""}RpcNet cluster`;
+  fillList($("problems"), summary.problems.map(text => `${text}.`));
+  setText($("summary"), `${summary.text}.`);
+  setText($("roles"), summary.roles ? `${summary.roles}.` : "");
+  const alarm = summary.problems.length > 0 ? "(needs action) " : failed ? `(${failed} failed) ` : "";
+  document.title = `${alarm}${name}${summary.environment ? `, ${summary.environment}` : ""}`;
+}
+
+/**
+ * Gives a list an item for each text.
+ * @param {HTMLElement} list
+ * @param {string[]} texts
+ */
+function fillList(list, texts) {
+  while (list.childElementCount > texts.length) list.lastElementChild.remove();
+  while (list.childElementCount < texts.length) list.append(el("li"));
+  texts.forEach((text, i) => setText(list.children[i], text));
 }
 
 // Says in words who gets no calls, and why.
 function showNotices() {
   const notices = timeline.moment !== null ? [] : [...cluster.members.values()].filter(m => m.ejected).slice(0, 5)
     .map(m => `${m.name} is ejected ${m.ejected}${m.ejectedUntil > cluster.now ? `. Back in ${span(m.ejectedUntil - cluster.now)}` : ""}`);
-  const list = $("notices");
-  while (list.childElementCount > notices.length) list.lastElementChild.remove();
-  while (list.childElementCount < notices.length) list.append(el("li"));
-  notices.forEach((text, i) => setText(list.children[i], text));
+  fillList($("notices"), notices);
 }
 
 const stream = new EventSource("stream");

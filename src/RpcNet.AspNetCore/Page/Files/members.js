@@ -4,7 +4,7 @@ import { Sparkline } from "./charts.js";
 import { $, arrange, el, icon, setAttribute, setText } from "./dom.js";
 import { byName, count, millis, rate, span } from "./format.js";
 
-const ranks = { failed: 0, suspect: 1, ejected: 2, draining: 3, alive: 4 };
+const ranks = { failed: 0, suspect: 1, ejected: 2, draining: 3, starting: 3, alive: 4 };
 
 // What needs attention comes first, unless the user sorts by something else.
 const columns = [
@@ -31,6 +31,7 @@ class Row {
   cells = Object.fromEntries(columns.map(c => [c.key, el("td", { class: c.key, role: "cell" })]));
   isVisible = true;
   #name = el("button", { type: "button", class: "open", "aria-expanded": "false", tabindex: "-1" });
+  #role = el("span", { class: "role" });
   #icon;
   #state = el("span");
   #since = el("span", { class: "since" });
@@ -44,7 +45,7 @@ class Row {
     this.table = table;
     this.element = el("tr", { role: "row", "data-member": id }, ...Object.values(this.cells));
     this.element.row = this;
-    this.cells.name.append(this.#name);
+    this.cells.name.append(this.#name, this.#role);
     this.cells.state.append(this.#state, this.#since);
     this.cells.rate.append(this.#chart.element, this.#calls);
     this.cells.action.append(this.#act);
@@ -74,6 +75,7 @@ class Row {
     if (member !== this.#drawn) {
       this.#drawn = member;
       setText(this.#name, member.name);
+      setText(this.#role, member.tags.role ?? "");
       setAttribute(this.element, "data-state", member.state);
       if (this.#icon?.state !== member.state) {
         const drawn = icon(member.state);
@@ -95,6 +97,7 @@ class Row {
     setText(this.#calls, isServing ? rate(calls?.rate ?? 0) : "");
     setText(this.cells.errors, isServing && calls?.errors > 0 ? rate(calls.errors) : "");
     setAttribute(this.cells.errors, "title", calls?.failures ?? null);
+    setAttribute(this.cells.errors, "data-alarm", calls?.alarms > 0 ? "" : null);
     setText(this.cells.p50, millis(calls?.p50));
     setText(this.cells.p99, millis(calls?.p99));
     if (this.isVisible) this.#drawChart();
@@ -102,7 +105,7 @@ class Row {
 
   // Updates what changes with time alone.
   tick() {
-    setText(this.#since, this.member.since ? span(this.table.time - this.member.since) : "");
+    setText(this.#since, this.member.stateSince ? span(this.table.time - this.member.stateSince) : "");
   }
 
   toggle() {
@@ -129,6 +132,7 @@ class Row {
       ["Address", m.address],
       ["Zone", m.tags.zone],
       ["Tags", Object.entries(m.tags).filter(([key]) => key !== "label" && key !== "zone").map(([key, value]) => `${key}=${value}`).sort().join("  ")],
+      ["Started", !this.table.isPast && m.version && m.state !== "failed" && m.state !== "suspect" && new Date(m.since).toLocaleString("en-GB")],
       ["Round trip", millis(m.roundTrip)],
       ["RpcNet", m.rpcNetVersion],
       ["Ejected", m.ejected],

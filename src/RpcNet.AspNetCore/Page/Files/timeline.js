@@ -11,13 +11,28 @@ const slots = 240;
 const windows = [{ length: 5 * minute, parts: 5 }, { length: 15 * minute, parts: 3 }, { length: hour, parts: 4 }];
 const listed = 200;
 
-// Marks above the line need attention, marks below it are ordinary.
-const alarming = new Set(["failed", "suspected", "ejected", "partition", "quorum"]);
+// Marks above the line are troubles, marks below it are ordinary.
+const troubles = new Set(["failed", "suspected", "ejected", "partition", "quorum"]);
+
+/**
+ * Finds the events that still need action: the failure of a member that hasn't come back, and the loss of the quorum.
+ * @param {import("./cluster.js").Cluster} cluster
+ * @returns {Set<object>}
+ */
+function findAlarms({ events, members, hasQuorum }) {
+  const last = new Map();
+  for (const event of events) {
+    if (event.kind === "failed" && members.get(event.member)?.state === "failed") last.set(event.member, event);
+    else if (event.kind === "quorum" && !hasQuorum) last.set(null, event);
+  }
+  return new Set(last.values());
+}
 
 export class Timeline {
   #slider = $("moment");
   #list = $("events");
   #drawn = {};
+  #alarms = new Set();
   #window = 0;
   #moment = null;
 
@@ -60,6 +75,10 @@ export class Timeline {
     $("later").disabled = at === null;
     document.body.classList.toggle("past", at !== null);
 
+    const alarms = findAlarms(this.cluster);
+    if (alarms.size !== this.#alarms.size) this.#drawn = {};
+    this.#alarms = alarms;
+
     const slot = Math.floor(now / (this.#window / slots));
     if (this.#drawn.events !== events || this.#drawn.slot !== slot || this.#drawn.length !== events.length) this.#drawMarks(events, now);
     if (this.#drawn.events !== events) this.#drawList(events);
@@ -88,19 +107,20 @@ export class Timeline {
   }
 
   #drawMarks(events, now) {
-    const marks = Array.from({ length: slots }, () => ({ alarms: 0, others: 0 }));
+    const marks = Array.from({ length: slots }, () => ({ alarms: 0, troubles: 0, others: 0 }));
     for (const event of events) {
       const mark = marks[Math.min(slots - 1, Math.floor((event.time - now + this.#window) / this.#window * slots))];
-      if (mark) mark[alarming.has(event.kind) ? "alarms" : "others"]++;
+      if (mark) mark[this.#alarms.has(event) ? "alarms" : troubles.has(event.kind) ? "troubles" : "others"]++;
     }
     const height = number => Math.min(18, 6 + 3 * Math.log2(number));
     const draw = (kind, toPath) => svg("path", { class: kind, d: marks.map((m, i) => m[kind] > 0 ? toPath(i + 0.5, height(m[kind])) : "").join("") });
-    $("marks").replaceChildren(draw("alarms", (x, h) => `M${x} 20V${20 - h}`), draw("others", (x, h) => `M${x} 20V${20 + h}`));
+    const up = (x, h) => `M${x} 20V${20 - h}`;
+    $("marks").replaceChildren(draw("troubles", up), draw("alarms", up), draw("others", (x, h) => `M${x} 20V${20 + h}`));
   }
 
   #drawList(events) {
     const shown = events.slice(-listed).reverse();
-    this.#list.replaceChildren(...shown.map(e => el("li", { class: alarming.has(e.kind) ? "alarm" : null },
+    this.#list.replaceChildren(...shown.map(e => el("li", { class: this.#alarms.has(e) ? "alarm" : null },
       el("button", { type: "button", "data-time": e.time, title: "Show the cluster as it was then" }, clock(e.time)), ` ${e.text}`)));
     if (shown.length === 0) this.#list.append(el("li", { class: "none" }, "Nothing has happened in the last hour."));
   }

@@ -1,4 +1,4 @@
-// The calls of the cluster, and by method.
+// The calls that members make, by target, and those that they serve, by method.
 
 import { CallsChart, Sparkline } from "./charts.js";
 import { $, arrange, el, setAttribute, setText } from "./dom.js";
@@ -9,6 +9,7 @@ const kept = 50;
 export class TrafficView {
   #chart = new CallsChart($("chart"));
   #rows = new Map();
+  #targets = new Map();
   #services = new Map();
   #body = $("methods").tBodies[0];
 
@@ -18,6 +19,7 @@ export class TrafficView {
 
   show() {
     const { total, methods } = this.cluster.traffic;
+    this.#showTargets();
     this.#chart.draw(this.cluster.total, this.cluster.now);
     setText($("latency"), total?.p50 ? `p50 ${millis(total.p50)}, p99 ${millis(total.p99)}` : "");
 
@@ -29,7 +31,9 @@ export class TrafficView {
         this.#rows.delete(name);
       }
     }
-    for (const name of names) this.#fill(this.#rows.get(name) ?? this.#create(name), name, methods[name]);
+    for (const name of names) {
+      this.#fill(this.#rows.get(name) ?? this.#create(this.#rows, name, name.split("/")[1]), this.cluster.methodCalls.get(name), methods[name]);
+    }
     const services = Map.groupBy(names, name => name.split("/")[0]);
     for (const [service, header] of this.#services) {
       if (!services.has(service)) {
@@ -42,6 +46,23 @@ export class TrafficView {
     $("quiet").hidden = names.length > 0;
   }
 
+  /** Shows the targets whose calls fail first, so that the limit never hides one. */
+  #showTargets() {
+    const { targetCalls, traffic, summary } = this.cluster;
+    const fails = name => targetCalls.get(name).points.some(p => p.alarms > 0);
+    const names = [...targetCalls.keys()].sort().sort((a, b) => fails(b) - fails(a)).slice(0, kept);
+    for (const [name, row] of this.#targets) {
+      if (!names.includes(name)) {
+        row.element.remove();
+        this.#targets.delete(name);
+      }
+    }
+    for (const name of names) this.#fill(this.#targets.get(name) ?? this.#create(this.#targets, name, name), targetCalls.get(name), traffic.targets[name]);
+    arrange($("targets").tBodies[0], names.map(name => this.#targets.get(name).element));
+    $("targets").hidden = names.length === 0;
+    setText($("unmeasured"), summary.unmeasured ? `${summary.unmeasured}.` : "Measuring …");
+  }
+
   #getHeader(service) {
     if (!this.#services.has(service)) {
       this.#services.set(service, el("tr", { class: "service" }, el("th", { scope: "rowgroup", colspan: 5 }, service)));
@@ -49,20 +70,21 @@ export class TrafficView {
     return this.#services.get(service);
   }
 
-  #create(name) {
+  #create(rows, name, text) {
     const cells = Array.from({ length: 4 }, () => el("td"));
     const [calls, chart] = [el("span"), new Sparkline()];
     cells[0].append(chart.element, calls);
-    const row = { element: el("tr", {}, el("th", { scope: "row", title: name }, name.split("/")[1]), ...cells), cells, calls, chart };
-    this.#rows.set(name, row);
+    const row = { element: el("tr", {}, el("th", { scope: "row", title: name }, text), ...cells), cells, calls, chart };
+    rows.set(name, row);
     return row;
   }
 
-  #fill({ cells, calls, chart }, name, now) {
-    chart.draw(this.cluster.methodCalls.get(name), this.cluster.now);
+  #fill({ cells, calls, chart }, series, now) {
+    chart.draw(series, this.cluster.now);
     setText(calls, rate(now?.rate ?? 0));
     setText(cells[1], now?.errors > 0 ? rate(now.errors) : "");
     setAttribute(cells[1], "title", now?.failures ?? null);
+    setAttribute(cells[1], "data-alarm", now?.alarms > 0 ? "" : null);
     setText(cells[2], millis(now?.p50));
     setText(cells[3], millis(now?.p99));
   }

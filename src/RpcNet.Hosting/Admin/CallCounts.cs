@@ -1,0 +1,26 @@
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>Counts calls by status and by duration. All members may be called concurrently.</summary>
+internal sealed class CallCounts
+{
+    private const int MaxStatus = (int)RpcStatusCode.Unauthenticated;
+
+    private readonly long[] _statuses = new long[MaxStatus + 1];
+    private readonly long[] _durations = new long[DurationBuckets.Count];
+
+    public void Add(RpcStatusCode status, TimeSpan duration)
+    {
+        Interlocked.Increment(ref _statuses[Math.Clamp((int)status, 0, MaxStatus)]);
+        Interlocked.Increment(ref _durations[DurationBuckets.BucketOf(duration)]);
+    }
+
+    public MethodTraffic Read(string member, string method) => new()
+    {
+        Member = member,
+        Method = method,
+        Calls = NotZero(_statuses).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Calls),
+        Durations = NotZero(_durations).ToDictionary(static c => c.Index, static c => c.Calls),
+    };
+
+    private static IEnumerable<(int Index, long Calls)> NotZero(long[] counts) => counts.Index().Where(static c => c.Item > 0);
+}

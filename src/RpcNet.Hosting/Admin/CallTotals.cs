@@ -1,0 +1,43 @@
+using System.Globalization;
+
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>The sum of several rows of calls. Rates are per second.</summary>
+internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
+{
+    private readonly List<MethodTraffic> _rows = [.. rows];
+
+    public double Calls => SumRates(static _ => true);
+
+    public double Errors => SumRates(static status => status != RpcStatusCode.Ok);
+
+    /// <summary>The errors that need action.</summary>
+    public double Alarms => SumRates(NeedsAction);
+
+    /// <summary>The number of failed calls by status, the most frequent first.</summary>
+    public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls).Where(static c => c.Key != RpcStatusCode.Ok)
+        .GroupBy(static c => c.Key, static c => c.Value).Select(static g => (Status: g.Key, Calls: g.Sum())).OrderByDescending(static f => f.Calls);
+
+    /// <summary>Such as "3 NotFound, 1 Unavailable"; null if no call has failed.</summary>
+    public string? Statuses => string.Join(", ", Failures.Select(static f => $"{f.Calls} {f.Status}")) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Whether a status means that the system failed. The others, such as NotFound, are an application's answers.</summary>
+    public static bool NeedsAction(RpcStatusCode status) => status is RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded
+        or RpcStatusCode.ResourceExhausted or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss;
+
+    /// <summary>Formats a rate. One that isn't zero never looks like zero.</summary>
+    public static string FormatRate(double perSecond) =>
+        (perSecond is > 0 and < 0.1 ? 0.1 : perSecond).ToString(perSecond is 0 or >= 10 ? "0" : "0.0", CultureInfo.InvariantCulture);
+
+    /// <summary>Formats a rate as a share of all calls. Rounding never makes it none or all.</summary>
+    public string FormatShare(double rate) => (100 * rate / Calls) switch
+    {
+        < 1 => "under 1 %",
+        var percent => string.Create(CultureInfo.InvariantCulture, $"{(rate < Calls ? Math.Min(percent, 99) : 100):0} %"),
+    };
+
+    public TimeSpan? Percentile(double share) => DurationBuckets.Percentile(_rows.SelectMany(static m => m.Durations), share);
+
+    private double SumRates(Func<RpcStatusCode, bool> counts) =>
+        _rows.Sum(m => m.Calls.Where(c => counts(c.Key)).Sum(static c => c.Value) / m.Interval.TotalSeconds);
+}

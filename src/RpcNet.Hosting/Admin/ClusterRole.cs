@@ -1,0 +1,45 @@
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>The members with the same tag "role".</summary>
+/// <param name="Name">The tag's value; null stands for all members of a cluster without roles.</param>
+/// <param name="Members">The members, including failed ones. Empty if the last one has gone.</param>
+internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Members)
+{
+    /// <summary>The role that directors and the registry call by default.</summary>
+    private const string Worker = "worker";
+
+    public int TakingCalls => Members.Count(static m => m.TakesCalls());
+
+    /// <summary>Whether the role's calls fail until somebody acts. Other roles than workers can go for good, as a job does.</summary>
+    public bool NeedsAction => TakingCalls == 0
+        && (Members.Count == 0 ? Name == Worker : Members.All(static m => m.GetCondition() != MemberCondition.Starting));
+
+    private string Subject => Name is null ? "member" : $"member with the role {Name}";
+
+    /// <summary>The roles in the order of their names.</summary>
+    public static List<ClusterRole> FindAll(ClusterView view)
+    {
+        var members = view.Members.Values.ToLookup(static m => MemberConditions.RoleOf(m.Tags), StringComparer.Ordinal);
+        List<ClusterRole> roles =
+        [
+            .. members.Select(static g => g.Key).Union(view.Last.FormerRoles ?? []).OfType<string>().Order(StringComparer.Ordinal)
+                .Select(name => new ClusterRole(name, [.. members[name]])),
+        ];
+        return roles.Count > 0 || view.Members.IsEmpty ? roles : [new ClusterRole(null, [.. view.Members.Values])];
+    }
+
+    /// <summary>Says what happens without the member that <see cref="FindLast"/> returned.</summary>
+    public string WarnOfLoss(MemberInfo last) =>
+        $"{last.Name} is the last {Subject} that takes calls. Without it, calls to {(Name is null ? "the cluster" : "this role")} fail";
+
+    /// <summary>The only member that takes calls; null if there are several or none.</summary>
+    public MemberInfo? FindLast() => Members.Where(static m => m.TakesCalls()).Take(2).ToList() is [var last] ? last : null;
+
+    /// <summary>Says why the role takes no calls.</summary>
+    public string DescribeShortage() => Members.Count == 0
+        ? $"No {Subject} is left"
+        : $"No {Subject} takes calls: {Wording.List(Members.OrderBy(static m => m.Name, StringComparer.Ordinal).Select(DescribeMember))}";
+
+    private static string DescribeMember(MemberInfo member) =>
+        member.GetCondition() == MemberCondition.Failed ? $"{member.Name} has failed" : $"{member.Name} is {(member.IsDraining ? "draining" : "starting")}";
+}

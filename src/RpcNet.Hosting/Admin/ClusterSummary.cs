@@ -1,0 +1,49 @@
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>What the dashboard and the tool say about a cluster, in the same words. Sentences have no full stop at their end.</summary>
+internal sealed class ClusterSummary(ClusterView view)
+{
+    private const int MaxFailingTargets = 5;
+
+    public IReadOnlyList<ClusterRole> Roles { get; } = ClusterRole.FindAll(view);
+
+    /// <summary>What needs action. What callers see comes first.</summary>
+    public IEnumerable<string> Problems =>
+    [
+        .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxFailingTargets),
+        .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
+        .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
+    ];
+
+    /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
+    public string? Calls => view.Traffic is { } traffic ? $"Callers: {DescribeCallers(traffic)}. Servers: {Describe(new CallTotals(traffic.Methods))}" : null;
+
+    /// <summary>Such as "3 members, 1 failed, 2 draining".</summary>
+    public string Members => string.Join(", ", view.Members.Values.Select(static m => m.GetCondition()).Where(static c => c != MemberCondition.Alive)
+        .Order().CountBy(static c => c).Select(static c => $"{c.Value} {c.Key.ToWord()}").Prepend(Wording.Count(view.Members.Count, "member")));
+
+    /// <summary>Such as "Members that take calls, by role: director 1 of 1, worker 0 of 2"; null in a cluster without roles.</summary>
+    public string? RoleCounts => Roles is [{ Name: not null }, ..]
+        ? $"Members that take calls, by role: {string.Join(", ", Roles.Select(static r => $"{r.Name} {r.TakingCalls} of {r.Members.Count}"))}"
+        : null;
+
+    /// <summary>Says whose calls the numbers of callers leave out; null until calls have been measured.</summary>
+    public string? Unmeasured => view.Traffic switch
+    {
+        null => null,
+        { Callers: null } => $"What callers see is unknown, because {view.GetName(view.Last.Observer)} runs RpcNet 0.2. Calls that reach no server don't show",
+        { UnmeasuredCallers: [_, ..] ids } => $"Callers outside the cluster aren't measured. Neither are the calls made by "
+            + $"{Wording.List(ids.Select(view.GetName).Order(StringComparer.Ordinal))} (RpcNet 0.2 or older, or no answer). Those calls show only if they reach a server",
+        _ => "Callers outside the cluster aren't measured. Their calls show only if they reach a server",
+    };
+
+    private static string DescribeCallers(Traffic traffic) => traffic switch
+    {
+        { Callers: [_, ..] rows } => Describe(new CallTotals(rows)),
+        { Callers: null } or { UnmeasuredCallers.Count: > 0 } => "unknown",
+        _ => "no calls from members",
+    };
+
+    private static string Describe(CallTotals totals) =>
+        $"{CallTotals.FormatRate(totals.Calls)} calls/s{(totals.Errors > 0 ? $", {totals.FormatShare(totals.Errors)} fail" : "")}";
+}

@@ -1,0 +1,52 @@
+using RpcNet.Cluster;
+using RpcNet.Lifetime;
+
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>The one state that displays show for a member: the first that applies.</summary>
+internal enum MemberCondition
+{
+    Failed,
+    Suspect,
+    Draining,
+    Ejected,
+    Starting,
+    Alive,
+}
+
+/// <summary>What a member's state and tags mean.</summary>
+internal static class MemberConditions
+{
+    public static MemberCondition GetCondition(this MemberInfo member) => member switch
+    {
+        { State: MemberState.Failed } => MemberCondition.Failed,
+        { State: MemberState.Suspect } => MemberCondition.Suspect,
+        { IsDraining: true } => MemberCondition.Draining,
+        { Ejected: not null } => MemberCondition.Ejected,
+        _ when HasFlag(member.Tags, LocalHost.StartingTag) => MemberCondition.Starting,
+        _ => MemberCondition.Alive,
+    };
+
+    /// <summary>When the member got into its condition; null if nobody knows, as with members of 0.2.</summary>
+    public static DateTimeOffset? GetConditionSince(this MemberInfo member) => member.GetCondition() switch
+    {
+        MemberCondition.Draining => member.DrainChangedAt,
+        MemberCondition.Ejected => member.EjectedSince,
+        MemberCondition.Alive when member.DrainChangedAt > member.Since => member.DrainChangedAt,
+        _ => member.Since,
+    };
+
+    /// <summary>Whether balancing can choose the member. It chooses a suspect or ejected one if there's no other.</summary>
+    public static bool TakesCalls(this MemberInfo member) =>
+        member is { State: not MemberState.Failed, IsDraining: false } && !HasFlag(member.Tags, LocalHost.StartingTag);
+
+    public static string ToWord(this MemberCondition condition) => condition.ToString().ToLowerInvariant();
+
+    public static bool IsDraining(IReadOnlyDictionary<string, string> tags) => HasFlag(tags, MemberService.DrainingTag);
+
+    /// <summary>The tag "role"; null if there's none.</summary>
+    public static string? RoleOf(IReadOnlyDictionary<string, string> tags) => tags.GetValueOrDefault("role") is { Length: > 0 } role ? role : null;
+
+    private static bool HasFlag(IReadOnlyDictionary<string, string> tags, string key) =>
+        tags.TryGetValue(key, out var value) && !value.Equals("false", StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,18 @@
+namespace RpcNet.Hosting.Admin;
+
+/// <summary>Counts and lists in sentences.</summary>
+internal static class Wording
+{
+    private const int MaxListed = 3;
+
+    /// <summary>Such as "1 member" or "2 members".</summary>
+    public static string Count(int number, string noun) => $"{number} {noun}{(number == 1 ? "" : "s")}";
+
+    /// <summary>Such as "a", "a and b" or "a, b, c and 2 more".</summary>
+    public static string List(IEnumerable<string> items) => items.ToList() switch
+    {
+        { Count: <= 1 } few => string.Concat(few),
+        { Count: <= MaxListed } some => $"{string.Join(", ", some[..^1])} and {some[^1]}",
+        var many => $"{string.Join(", ", many[..MaxListed])} and {many.Count - MaxListed} more",
+    };
+}
