@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cli.Commands;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Certificates;
 
 namespace RpcNet.Cli.Certs;
 
@@ -11,7 +12,7 @@ internal static class ShowCommand
     {
         var path = new Argument<string>("PATH")
         {
-            Description = "A PEM file, or a folder with *.crt and *.pem files.",
+            Description = "A PEM or DER file, or a folder with *.crt, *.cer and *.pem files.",
             DefaultValueFactory = static _ => "certs",
         };
         return new Command("show", "Shows whose certificates are in a file or folder and when they expire. The exit code is 1 if one has expired.") { path }
@@ -21,15 +22,13 @@ internal static class ShowCommand
     public static int Show(string path, TextWriter output, TimeProvider time)
     {
         var files = Directory.Exists(path)
-            ? Directory.GetFiles(path).Where(static f => Path.GetExtension(f) is ".crt" or ".pem").Order(StringComparer.Ordinal).ToList()
+            ? Directory.GetFiles(path).Where(static f => Path.GetExtension(f) is ".crt" or ".pem" or ".cer").Order(StringComparer.Ordinal).ToList()
             : [path];
         var hasExpired = false;
         var count = 0;
         foreach (var file in files)
         {
-            var certificates = new X509Certificate2Collection();
-            certificates.ImportFromPemFile(file);
-            foreach (var certificate in certificates)
+            foreach (var certificate in new CertificateFile(File.ReadAllBytes(file)).LoadCertificates())
             {
                 count++;
                 var left = certificate.NotAfter.ToUniversalTime() - time.GetUtcNow().UtcDateTime;

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -86,13 +85,7 @@ public static class CertificateValidators
         }
     }
 
-    // MatchesHostname throws an exception for what it doesn't take for a host name, such as "_worker".
-    private static bool IsValidFor(X509Certificate2 certificate, string host) =>
-        IPAddress.TryParse(host, out _) || Uri.CheckHostName(host) == UriHostNameType.Dns
-            ? certificate.MatchesHostname(host, allowWildcards: true)
-            : certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-                .SelectMany(static e => e.EnumerateDnsNames())
-                .Contains(host.TrimEnd('.'), StringComparer.OrdinalIgnoreCase);
+    private static bool IsValidFor(X509Certificate2 certificate, string host) => ServerNames.IsIn(certificate, host, allowWildcards: true, allowCommonName: true);
 
     /// <summary>
     /// Any certificate can be a trust anchor (RFC 5280 section 6.1.1), but .NET only accepts a self-signed one. All signatures up to the anchor

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace RpcNet.Transports;
@@ -42,6 +43,17 @@ internal static class ServerNames
     /// <summary>Returns the name for <see cref="TlsServerOptions.SelectIdentity"/>: in ASCII and without a trailing dot; null for none.</summary>
     /// <param name="received">What the TLS library has read from the client's hello.</param>
     public static string? FromClient(string? received) => received?.TrimEnd('.') is { Length: > 0 } name ? ToAscii(name) : null;
+
+    /// <summary>Whether a certificate is valid for a name or an address. MatchesHostname throws for what it doesn't take for one, such as "_worker".</summary>
+    public static bool IsIn(X509Certificate2 certificate, string name, bool allowWildcards, bool allowCommonName)
+    {
+        name = ToAscii(name);
+        return IPAddress.TryParse(name, out _) || Uri.CheckHostName(name) == UriHostNameType.Dns
+            ? certificate.MatchesHostname(name, allowWildcards, allowCommonName)
+            : certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+                .SelectMany(static e => e.EnumerateDnsNames())
+                .Contains(name.TrimEnd('.'), StringComparer.OrdinalIgnoreCase);
+    }
 
     /// <summary>Returns the options with their names in ASCII.</summary>
     public static TransportConnectOptions ToAscii(TransportConnectOptions options)

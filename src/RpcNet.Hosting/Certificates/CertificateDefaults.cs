@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
@@ -40,25 +39,35 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
     }
 
     /// <summary>Uses the folder's files for settings that aren't set. In the Development environment, only a configured folder counts.</summary>
-    private static void UseFolder(RpcNetCertificateOptions options, IHostEnvironment environment)
+    private void UseFolder(RpcNetCertificateOptions options, IHostEnvironment host)
     {
         var isConfigured = options.Directory is { Length: > 0 };
-        if (options.HasIdentity || options.TrustedCaPath is { Length: > 0 } || (!isConfigured && environment.IsDevelopment()))
+        var hasAuthority = options.TrustedCaPath is { Length: > 0 };
+        var serves = registration.HasServer || registration.Servers.Count > 0;
+        if (!isConfigured && (options.HasIdentity || (hasAuthority && !serves) || host.IsDevelopment()))
         {
             return;
         }
 
         var folder = isConfigured ? options.Directory! : CertificateFolder.Default;
+        var closed = FileAccessCheck.FindClosedFolder(Resolve(CertificateFolder.Certificate));
+        var isNeeded = closed is not null ? serves || (isConfigured && !hasAuthority) : isConfigured && (hasAuthority ? serves : !Exists(CertificateFolder.Authority));
         var authority = Path.Combine(folder, CertificateFolder.Authority);
-        if (Exists(CertificateFolder.Certificate) || (isConfigured && !Exists(CertificateFolder.Authority)))
+        if (!options.HasIdentity && (isNeeded || Exists(CertificateFolder.Certificate)))
         {
             options.Path = Path.Combine(folder, CertificateFolder.Certificate);
             options.KeyPath = Path.Combine(folder, CertificateFolder.Key);
-            options.TrustedCaPath = !Exists(CertificateFolder.Authority) && IsSelfSigned(environment.ContentRootPath, options.Path) ? options.Path : authority;
+            options.TrustedCaPath = hasAuthority ? options.TrustedCaPath
+                : !Exists(CertificateFolder.Authority) && IsSelfSigned(host.ContentRootPath, options.Path) ? options.Path
+                : authority;
         }
-        else if (Exists(CertificateFolder.Authority))
+        else if (!hasAuthority && Exists(CertificateFolder.Authority))
         {
             options.TrustedCaPath = authority;
+        }
+        else
+        {
+            options.ClosedFolder = closed;
         }
 
         if (options.RevocationListPath is null && Exists(CertificateFolder.RevocationList))
@@ -66,29 +75,25 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
             options.RevocationListPath = Path.Combine(folder, CertificateFolder.RevocationList);
         }
 
-        bool Exists(string file) => File.Exists(CertificateFiles.Resolve(environment.ContentRootPath, Path.Combine(folder, file)));
+        string Resolve(string file) => CertificateFiles.Resolve(host.ContentRootPath, Path.Combine(folder, file));
+
+        bool Exists(string file) => File.Exists(Resolve(file));
     }
 
-    /// <summary>Whether a PEM file has one certificate, which is its own authority.</summary>
+    /// <summary>Whether a file has one certificate, which is its own authority.</summary>
     private static bool IsSelfSigned(string root, string path)
     {
-        var all = new X509Certificate2Collection();
         try
         {
-            all.ImportFromPemFile(CertificateFiles.Resolve(root, path));
-            return all is [var only] && only.Subject == only.Issuer;
+            var all = CertificateFiles.LoadCertificates(CertificateFiles.Open(root, path, setting: ""), setting: "").ToList();
+            var isSelfSigned = all is [var only] && only.Subject == only.Issuer;
+            all.ForEach(static certificate => certificate.Dispose());
+            return isSelfSigned;
         }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        catch (RpcNetStartupException)
         {
             // Loading the certificates reports it.
             return false;
-        }
-        finally
-        {
-            foreach (var certificate in all)
-            {
-                certificate.Dispose();
-            }
         }
     }
 
@@ -99,19 +104,15 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
         {
             using var certificate = options switch
             {
-                { Path: { Length: > 0 } path } => Read(CertificateFiles.Resolve(root, path), options.Password),
+                { Path.Length: > 0 } => new IdentityFiles(options, key: "", root).LoadCertificate(),
                 { IsInStore: true } => CertificateStores.Find(options, CertificateStores.DefaultNames, key: "", time.GetUtcNow()),
                 _ => null,
             };
             return MemberName.Find(certificate);
         }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or RpcNetStartupException)
+        catch (Exception e) when (e is CryptographicException or RpcNetStartupException)
         {
             return null;
         }
     }
-
-    private static X509Certificate2 Read(string path, string? password) => X509Certificate2.GetCertContentType(path) == X509ContentType.Pkcs12
-        ? X509CertificateLoader.LoadPkcs12FromFile(path, password)
-        : X509CertificateLoader.LoadCertificateFromFile(path);
 }

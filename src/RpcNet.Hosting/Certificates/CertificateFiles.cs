@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Certificates;
@@ -15,10 +14,9 @@ internal static class CertificateFiles
     /// <exception cref="RpcNetStartupException">The files cannot be used.</exception>
     public static TlsIdentity LoadIdentity(RpcNetIdentityOptions options, string key, string root, DateTimeOffset now)
     {
-        var setting = $"{key}:Path = '{options.Path}'";
-        var bytes = Read(Resolve(root, options.Path!), setting, File.ReadAllBytes);
-        var identity = IsPkcs12(bytes) ? LoadPkcs12(bytes, options, key, setting) : LoadPem(Encoding.UTF8.GetString(bytes), options, key, setting, root);
-        CheckValidity(identity.Certificate, setting, now);
+        var files = new IdentityFiles(options, key, root);
+        var identity = files.Load();
+        CheckValidity(identity.Certificate, files.Setting, now);
         return identity;
     }
 
@@ -26,22 +24,7 @@ internal static class CertificateFiles
     public static X509Certificate2Collection LoadAuthorities(string path, string key, string root, DateTimeOffset now)
     {
         var setting = $"{key}:TrustedCaPath = '{path}'";
-        var text = ReadText(Resolve(root, path), setting);
-        var authorities = new X509Certificate2Collection();
-        try
-        {
-            authorities.ImportFromPem(text);
-        }
-        catch (CryptographicException e)
-        {
-            throw new RpcNetStartupException($"{setting}: the file holds no readable PEM certificates ({Sentence(e)}).", e);
-        }
-
-        if (authorities.Count == 0)
-        {
-            throw new RpcNetStartupException($"{setting}: the file holds no PEM certificate; it must have the authority's \"BEGIN CERTIFICATE\" block.");
-        }
-
+        var authorities = LoadCertificates(Open(root, path, setting), setting);
         if (authorities.All(a => a.NotAfter.ToUniversalTime() < now.UtcDateTime))
         {
             CheckValidity(authorities[0], setting, now);
@@ -58,7 +41,16 @@ internal static class CertificateFiles
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usages
         || usages.EnhancedKeyUsages.Cast<Oid>().Any(o => o.Value == usage.Value);
 
-    public static string Resolve(string root, string path) => Path.GetFullPath(path, root);
+    /// <summary>Returns the full path. Where nothing has the literal name, "~" is the user's folder, and a backslash separates folders.</summary>
+    public static string Resolve(string root, string path)
+    {
+        // GetFullPath would throw; this way, reading reports a missing file.
+        path = path.Replace('\0', '\uFFFD');
+        var literal = Path.GetFullPath(path, root);
+        var meant = path.Replace('\\', Path.DirectorySeparatorChar);
+        meant = Path.GetFullPath(meant is ['~', '/' or '\\', ..] ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + meant[1..] : meant, root);
+        return meant == literal || Path.Exists(literal) ? literal : meant;
+    }
 
     /// <summary>
     /// The certificate with a key that every TLS library can use: through PKCS #12, since a key that was attached to a
@@ -67,81 +59,23 @@ internal static class CertificateFiles
     public static X509Certificate2 WithExportableKey(X509Certificate2 certificate) =>
         X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null, X509KeyStorageFlags.Exportable);
 
-    /// <summary>PKCS #12 is binary and begins with an ASN.1 sequence. PEM is text.</summary>
-    private static bool IsPkcs12(byte[] bytes) => bytes is [0x30, > 0x7F, ..];
+    /// <exception cref="RpcNetStartupException">The file can't be read.</exception>
+    public static CertificateFile Open(string root, string path, string setting) => new(Read(Resolve(root, path), setting, File.ReadAllBytes));
 
-    private static TlsIdentity LoadPem(string text, RpcNetIdentityOptions options, string key, string setting, string root)
+    /// <exception cref="RpcNetStartupException">The file has no certificate, or a damaged one.</exception>
+    public static X509Certificate2Collection LoadCertificates(CertificateFile file, string setting)
     {
-        var chain = new X509Certificate2Collection();
         try
         {
-            chain.ImportFromPem(text);
+            return file.LoadCertificates() is { Count: > 0 } all ? all : throw new RpcNetStartupException(
+                file.Bundle is not null ? $"{setting}: this is a PKCS #12 file; export the certificate as PEM or DER."
+                : file.Keys.Any() ? $"{setting}: the file holds no PEM certificate, only a private key; check which file is which."
+                : $"{setting}: the file holds no PEM certificate; it must have a complete \"BEGIN CERTIFICATE\" block, or be DER.");
         }
         catch (CryptographicException e)
         {
             throw new RpcNetStartupException($"{setting}: the file holds no readable PEM certificate ({Sentence(e)}).", e);
         }
-
-        if (chain.Count == 0)
-        {
-            throw new RpcNetStartupException($"{setting}: the file holds no PEM certificate; it must begin with the certificate's \"BEGIN CERTIFICATE\" block.");
-        }
-
-        var keySetting = options.KeyPath is { Length: > 0 } ? $"{key}:KeyPath = '{options.KeyPath}'" : setting;
-        var keyText = options.KeyPath is { Length: > 0 } keyPath ? ReadText(Resolve(root, keyPath), keySetting) : text;
-        try
-        {
-            using var attached = options.Password is { Length: > 0 } password
-                ? X509Certificate2.CreateFromEncryptedPem(chain[0].ExportCertificatePem(), keyText, password)
-                : X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), keyText);
-            return new TlsIdentity(WithExportableKey(attached), InOrder(chain[0], chain.Skip(1)));
-        }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
-        {
-            throw new RpcNetStartupException(
-                keyText.Contains("PRIVATE KEY", StringComparison.Ordinal)
-                    ? $"{keySetting}: the private key does not belong to the certificate {setting}, or cannot be read"
-                        + $"{(keyText.Contains("ENCRYPTED", StringComparison.Ordinal) ? $" with {key}:Password" : string.Empty)} ({Sentence(e)})."
-                    : $"{keySetting}: the file holds no private key; set {key}:KeyPath to the PEM file with the certificate's \"PRIVATE KEY\" block.",
-                e);
-        }
-    }
-
-    private static TlsIdentity LoadPkcs12(byte[] bytes, RpcNetIdentityOptions options, string key, string setting)
-    {
-        if (options.KeyPath is { Length: > 0 } keyPath)
-        {
-            throw new RpcNetStartupException($"{key}:KeyPath = '{keyPath}': {setting} is a PKCS #12 file, which contains the private key; remove KeyPath.");
-        }
-
-        try
-        {
-            var all = X509CertificateLoader.LoadPkcs12Collection(bytes, options.Password, X509KeyStorageFlags.Exportable);
-            return all.FirstOrDefault(static c => c.HasPrivateKey) is { } leaf
-                ? new TlsIdentity(leaf, InOrder(leaf, all.Where(c => !ReferenceEquals(c, leaf))))
-                : throw new RpcNetStartupException($"{setting}: the file holds no certificate with a private key.");
-        }
-        catch (CryptographicException e)
-        {
-            throw new RpcNetStartupException($"{setting}: the PKCS #12 file can't be read; check {key}:Password ({Sentence(e)}).", e);
-        }
-    }
-
-    /// <summary>The intermediates as TLS sends them, each after what it issued (RFC 8446 section 4.4.2), whatever order the file has; no root.</summary>
-    private static X509Certificate2[] InOrder(X509Certificate2 leaf, IEnumerable<X509Certificate2> others)
-    {
-        var left = others.Where(static c => !IssuedBy(c, c)).ToList();
-        var chain = new List<X509Certificate2>();
-        for (var last = leaf; left.Find(c => IssuedBy(last, c)) is { } issuer; last = issuer)
-        {
-            chain.Add(issuer);
-            left.Remove(issuer);
-        }
-
-        return [.. chain, .. left];
-
-        static bool IssuedBy(X509Certificate2 certificate, X509Certificate2 issuer) =>
-            certificate.IssuerName.RawData.AsSpan().SequenceEqual(issuer.SubjectName.RawData);
     }
 
     public static void CheckValidity(X509Certificate2 certificate, string setting, DateTimeOffset now)
@@ -159,8 +93,6 @@ internal static class CertificateFiles
         }
     }
 
-    private static string ReadText(string path, string setting) => Read(path, setting, File.ReadAllText);
-
     public static T Read<T>(string path, string setting, Func<string, T> read)
     {
         try
@@ -173,7 +105,11 @@ internal static class CertificateFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new RpcNetStartupException($"{setting}: {path} cannot be read ({Sentence(e)}); check its permissions.", e);
+            throw new RpcNetStartupException(
+                Directory.Exists(path) ? $"{setting}: {path} is a folder; name a file in it, or set {RpcNetOptions.SectionName}:Certificates:Directory."
+                : FileAccessCheck.FindClosedFolder(path) is { } folder ? $"{setting}: the folder {folder} cannot be read by the user {Environment.UserName}; check its permissions."
+                : $"{setting}: {path} cannot be read ({Sentence(e)}); check its permissions.",
+                e);
         }
     }
 

@@ -45,10 +45,10 @@ internal sealed class CertificateNames
         && domain.Equals(cluster ?? domain, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether the name itself is among the alternative names.</summary>
-    public bool Lists(string name) => _certificate.MatchesHostname(name, allowWildcards: false, allowCommonName: false);
+    public bool Lists(string name) => ServerNames.IsIn(_certificate, name, allowWildcards: false, allowCommonName: false);
 
     /// <summary>Whether a TLS client accepts it for the name: also by a wildcard or by the common name.</summary>
-    public bool IsValidFor(string name) => _certificate.MatchesHostname(name.TrimEnd('.'), allowWildcards: true, allowCommonName: true);
+    public bool IsValidFor(string name) => ServerNames.IsIn(_certificate, name.TrimEnd('.'), allowWildcards: true, allowCommonName: true);
 
     /// <summary>Whether both are one certificate, or one renews the other: they have the same key, or the same subject and names.</summary>
     public bool HasSameOwner(CertificateNames other) =>

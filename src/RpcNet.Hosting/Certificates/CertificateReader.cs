@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cluster;
 using RpcNet.Transports;
@@ -111,7 +112,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
 
             if (set.Identify(new(identity.Certificate, identity.Intermediates, target, null)).Refusal is { } complaint)
             {
-                problems.Add(name is not null && !identity.Certificate.MatchesHostname(name, allowWildcards: true)
+                problems.Add(name is not null && !ServerNames.IsIn(identity.Certificate, name, allowWildcards: true, allowCommonName: true)
                     ? $"{Key}:Cluster:TargetHost = '{name}': {complaint}. Set a name that the certificates of all members are valid for."
                     : $"{(options.Cluster.TrustedCaPath is { Length: > 0 } own ? $"{Key}:Cluster:TrustedCaPath = '{own}'" : $"{Key}:TrustedCaPath = '{options.TrustedCaPath}'")}: "
                         + $"with it, the other members would refuse this one: {complaint}.");
@@ -129,7 +130,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var stamps = new Dictionary<string, object>(StringComparer.Ordinal) { [nameof(revoked)] = revoked?.NextUpdate < time.GetUtcNow() };
         foreach (var path in sources.Paths)
         {
-            stamps[path] = Stamp(new FileInfo(CertificateFiles.Resolve(root, path)));
+            stamps[path] = Stamp(CertificateFiles.Resolve(root, path));
         }
 
         foreach (var (identity, index) in sources.Identities.Select(static (identity, index) => (identity, index)))
@@ -146,15 +147,25 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
     private static TlsIdentity? AsClient(TlsIdentity? identity) =>
         identity is not null && CertificateFiles.AllowsClientAuthentication(identity.Certificate) ? identity : null;
 
-    private static (DateTime WriteTime, long Length) Stamp(FileInfo file)
+    private static (DateTime WriteTime, long Length, string Hash) Stamp(string path)
     {
         try
         {
-            // Mounted secrets are links, whose own times don't change when their target does.
-            var target = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
-            return target.Exists ? (target.LastWriteTimeUtc, target.Length) : default;
+            // A pipe, such as /dev/stdin, can be read only once.
+            if (!File.Exists(path) || (new FileInfo(path) is var info && (info.ResolveLinkTarget(returnFinalTarget: true) ?? info) is FileInfo { Exists: true, Length: 0 }))
+            {
+                return default;
+            }
+
+            // Opening the file follows links as reading does. ResolveLinkTarget gets a relative link wrong if its folder is a link too.
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+
+            // A renewed certificate often has the same length, and some deployments give all files the same time.
+            Span<byte> start = stackalloc byte[16 * 1024];
+            var hash = SHA256.HashData(start[..RandomAccess.Read(file, start, fileOffset: 0)]);
+            return (File.GetLastWriteTimeUtc(file), RandomAccess.GetLength(file), Convert.ToHexString(hash));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
             // Reading the file reports what's wrong.
             return default;

@@ -67,7 +67,7 @@ internal static class CertificateStores
         : $"{key}:Subject = '{options.Subject}'";
 
     private static bool Fits(X509Certificate2 certificate, RpcNetIdentityOptions options) =>
-        (options.Thumbprint is not { Length: > 0 } thumbprint || certificate.Thumbprint.Equals(thumbprint.Replace(" ", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase))
+        (options.Thumbprint is not { Length: > 0 } thumbprint || certificate.Thumbprint.Equals(string.Concat(thumbprint.Where(char.IsLetterOrDigit)), StringComparison.OrdinalIgnoreCase))
         && (options.Subject is not { Length: > 0 } subject
             || certificate.Subject.Equals(subject, StringComparison.OrdinalIgnoreCase)
             || certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false).Equals(subject, StringComparison.OrdinalIgnoreCase));

@@ -1,7 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace RpcNet.Hosting.Certificates;
 
@@ -28,7 +27,7 @@ internal sealed class RevocationLists
         var bytes = CertificateFiles.Read(path, setting, File.ReadAllBytes);
         try
         {
-            foreach (var list in Split(bytes))
+            foreach (var list in new CertificateFile(bytes).RevocationLists)
             {
                 lists.Add(list, setting, authorities, now);
             }
@@ -48,28 +47,6 @@ internal sealed class RevocationLists
         _revoked.TryGetValue(Convert.ToHexString(certificate.Issuer), out var serials) && serials.Contains(Serial(certificate.SerialNumber))
             ? $"the certificate '{certificate.Subject}' with the serial number {Convert.ToHexString(certificate.SerialNumber)} has been revoked"
             : null;
-
-    private static List<byte[]> Split(byte[] bytes)
-    {
-        if (bytes is [0x30, > 0x7F, ..])
-        {
-            return [bytes];
-        }
-
-        var lists = new List<byte[]>();
-        var text = Encoding.UTF8.GetString(bytes).AsSpan();
-        while (PemEncoding.TryFind(text, out var found))
-        {
-            if (text[found.Label] is "X509 CRL")
-            {
-                lists.Add(Convert.FromBase64String(text[found.Base64Data].ToString()));
-            }
-
-            text = text[found.Location.End..];
-        }
-
-        return lists;
-    }
 
     private void Add(byte[] der, string setting, IReadOnlyCollection<X509Certificate2> authorities, DateTimeOffset now)
     {

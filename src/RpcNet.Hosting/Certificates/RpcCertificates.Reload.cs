@@ -106,5 +106,6 @@ internal sealed partial class RpcCertificates
 
         await RaiseAsync(Changed).ConfigureAwait(false);
         WarnOfExpiry();
+        WarnOfMissingUsage();
     }
 }

@@ -16,6 +16,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(14);
 
     private readonly RpcNetCertificateOptions _configured;
+    private readonly string[] _clients;
     private readonly IHostEnvironment _environment;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -34,6 +35,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     {
         _configured = settings.Options.Certificates;
         _sources = CertificateSources.From(settings.Options, settings.Clients);
+        _clients = [.. settings.Clients.Keys];
         _environment = environment;
         _time = time;
         _logger = SafeLogger.Create(loggers, HostingLog.Category);
@@ -124,7 +126,13 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
             HostingLog.AnonymousCluster(_logger, $"{Key}:Cluster:AllowAnonymous");
         }
 
+        if (_configured.ClosedFolder is { } closed)
+        {
+            HostingLog.SettingAmbiguous(_logger, $"{Key}:Directory: the folder {closed} cannot be read by the user {Environment.UserName}, so its certificates aren't used.");
+        }
+
         WarnOfExpiry();
+        WarnOfMissingUsage();
 
         // A source that doesn't answer must not keep expired members in the cluster, so each has its own timer.
         _watching = Task.WhenAll(RepeatAsync(WatchAsync), member ? RepeatAsync(() => RaiseAsync(TimePassed)) : Task.CompletedTask);
@@ -261,6 +269,17 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
             problems.Add(
                 $"{Key}:Path = '{_sources.Process.Path}': this is a development certificate, and its authority's private key "
                 + $"is in the same folder. The environment is '{_environment.EnvironmentName}' and needs a certificate of your own authority.");
+        }
+    }
+
+    /// <summary>Servers refuse such a certificate, or the call goes without it.</summary>
+    private void WarnOfMissingUsage()
+    {
+        var set = Current;
+        var presented = _clients.Select(client => set.OfClient(client)?.Identity ?? set.Client ?? set.Own).Append(_serves ? set.Client : set.Client ?? set.Own);
+        foreach (var identity in presented.OfType<TlsIdentity>().Distinct().Where(static i => !CertificateFiles.AllowsClientAuthentication(i.Certificate)))
+        {
+            HostingLog.ClientUsageMissing(_logger, identity.Certificate.Subject, $"{Key}:Client");
         }
     }
 

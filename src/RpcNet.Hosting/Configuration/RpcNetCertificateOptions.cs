@@ -9,12 +9,12 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
 {
     /// <summary>
     /// A folder with the files tls.crt, tls.key and ca.crt, as <c>rpcnet certs issue</c> and Kubernetes secrets have them, and ca.crl if there is a
-    /// revocation list. They are used instead of Path, KeyPath, TrustedCaPath and RevocationListPath. Set it when several processes have the same
-    /// content root.
+    /// revocation list. They stand in for those of Path, TrustedCaPath and RevocationListPath that aren't set. Set it when several processes have
+    /// the same content root.
     /// </summary>
     /// <value>
-    /// A path, relative to the content root. Default null: "certs", if no certificate or authority is configured and the environment isn't
-    /// Development.
+    /// A path, relative to the content root. Default null: "certs", if no certificate is configured and the environment isn't Development. A
+    /// process that only calls doesn't use that folder if TrustedCaPath is set.
     /// </value>
     public string? Directory { get; set; }
 
@@ -51,6 +51,9 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
     /// user share (Linux: ~/.local/share, macOS: ~/Library/Application Support, Windows: %LOCALAPPDATA%).
     /// </value>
     public string? DevelopmentDirectory { get; set; }
+
+    /// <summary>The folder for certificates, if this user can't open it and the process can do without.</summary>
+    internal string? ClosedFolder { get; set; }
 
     /// <summary>What this process presents when it calls servers, but not to members: Client as a section.</summary>
     internal RpcNetIdentityOptions CallerIdentity { get; set; } = new();

@@ -93,6 +93,9 @@ internal static partial class HostingLog
     [LoggerMessage(2034, LogLevel.Warning, "Check this setting: {Reason}")]
     public static partial void SettingAmbiguous(ILogger logger, string reason);
 
+    [LoggerMessage(2035, LogLevel.Warning, "The certificate '{Subject}' lacks the client authentication usage, so it can't identify this process in its calls. Use one that has the usage, or set {Key} to the name of one")]
+    public static partial void ClientUsageMissing(ILogger logger, string subject, string key);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 
