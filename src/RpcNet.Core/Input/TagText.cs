@@ -21,7 +21,8 @@ internal static class TagText
         names.Where(n => n.Equals(name, StringComparison.OrdinalIgnoreCase)).OrderBy(n => n != name).FirstOrDefault();
 
     /// <summary>Returns the value of a tag; null if there's no such tag.</summary>
-    public static string? Find(IDictionary<string, string> tags, string name) => FindName(tags.Keys, name) is { } stored ? tags[stored] : null;
+    public static string? Find(IEnumerable<KeyValuePair<string, string>> tags, string name) =>
+        tags.Where(t => t.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).OrderBy(t => t.Key != name).FirstOrDefault().Value;
 
     /// <summary>
     /// Whether two values are the same, apart from white space and quotes around them. Case counts, except in true and false, which

@@ -1,5 +1,6 @@
 using Nerdbank.MessagePack;
 using RpcNet.Cluster;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -140,7 +141,7 @@ internal sealed record MemberInfo
     public DateTimeOffset? EjectedSince { get; init; }
 
     /// <summary>The tag "zone".</summary>
-    public string? Zone => Tags.GetValueOrDefault("zone");
+    public string? Zone => TagText.Find(Tags, "zone");
 }
 
 /// <summary>The calls that ended in an interval.</summary>

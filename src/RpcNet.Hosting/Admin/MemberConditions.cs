@@ -1,4 +1,5 @@
 using RpcNet.Cluster;
+using RpcNet.Input;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
@@ -45,7 +46,7 @@ internal static class MemberConditions
     public static bool IsDraining(IReadOnlyDictionary<string, string> tags) => HasFlag(tags, MemberService.DrainingTag);
 
     /// <summary>The tag "role"; null if there's none.</summary>
-    public static string? RoleOf(IReadOnlyDictionary<string, string> tags) => tags.GetValueOrDefault("role") is { Length: > 0 } role ? role : null;
+    public static string? RoleOf(IReadOnlyDictionary<string, string> tags) => TypedText.Clean(TagText.Find(tags, "role") ?? "") is { Length: > 0 } role ? role : null;
 
     private static bool HasFlag(IReadOnlyDictionary<string, string> tags, string key) =>
         tags.TryGetValue(key, out var value) && !value.Equals("false", StringComparison.OrdinalIgnoreCase);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Diagnostics;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -107,7 +108,7 @@ internal sealed class MemberService(
         return set.Count + remove.Count == 0 ? ValueTask.CompletedTask : node.ChangeTags(
             old =>
             {
-                var tags = old.Where(t => !remove.Contains(t.Key)).ToDictionary(StringComparer.Ordinal);
+                var tags = old.ExceptBy(remove.Concat(set.Keys).Select(name => TagText.FindName(old.Keys, name)), static t => t.Key).ToDictionary(StringComparer.Ordinal);
                 foreach (var (key, value) in set)
                 {
                     tags[key] = value;
