@@ -11,6 +11,7 @@ public class TagExpressionTests
         ["gpu"] = "true",
         ["note"] = "a, \"b\" (c)",
         ["empty"] = "",
+        ["team"] = "r&d",
         ["model"] = "small, minilm",
     }.ToFrozenDictionary();
 
@@ -43,9 +44,22 @@ public class TagExpressionTests
     [InlineData("model!=small", false)]
     [InlineData("model=\"small, minilm\"", true)]
     [InlineData("in", false)]
+    [InlineData("gpu=True", true)]
+    [InlineData("gpu!=TRUE", false)]
+    [InlineData("role='worker'", true)]
+    [InlineData("'role=worker'\r", true)]
+    [InlineData("role in ('a b', “worker”)", true)]
+    [InlineData("role=worker&gpu", true)]
+    [InlineData("role=worker;missing", false)]
+    [InlineData("role=\"worker&gpu\"", false)]
+    [InlineData("team=r&d", true)]
+    [InlineData("role=web|worker", true)]
+    [InlineData("role!=web|worker", false)]
+    [InlineData("role:worker", true)]
     public void Matches_Tags_GivesWhatTheExpressionSays(string expression, bool expected)
     {
         Assert.Equal(expected, TagExpression.Parse(expression).Matches(Tags));
+        Assert.Equal(expected, TagExpression.Parse(TagExpression.Parse(expression).ToString()).Matches(Tags));
     }
 
     /// <summary>With a search of the list for each value, this takes minutes.</summary>
@@ -65,6 +79,12 @@ public class TagExpressionTests
     [InlineData("a && b", 3, "expected ',', '=', '!=', 'in' or 'notin', found '&&'")]
     [InlineData("a=1 & b=2", 5, "joined with ','")]
     [InlineData("a=1 || b", 5, "alternatives of one tag")]
+    [InlineData("a=1&b=2", 4, "joined with ','")]
+    [InlineData("a!=1&b", 5, "joined with ','")]
+    [InlineData("a&b=2", 2, "joined with ','")]
+    [InlineData("ram>=16", 4, "compared with")]
+    [InlineData("//a=1", 1, "found '/'")]
+    [InlineData("a%3D1", 1, "URL-encoded")]
     [InlineData("zone in a", 9, "expected '(' and a list")]
     [InlineData("zone in (a b)", 12, "expected ',' or ')'")]
     [InlineData("zone in (a", 11, "closing ')' of the list is missing")]

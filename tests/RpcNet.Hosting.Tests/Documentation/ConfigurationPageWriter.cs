@@ -15,7 +15,18 @@ internal static class ConfigurationPageWriter
 
         Settings come from the host's configuration: `appsettings.json`, environment variables with two underscores between sections
         (`RpcNet__Cluster__Seeds__0=10.0.0.5:61000`), or command-line arguments (`--RpcNet:Transport:Engine=Ngtcp2`). Code comes last and wins:
-        `AddRpcNet(o => …)`, `AddCluster(o => …)`, `AddRpcClient<T>(…).Configure(o => …)`. Durations are written `hours:minutes:seconds`, such as `00:00:02.5`.
+        `AddRpcNet(o => …)`, `AddCluster(o => …)`, `AddRpcClient<T>(…).Configure(o => …)`.
+
+        | Value | How to write it |
+        |---|---|
+        | duration | `500ms`, `30s`, `1h 30min`, `2d`, `PT30S`, or `[days.]hours:minutes:seconds`. `00:30` is 30 minutes, with a warning (2034) |
+        | size | bytes, or `512KB`, `4MB`, `4MiB`, `4Mi`; all are powers of 1,024. `4M` is refused, because Docker and Kubernetes disagree on it |
+        | number | `0.2`, `0,2`, `1e6`, `1_000_000`. `1,500` is refused as ambiguous |
+        | true, false | in any case; also `yes`, `no`, `on`, `off`, `1`, `0` |
+        | address | `host:port` without a scheme, and IPv6 in brackets |
+        | list | one key for each item, or one text such as `a:1,b:1`. If sources use both forms, the later source counts |
+
+        White space and quotes around a value are ignored, except in a password. An error names the environment variable that set the value.
 
         The host checks all settings when it starts. It doesn't start with a wrong or misspelled one, and reports all mistakes at once. Run it
         with `RpcNetHost.RunAsync(host)` to end such a start with exit code 1 and only the message.
@@ -91,6 +102,7 @@ internal static class ConfigurationPageWriter
             _ when type == typeof(bool) => "true, false",
             _ when type == typeof(TimeSpan) => "duration",
             _ when type == typeof(double) => "number",
+            _ when model.IsSize => "size",
             _ => "whole number",
         };
     }

@@ -20,7 +20,7 @@ public sealed class GeneratedFilesTests
         var threads = options["Transport"]!["properties"]!["IoThreads"]!;
         Assert.Equal((1, 64, 1), ((int)threads["minimum"]!, (int)threads["maximum"]!, (int)threads["default"]!));
         Assert.Equal(["Auto", "SystemNetQuic", "Ngtcp2", "Tcp"], options["Transport"]!["properties"]!["Engine"]!["enum"]!.AsArray().Select(n => (string)n!));
-        Assert.Equal("string", (string)options["Cluster"]!["properties"]!["Tags"]!["additionalProperties"]!["type"]!);
+        Assert.Equal("""["string","boolean","number"]""", options["Cluster"]!["properties"]!["Tags"]!["additionalProperties"]!["type"]!.ToJsonString());
         Assert.NotNull(options["Clients"]!["additionalProperties"]!["properties"]!["Target"]);
     }
 

@@ -35,7 +35,7 @@ public sealed class SchemaTests
     [InlineData("""{"RpcNet":{"Listn":{}}}""", "$.RpcNet.Listn: additionalProperties")]
     [InlineData("""{"RpcNet":{"Transport":{"Engine":"Carrier"}}}""", "$.RpcNet.Transport.Engine: enum")]
     [InlineData("""{"RpcNet":{"Transport":{"IdleTimeout":"5"}}}""", "$.RpcNet.Transport.IdleTimeout: pattern")]
-    [InlineData("""{"RpcNet":{"Cluster":{"Seeds":"a:1"}}}""", "$.RpcNet.Cluster.Seeds: type")]
+    [InlineData("""{"RpcNet":{"Cluster":{"Seeds":1}}}""", "$.RpcNet.Cluster.Seeds: type")]
     [InlineData("""{"RpcNet":{"Servers":{"internal":{"Port":1}}}}""", "$.RpcNet.Servers.internal.Port: additionalProperties")]
     public void Settings_AreJudged(string settings, string? complaint) =>
         Assert.Equal(complaint is null ? [] : [complaint], Complaints(Schema, JsonNode.Parse(settings), "$"));

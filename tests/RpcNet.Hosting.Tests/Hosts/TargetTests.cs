@@ -49,6 +49,26 @@ public sealed class TargetTests : IAsyncDisposable
         Assert.Equal("worker-1", await GreetAsync());
     }
 
+    [Theory]
+    [InlineData("director:director:61000?")]
+    [InlineData("director://director:61000/?")]
+    [InlineData("cluster://")]
+    public async Task Tags_AsShellsAndJsonSetThem_FindMemberWithoutRole(string prefix)
+    {
+        AddDirector("director");
+        AddWorker("worker");
+        _cluster.Add(
+            "model",
+            static builder => builder.Services.AddRpcNet().AddService<IGreeter, Namer>().AddCluster(static o => o.Tags["zone"] = "b"),
+            new RpcTestNodeOptions
+            {
+                Settings = new Dictionary<string, string?> { ["RPCNET:CLUSTER:TAGS:MODEL"] = "small\r", ["RpcNet:Cluster:Tags:gpu"] = "True", ["RPCNET:CLUSTER:TAGS:ZONE"] = "a" },
+            });
+        _cluster.Add("client", builder => builder.Services.AddRpcClient<IGreeter>($"{prefix}model='small',gpu=true,zone=b\r").Services.AddRpcNet().AddCluster());
+        await _cluster.StartAsync();
+        Assert.Equal("model", await GreetAsync());
+    }
+
     [Fact]
     public async Task Directors_TheFirstIsKilled_TheSecondReportsNewWorkers()
     {
