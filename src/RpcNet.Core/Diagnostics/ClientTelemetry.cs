@@ -19,8 +19,7 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
     /// <summary>Whether anything listens. Otherwise calls must bypass this class, which allocates.</summary>
     public bool IsEnabled => RpcTelemetry.IsClientEnabled || host?.OutgoingCalls is not null;
 
-    /// <summary>Measures a call that has one response.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    /// <summary>Measures a call that has one response. The task isn't pooled, because callers get it, and a second await would end the process.</summary>
     public async ValueTask<T> MeasureAsync<TState, T>(RpcMethod method, TState state, Func<TState, ClientSpan?, ValueTask<T>> call)
     {
         var started = time.GetTimestamp();

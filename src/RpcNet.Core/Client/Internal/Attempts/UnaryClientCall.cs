@@ -43,10 +43,18 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
         TRequest request,
         RpcCallOptions? options,
         RpcEndpoint? onlyServer,
-        CancellationToken cancellationToken) => router.Telemetry.MeasureAsync(
-        method,
-        (router, method, request, options, onlyServer, cancellationToken),
-        static (c, span) => StartAsync(c.router, c.method, c.request, c.options, c.onlyServer, span, c.cancellationToken));
+        CancellationToken cancellationToken)
+    {
+        // A second object passes the outcome on, so that a measured call can be awaited exactly as any other.
+        var relay = Pool.Rent();
+        relay._method = method;
+        var task = new ValueTask<TResponse>(relay, relay._completion.Version);
+        relay.Await(router.Telemetry.MeasureAsync(
+            method,
+            (router, method, request, options, onlyServer, cancellationToken),
+            static (c, span) => StartAsync(c.router, c.method, c.request, c.options, c.onlyServer, span, c.cancellationToken)));
+        return task;
+    }
 
     private static ValueTask<TResponse> StartAsync(
         CallRouter router,
