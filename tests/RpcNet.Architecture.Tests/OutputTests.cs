@@ -12,8 +12,8 @@ public sealed class OutputTests
 
     [Fact]
     public void Commands_WriteToThePrintableWriter() => Assert.Equal(
-        ["BenchCommand.cs", "CompletionCommand.cs", "DashboardCommand.cs", "ExactOutput.cs"],
-        FindFiles(@"\bConsole\.(Write|Out\b|Error\b|OpenStandard)|\.Verbatim\(").Order(StringComparer.Ordinal));
+        ["BenchCommand.cs", "CompletionCommand.cs", "DashboardCommand.cs", "ExactOutput.cs", "Program.cs"],
+        FindFiles(@"\bConsole\.(Write|Out\b|Error\b|OpenStandard(Output|Error))|\.Verbatim\(").Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> FindFiles(string pattern) =>
         from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)

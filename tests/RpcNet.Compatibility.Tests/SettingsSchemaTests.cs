@@ -23,6 +23,8 @@ public sealed class SettingsSchemaTests(Versions versions)
     [InlineData("{'additionalProperties':{}}", "{'additionalProperties':false}")]
     [InlineData("{'minimum':1}", "{'minimum':2}")]
     [InlineData("{}", "{'pattern':'a'}")]
+    [InlineData("{'pattern':'^a$|^b$'}", "{'pattern':'^a$'}")]
+    [InlineData("{'type':['integer','string'],'pattern':'a'}", "{'type':'integer'}")]
     [InlineData("{}", "{'required':['A']}")]
     [InlineData("{'default':1}", "{}")]
     public void Schema_Changed_BreaksOnlyWhenNarrowed(string wide, string narrow)
@@ -46,6 +48,9 @@ public sealed class SettingsSchemaTests(Versions versions)
             ("properties", JsonObject keys) =>
                 keys.SelectMany(key => FindBreaks($"{path}:{key.Key}".TrimStart(':'), key.Value!.AsObject(), current[keyword]?[key.Key])),
             ("items" or "additionalProperties", JsonObject element) => FindBreaks($"{path}:*", element, current[keyword]),
+
+            // A pattern applies only to strings.
+            ("pattern", null) when released["type"] is { } type && !GetValues(type).Contains("string") => [],
             (_, var before) => IsKept(keyword, before, current[keyword])
                 ? []
                 : [$"{path}: {keyword} was {before?.ToJsonString() ?? "absent"} and is {current[keyword]?.ToJsonString() ?? "absent"}"],
@@ -60,6 +65,7 @@ public sealed class SettingsSchemaTests(Versions versions)
         _ when before is null => false,
         "additionalProperties" when !(bool)before => true,
         "type" or "enum" => !GetValues(before).Except(GetValues(after)).Any(),
+        "pattern" => $"{after}|".StartsWith($"{before}|", StringComparison.Ordinal),
         "minimum" => (double)after <= (double)before,
         "maximum" => (double)after >= (double)before,
         _ => JsonNode.DeepEquals(before, after),

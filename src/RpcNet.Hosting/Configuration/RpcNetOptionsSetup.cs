@@ -42,8 +42,8 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
         {
             var inspected = ConfigurationInspector.Inspect(_section, origins: Origins);
             inspected.Sound.Bind(options);
-            options.Cluster.ConfiguredTags = [.. options.Cluster.Tags.Keys];
             inspected.Former?.Apply(options);
+            options.Cluster.ConfiguredTags = [.. options.Cluster.Tags.Keys];
         }
 
         foreach (var (name, server) in registration.Servers)

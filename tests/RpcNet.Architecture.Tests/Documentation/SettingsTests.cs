@@ -85,7 +85,7 @@ public sealed partial class SettingsTests
         return folders
             .SelectMany(static folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*", SearchOption.AllDirectories))
             .Where(static file => Path.GetExtension(file) is ".md" or ".cs" or ".sh"
-                && !file.Split(Path.DirectorySeparatorChar).Intersect(["obj", "bin", "decisions", "configuration.md", "upgrade.md", "ConfigurationInspector.cs"]).Any())
+                && !file.Split(Path.DirectorySeparatorChar).Intersect(["obj", "bin", "decisions", "configuration.md", "upgrade.md", "KeyHints.cs"]).Any())
             .Append(Path.Combine(Repository.Root, "README.md"));
     }
 

@@ -7,7 +7,7 @@ public class ClusterOptionsTests
         { "RpcNet:Cluster:Seeds:1 = 'no port': must be \"host:port\"", o => o.Seeds = ["ok:1", "no port"] },
         { "RpcNet:Cluster:NodeId = 'has space': must be 1 to 64 printable", o => o.NodeId = "has space" },
         { "RpcNet:Cluster:ClusterName = '': must have 1 to 64", o => o.ClusterName = "" },
-        { "RpcNet:Cluster:AdvertiseAddress = 'host:1': must be \"ip:port\"", o => o.AdvertiseAddress = "host:1" },
+        { "RpcNet:Cluster:AdvertiseAddress = 'host:x': must be \"host:port\"", o => o.AdvertiseAddress = "host:x" },
         { "RpcNet:Cluster:Tags: take 606 bytes and may take 512.", o => o.Tags["x"] = new string('y', 600) },
         { "RpcNet:Cluster:Profile = '9': must be Local, Lan or Wan.", o => o.Profile = (ClusterProfile)9 },
         { "RpcNet:Cluster:Quorum = '9': must be Majority, Static or None.", o => o.Quorum = (QuorumRule)9 },

@@ -9,7 +9,7 @@ namespace RpcNet.Hosting.Tests.Documentation;
 /// <summary>Writes appsettings.schema.json from the options.</summary>
 internal static class SchemaWriter
 {
-    private const string Duration = @"^(-?(\d+\.)?\d+:\d+(:\d+([.,]\d{1,7})?)?|0|(\d+([.,]\d+)? ?[A-Za-zµ]+ ?)+|P[0-9DTHMS.]+)$";
+    private const string Duration = @"^-?(\d+\.)?\d{1,2}:\d{1,2}(:\d{1,2}(\.\d{1,7})?)?$|^(\d+:\d+:\d+([.,]\d{1,7})?|0|(\d+([.,]\d+)? ?[A-Za-zµ]+ ?)+|P[0-9DTHMS.]+)$";
     private const string Size = @"^\d+([.,]\d+)? ?([KkMmGg]([Ii]?[Bb]|i)|B)?$";
 
     private static readonly JsonSerializerOptions Format = new()
