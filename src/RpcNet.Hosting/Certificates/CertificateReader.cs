@@ -30,7 +30,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var own = await IdentityAsync(options, Key, problems, cancellationToken).ConfigureAwait(false);
         var names = await ReadAllAsync(options.Names, $"{Key}:Names:", problems, cancellationToken).ConfigureAwait(false);
         var unnamed = await ReadAllAsync(sources.Unnamed, prefix: "", problems, cancellationToken).ConfigureAwait(false);
-        var roots = Roots(options.TrustedCaPath, Key, problems);
+        var roots = SharesClosedFolder(options) ? null : Roots(options.TrustedCaPath, Key, problems);
         var clusterRoots = Roots(options.Cluster.TrustedCaPath, $"{Key}:Cluster", problems) ?? roots;
         var caller = options.Client is { Length: > 0 } client ? names.GetValueOrDefault(client)?.Identity : AsClient(own);
         var asMember = unnamed.GetValueOrDefault(CertificateSources.MemberKey)?.Identity ?? caller;
@@ -265,6 +265,12 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
             return (null, null);
         }
     }
+
+    /// <summary>Whether the authority is in a folder that has already been reported for the identity.</summary>
+    private bool SharesClosedFolder(RpcNetCertificateOptions options) =>
+        options is { Path: { Length: > 0 } identity, TrustedCaPath: { Length: > 0 } authority }
+        && FileAccessCheck.FindClosedFolder(CertificateFiles.Resolve(root, identity)) is { } closed
+        && closed == FileAccessCheck.FindClosedFolder(CertificateFiles.Resolve(root, authority));
 
     private X509Certificate2Collection? Roots(string? path, string key, List<string> problems)
     {
