@@ -80,5 +80,6 @@ internal sealed class Setup : IAsyncDisposable, ILoggerProvider, ILogger
     private static IEnumerable<FieldInfo> ListFields(Type? type) => type is null
         ? []
         : type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
-            .Where(static field => field.FieldType != typeof(IRpcSerializer)).Concat(ListFields(type.BaseType));
+            .Where(static field => field.FieldType != typeof(IRpcSerializer) && !field.Name.StartsWith("<ConfiguredTags>", StringComparison.Ordinal))
+            .Concat(ListFields(type.BaseType));
 }
