@@ -79,7 +79,20 @@ public sealed class Tls12Tests
         var e = await FailAsync(Create("macOS", allows: true), listener.LocalEndPoint);
 
         Assert.EndsWith("accepts that only if its RpcNet:Transport:AllowTls12 is true.", e.Message, StringComparison.Ordinal);
+        Assert.True(SpinWait.SpinUntil(() => !_warnings.Lines.IsEmpty, TimeSpan.FromSeconds(30)), "The server logs after it has sent its alert.");
         Assert.Contains("set RpcNet:Transport:AllowTls12 to true", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task NotAllowed_BothHaveTls13_ConnectsWithoutAWarning()
+    {
+        RequireTls13();
+        await using var listener = await Create("Linux", allows: false).ListenAsync(Ngtcp2Pair.ListenerOptions(), Token);
+
+        await using var connection = await Create("Linux", allows: false).ConnectAsync(Ngtcp2Pair.ConnectOptions(listener.LocalEndPoint), Token);
+        await using var accepted = await listener.AcceptAsync(Token);
+
+        Assert.Empty(_warnings.Lines);
     }
 
     [Fact]

@@ -89,11 +89,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         try
         {
             await tls.AuthenticateAsServerAsync(
-                (_, hello, _, _) =>
-                {
-                    LogRefusal(client, policy.ExplainClient(hello.SslProtocols));
-                    return new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check));
-                },
+                (_, hello, _, _) => new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check)),
                 state: null,
                 CancellationToken.None).ConfigureAwait(false);
             if (policy.Refuse(tls.SslProtocol, tls.NegotiatedCipherSuite) is { } weakness)
@@ -112,6 +108,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
         catch (Exception e)
         {
+            LogRefusal(client, policy.ExplainClient(e.GetBaseException()));
             if (e is NoIdentityException)
             {
                 await socket.SendAsync(s_unrecognizedName).ConfigureAwait(false);

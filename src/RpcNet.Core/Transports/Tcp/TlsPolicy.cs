@@ -53,8 +53,10 @@ internal sealed record TlsPolicy(SystemTls Platform, bool AllowsTls12)
             : $"the handshake chose {suite}, but TLS 1.2 is accepted only with ECDHE and AES-GCM or ChaCha20. "
                 + "Put such a cipher suite first on both systems (on Windows: Enable-TlsCipherSuite)";
 
-    /// <summary>Returns why a client with these versions can't connect, and the remedy; null if its versions are no obstacle.</summary>
-    public string? ExplainClient(SslProtocols offered) => !AllowsTls12 && offered.HasFlag(SslProtocols.Tls12) && !offered.HasFlag(SslProtocols.Tls13)
+    /// <summary>Returns why a client's handshake failed, and the remedy; null if its versions aren't the cause.</summary>
+    /// <remarks>SslClientHelloInfo can't tell: it reports TLS 1.2 for clients with TLS 1.3 too.</remarks>
+    public string? ExplainClient(Exception cause) => !AllowsTls12
+        && (cause is Win32Exception { NativeErrorCode: SchannelAlgorithmMismatch } || (cause.HResult & OpenSslReasonMask) == OpenSslUnsupportedProtocol)
         ? $"it has only TLS 1.2, as on macOS and Windows 10. To accept such clients, set {Setting} to true"
         : null;
 
