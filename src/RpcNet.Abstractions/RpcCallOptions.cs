@@ -27,6 +27,9 @@ public sealed record RpcCallOptions
 
     /// <summary>Called once with the server's trailers when the call ends. After retries, it gets the trailers of the last attempt.</summary>
     public Action<RpcMetadata>? OnTrailers { get; init; }
+
+    /// <summary>The IRetryAdvisor of a single call, or null. This assembly doesn't know the type.</summary>
+    internal object? Advisor { get; init; }
 }
 
 /// <summary>Implemented by every generated client, to create the same client with other call options.</summary>

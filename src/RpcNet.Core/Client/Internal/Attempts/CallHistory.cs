@@ -12,6 +12,7 @@ internal sealed class CallHistory
     private readonly Lock _gate = new();
     private readonly List<RpcEndpoint> _failedAt = [];
     private int _rank;
+    private TimeSpan? _pause;
 
     public TriedServers Servers { get; } = new();
 
@@ -58,6 +59,25 @@ internal sealed class CallHistory
             {
                 _failedAt.Add(attempt.Endpoint);
             }
+        }
+    }
+
+    /// <summary>Notes how long a busy server wants the call to stay away.</summary>
+    public void AddPause(TimeSpan pause)
+    {
+        lock (_gate)
+        {
+            _pause = _pause < pause ? _pause : pause;
+        }
+    }
+
+    /// <summary>Returns the time until the first of the busy servers wants the call again, and forgets it.</summary>
+    public TimeSpan TakePause()
+    {
+        lock (_gate)
+        {
+            (var pause, _pause) = (_pause, null);
+            return pause.GetValueOrDefault();
         }
     }
 

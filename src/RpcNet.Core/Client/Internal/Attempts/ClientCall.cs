@@ -69,6 +69,10 @@ internal class ClientCall : ICallOwner
 
     public bool IsOrphaned => Router is { IsClosed: true };
 
+    private IRetryAdvisor? Advisor => (IRetryAdvisor?)Options?.Advisor;
+
+    private bool IsCommitted => Advisor?.IsCommitted ?? _isCommitted;
+
     public void Start(CallRouter router, RpcMethod method, RpcCallOptions? options, RpcEndpoint? onlyServer, CancellationToken cancellationToken)
     {
         var handled = RpcContextAccessor.Current;
@@ -81,7 +85,7 @@ internal class ClientCall : ICallOwner
     }
 
     public bool CanMove() =>
-        Router is { } router && Method.Idempotent && !HasOneServer && !_isCommitted && HasAttemptsLeft(router) && router.Picker.HasConnectedServer(Method);
+        Router is { } router && Method.Idempotent && !HasOneServer && !IsCommitted && HasAttemptsLeft(router) && router.Picker.HasConnectedServer(Method);
 
     public bool HasAttemptsLeft(CallRouter router) => (_history?.Attempts ?? 0) + 1 < router.Retries.MaxAttempts;
 
@@ -89,7 +93,7 @@ internal class ClientCall : ICallOwner
     public void Commit() => _isCommitted = true;
 
     /// <summary>Forgets the earlier attempts, because a stream has made progress.</summary>
-    public void OnProgress() => (_history, MayHaveExecuted) = (null, true);
+    public void OnProgress() => (_history, MayHaveExecuted) = (Advisor is null ? null : _history, true);
 
     public CallSetup SetupOf(in Attempt attempt) => new(this, Options?.Metadata, attempt.Received);
 
@@ -146,6 +150,11 @@ internal class ClientCall : ICallOwner
     /// <exception cref="RpcFaultException">The call ends with this fault.</exception>
     public void ContinueAfter(in Attempt attempt, RpcFaultException fault)
     {
+        if (Advisor?.TakeProgress() == true)
+        {
+            _history = null;
+        }
+
         var (history, recorder, server) = (History, Router.Recorder, attempt.Endpoint);
         if (fault.MayHaveExecuted)
         {
@@ -157,7 +166,8 @@ internal class ClientCall : ICallOwner
         history.Add(attempt, fault, isKnownServer: HasOneServer || server.HasAnswered || Router.Selector.Pool.WatchesHealth);
         history.Servers.Add(server);
         var hasOther = Router.Picker.HasOtherServer(this);
-        var decision = RetryPolicy.Decide(fault, new RetryState(Method.Idempotent, _isCommitted || OnlyServer is not null || IsOrphaned, HasAttemptsLeft(Router), hasOther, Router.WaitsForBusyServers));
+        var state = new RetryState(Method.Idempotent, IsCommitted || OnlyServer is not null || IsOrphaned, HasAttemptsLeft(Router), hasOther, Router.WaitsForBusyServers);
+        var decision = Advisor?.Decide(fault, state, Remaining) ?? RetryPolicy.Decide(fault, state);
         if (decision.Cost == RetryCost.Budget && !Router.Budget.TryTake())
         {
             recorder.OnRetryRefused(Method, server, fault.Message, isHedge: false);
@@ -173,6 +183,11 @@ internal class ClientCall : ICallOwner
         Span?.OnAttemptFailed(server.Address, fault.Status);
         var patience = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle } ? ReconnectAfterSilence : ReconnectAfterClose;
         history.Servers.Add(server, decision.Action, decision.Action == RetryAction.Reconnect ? Deadlines.After(patience, Router.Time) : long.MaxValue);
+        if (decision.Action == RetryAction.Wait)
+        {
+            history.AddPause(decision.Pause);
+        }
+
         if (decision.Cost != RetryCost.None)
         {
             history.Attempts++;

@@ -29,7 +29,11 @@ internal enum RetryCost
 }
 
 /// <summary>The answer of <see cref="RetryPolicy"/>.</summary>
-internal readonly record struct RetryDecision(RetryAction Action, RetryCost Cost, string Reason);
+internal readonly record struct RetryDecision(RetryAction Action, RetryCost Cost, string Reason)
+{
+    /// <summary>With <see cref="RetryAction.Wait"/>: the pause that the server has asked for.</summary>
+    public TimeSpan Pause { get; init; }
+}
 
 /// <summary>What <see cref="RetryPolicy"/> needs to know about a call.</summary>
 /// <param name="IsIdempotent">Whether the method may run twice.</param>
@@ -61,8 +65,12 @@ internal static class RetryPolicy
                     : Fail("all servers are busy"),
             _ => Fail("the server has answered"),
         };
-        return decision.Cost == RetryCost.None || call.HasAttemptsLeft ? decision : Fail("it has reached MaxAttempts");
+        return Limit(decision, call);
     }
+
+    /// <summary>Ends a call that can't pay for a decision with one of its attempts.</summary>
+    public static RetryDecision Limit(RetryDecision decision, in RetryState call) =>
+        decision.Cost == RetryCost.None || call.HasAttemptsLeft ? decision : Fail("it has reached MaxAttempts");
 
     /// <summary>
     /// Whether the server doesn't know the method or the serializer. If a handler itself returned Unimplemented, it has run, and this is
@@ -70,5 +78,5 @@ internal static class RetryPolicy
     /// </summary>
     public static bool IsUnknownMethod(RpcFaultException? fault) => fault is { Status: RpcStatusCode.Unimplemented, MayHaveExecuted: false };
 
-    private static RetryDecision Fail(string reason) => new(RetryAction.Fail, RetryCost.None, reason);
+    public static RetryDecision Fail(string reason) => new(RetryAction.Fail, RetryCost.None, reason);
 }

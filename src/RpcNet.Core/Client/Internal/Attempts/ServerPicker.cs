@@ -218,7 +218,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
 
         if (servers.Allow(RetryAction.Wait))
         {
-            await call.PauseAsync(BackOff.Growing(Pause, history.Returns++, LongestPause, _pool.Random)).ConfigureAwait(false);
+            await call.PauseAsync(history.TakePause() + BackOff.Growing(Pause, history.Returns++, LongestPause, _pool.Random)).ConfigureAwait(false);
             return;
         }
 
