@@ -58,33 +58,18 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
     /// ResourceExhausted: too many calls wait already. Unavailable: the server is shutting down. In both cases the call hasn't run.
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
-    public Task<TResponse> InvokeAsync(TRequest request, CancellationToken cancellationToken = default)
-    {
-        if (cancellationToken.IsCancellationRequested)
-        {
-            return Task.FromCanceled<TResponse>(cancellationToken);
-        }
+    public Task<TResponse> InvokeAsync(TRequest request, CancellationToken cancellationToken = default) =>
+        Enqueue(request, startsAtOnce: true, cancellationToken);
 
-        var call = new RpcBatchCall<TRequest, TResponse>(request, _time.GetTimestamp(), cancellationToken);
+    /// <summary>Adds several calls at once, so that an idle handler doesn't begin with the first one alone.</summary>
+    internal Task<TResponse>[] InvokeAll(IEnumerable<TRequest> requests, CancellationToken cancellationToken)
+    {
         lock (_gate)
         {
-            if (_isDisposed)
-            {
-                return Task.FromException<TResponse>(NotRun(RpcStatusCode.Unavailable, "The server is shutting down."));
-            }
-
-            if (_queue.Count >= _options.MaxQueue)
-            {
-                return Task.FromException<TResponse>(NotRun(RpcStatusCode.ResourceExhausted, $"{_queue.Count} calls wait already (MaxQueue of {_name.Value})."));
-            }
-
-            _queue.AddLast(call.Node);
-            BatchMetrics.Queue.Add(1, _name);
-            call.Watch(_onAbandoned);
+            var outcomes = requests.Select(request => Enqueue(request, startsAtOnce: false, cancellationToken)).ToArray();
             RunBatches();
+            return outcomes;
         }
-
-        return call.Outcome;
     }
 
     /// <summary>Refuses further calls and waits for those that were accepted.</summary>
@@ -127,6 +112,38 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
     }
 
     private static RpcFaultException NotRun(RpcStatusCode status, string message) => new(status, message) { MayHaveExecuted = false };
+
+    private Task<TResponse> Enqueue(TRequest request, bool startsAtOnce, CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+        {
+            return Task.FromCanceled<TResponse>(cancellationToken);
+        }
+
+        var call = new RpcBatchCall<TRequest, TResponse>(request, _time.GetTimestamp(), cancellationToken);
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                return Task.FromException<TResponse>(NotRun(RpcStatusCode.Unavailable, "The server is shutting down."));
+            }
+
+            if (_queue.Count >= _options.MaxQueue)
+            {
+                return Task.FromException<TResponse>(NotRun(RpcStatusCode.ResourceExhausted, $"{_queue.Count} calls wait already (MaxQueue of {_name.Value})."));
+            }
+
+            _queue.AddLast(call.Node);
+            BatchMetrics.Queue.Add(1, _name);
+            call.Watch(_onAbandoned);
+            if (startsAtOnce || _queue.Count >= Math.Min(_options.MaxSize, _options.MaxQueue))
+            {
+                RunBatches();
+            }
+        }
+
+        return call.Outcome;
+    }
 
     private void OnTimer()
     {
