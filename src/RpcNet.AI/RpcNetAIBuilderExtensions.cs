@@ -34,7 +34,8 @@ public static class RpcNetAIBuilderExtensions
         var options = new ChatModelOptions();
         configure?.Invoke(options);
         options.Validate();
-        builder.Services.AddSingleton(p => new ChatModel(name, create(p), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>())));
+        builder.Services.AddSingleton(p => new ChatModel(
+            name, create(p), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>()), p.GetRequiredService<TimeProvider>()));
         Add<IChatService, ChatService, ChatModel>(builder, name, options.MaxConcurrency);
         return builder;
     }

@@ -12,7 +12,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Calls the models of a cluster through Microsoft.Extensions.AI.</summary>
 public static class RpcNetAIServiceCollectionExtensions
 {
-    /// <summary>Adds an <see cref="IChatClient"/> whose model runs on other processes. If a worker is lost, another one continues its answers.</summary>
+    /// <summary>Adds an <see cref="IChatClient"/> whose model runs on other processes. If a worker is lost, another one finishes its answers, or the calls fail.</summary>
     /// <remarks>
     /// The client is a singleton, injected by its name: <c>[FromKeyedServices("small")]</c>. The first one is also injected without a name. Functions run in this
     /// process, with UseFunctionInvocation of Microsoft.Extensions.AI.

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.AI;
 using Nerdbank.MessagePack;
-using RpcNet.AI.Models;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Chat;
 
@@ -33,24 +33,35 @@ internal sealed record ChatCall
         init;
     }
 
-    /// <summary>What the caller has received. Grows during the call.</summary>
+    /// <summary>False for a caller of version 0.2, which doesn't wait when a model's server asks for a pause.</summary>
+    [Key(5)]
+    public bool IsCurrent { get; init; }
+
+    /// <summary>Whether the caller doesn't stream.</summary>
+    [Key(6)]
+    public bool IsWhole { get; init; }
+
+    /// <summary>What the caller has received. Grows during the call. Null if the caller doesn't stream.</summary>
     [System.Runtime.Serialization.IgnoreDataMember]
     internal ReceivedAnswer? Received { get; init; }
 
     /// <exception cref="ArgumentException">A message or an option has no JSON form.</exception>
     /// <exception cref="NotSupportedException">A tool isn't a function.</exception>
-    public static ChatCall Create(string? model, IEnumerable<ChatMessage> messages, ChatOptions? options)
+    public static ChatCall Create(string? model, IEnumerable<ChatMessage> messages, ChatOptions? options, bool isWhole)
     {
-        ArgumentNullException.ThrowIfNull(messages);
         return new ChatCall
         {
             Model = options?.ModelId ?? model,
             Messages = AIJson.Write<IList<ChatMessage>>([.. messages]),
             Options = options is null ? null : AIJson.Write(options),
-            Functions = options?.Tools is { Count: > 0 } tools ? [.. tools.Select(Describe)] : null,
-            Received = new ReceivedAnswer(),
+            Functions = options?.Tools is { } tools ? [.. tools.Select(Describe)] : null,
+            IsCurrent = true,
+            IsWhole = isWhole,
+            Received = isWhole ? null : new ReceivedAnswer(),
         };
     }
+
+    public IReadOnlyList<ChatMessage> ReadMessages() => [.. AIJson.Read<IList<ChatMessage>>(Messages)];
 
     public ChatOptions? ReadOptions()
     {
@@ -64,8 +75,7 @@ internal sealed record ChatCall
 
         // It was the name by which the caller knows the model. The worker's client knows its model by itself.
         options.ModelId = null;
-        options.Tools = Functions?.ConvertAll<AITool>(static f => AIFunctionFactory.CreateDeclaration(
-            f.Name, f.Description, JsonElement.Parse(f.Schema), f.ReturnSchema is { } schema ? JsonElement.Parse(schema) : null));
+        options.Tools = Functions?.ConvertAll<AITool>(static f => new Declaration(f));
         return options;
     }
 
@@ -76,7 +86,24 @@ internal sealed record ChatCall
             Description = function.Description,
             Schema = function.JsonSchema.GetRawText(),
             ReturnSchema = function.ReturnJsonSchema?.GetRawText(),
+            Properties = AIJson.WriteProperties(function.AdditionalProperties),
+            PropertiesIgnoreCase = function.AdditionalProperties.Keys.All(key =>
+                function.AdditionalProperties.ContainsKey(key.ToUpperInvariant()) && function.AdditionalProperties.ContainsKey(key.ToLowerInvariant())),
         }
         : throw new NotSupportedException(
             $"The tool '{tool.Name}' can't be sent to a worker, because it isn't a function. Add it to the options where the worker calls its model.");
+
+    private sealed class Declaration(ChatFunction function) : AIFunctionDeclaration
+    {
+        public override string Name => function.Name;
+
+        public override string Description => function.Description;
+
+        public override JsonElement JsonSchema { get; } = JsonElement.Parse(function.Schema);
+
+        public override JsonElement? ReturnJsonSchema { get; } = function.ReturnSchema is { } schema ? JsonElement.Parse(schema) : null;
+
+        public override IReadOnlyDictionary<string, object?> AdditionalProperties { get; } =
+            AIJson.ReadProperties(function.Properties, function.PropertiesIgnoreCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal) ?? [];
+    }
 }

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.AI;
-using RpcNet.AI.Models;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Chat;
 
@@ -14,10 +14,11 @@ internal sealed class ChatChunkWriter
     {
         if (_whole is { } whole && update.Contents is [var content] && IsPlain(content) && IsLike(whole, update))
         {
-            return new ChatChunk { Text = ((TextContent)content).Text };
+            return new ChatChunk { Text = ((TextContent)content).Text, CreatedAt = update.CreatedAt == whole.CreatedAt ? null : update.CreatedAt };
         }
 
-        _whole = update;
+        // A model may use the same object for its next update.
+        _whole = update.Clone();
         return new ChatChunk { Update = AIJson.Write(update) };
     }
 
@@ -27,6 +28,7 @@ internal sealed class ChatChunkWriter
     /// <summary>Whether a reader that knows one update needs only the contents of the other.</summary>
     private static bool IsLike(ChatResponseUpdate whole, ChatResponseUpdate update) =>
         update is { FinishReason: null, AdditionalProperties: null, ContinuationToken: null }
+        && (update.CreatedAt is not null || whole.CreatedAt is null)
         && update.Role == whole.Role
         && update.MessageId == whole.MessageId
         && update.ResponseId == whole.ResponseId
@@ -50,6 +52,7 @@ internal sealed class ChatChunkReader
         }
 
         var next = Like(_whole);
+        next.CreatedAt = chunk.CreatedAt ?? next.CreatedAt;
         next.Contents.Add(new TextContent(chunk.Text));
         return next;
     }

@@ -1,39 +1,55 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.Logging;
+using RpcNet.AI.Failures;
+using RpcNet.AI.Json;
 using RpcNet.AI.Models;
 
 namespace RpcNet.AI.Chat;
 
 /// <summary>A chat model that this process serves.</summary>
-internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger logger) : IServedModel, IDisposable
+internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger logger, TimeProvider time) : IServedModel, IDisposable
 {
     private readonly ModelSlots _slots = new(name, options.MaxConcurrency, options.MaxWaiting);
+    private readonly ModelRunner _runner = new(name, Providers.IsPlain(client), logger, time);
+    private readonly bool _invokesFunctions = Providers.InvokesFunctions(client);
+    private volatile bool _hasTimedOut;
 
     public string Name => name;
 
     /// <summary>Generates an answer, or the rest of one.</summary>
-    /// <param name="messages">The messages of the call.</param>
-    /// <param name="settings">The options of the call.</param>
-    /// <param name="received">What the caller has of the answer; null for a new one.</param>
-    /// <param name="cancellationToken">Stops the model.</param>
-    public async IAsyncEnumerable<ChatResponseUpdate> GenerateAsync(
-        IList<ChatMessage> messages, ChatOptions? settings, ChatResponseUpdate? received, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var slot = await _slots.EnterAsync(cancellationToken).ConfigureAwait(false);
-        var updates = received is null ? client.GetStreamingResponseAsync(messages, settings, cancellationToken)
-            : options.IsDeterministic ? RepeatAsync(messages, settings, received, cancellationToken)
-            : ContinueAsync(messages, settings, received, cancellationToken);
-        await foreach (var update in ModelFaults.TranslateAsync(updates, name, logger, cancellationToken).ConfigureAwait(false))
+        var received = call.Answer is { } json ? AIJson.Read<ChatResponseUpdate>(json) : null;
+        if (received?.Contents.Any(c => WorkerTools.MayRun(c, call.Functions)) == true)
         {
-            if (received is not null)
+            throw WorkerTools.Abort("The worker was lost.");
+        }
+
+        var request = new ModelRequest(client, _runner, call.ReadMessages(), call.ReadOptions(), call.IsCurrent ? Interrupt.AtPause : Interrupt.Never, cancellationToken);
+        using var slot = await _slots.EnterAsync(cancellationToken).ConfigureAwait(false);
+        var chunks = ChunksAsync(call, request, received).GetAsyncEnumerator(cancellationToken);
+        await using var disposal = chunks.ConfigureAwait(false);
+        while (true)
+        {
+            try
             {
-                // For the caller, it's still the same message.
-                update.ResponseId = received.ResponseId ?? update.ResponseId;
-                update.MessageId = received.MessageId ?? update.MessageId;
+                if (!await chunks.MoveNextAsync().ConfigureAwait(false))
+                {
+                    yield break;
+                }
+            }
+            catch (ModelException failure)
+            {
+                throw _runner.Report(failure);
+            }
+            catch (ArgumentException e)
+            {
+                // An update has no JSON form.
+                throw _runner.Report(new ModelException(RpcStatusCode.Internal, Remedy.None, e.Message, e));
             }
 
-            yield return update;
+            yield return chunks.Current;
         }
     }
 
@@ -43,47 +59,36 @@ internal sealed class ChatModel(string name, IChatClient client, ChatModelOption
         client.Dispose();
     }
 
-    /// <summary>Generates the whole answer again, and returns what the caller doesn't have.</summary>
-    private async IAsyncEnumerable<ChatResponseUpdate> RepeatAsync(
-        IList<ChatMessage> messages, ChatOptions? settings, ChatResponseUpdate received, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<ChatChunk> ChunksAsync(ChatCall call, ModelRequest request, ChatResponseUpdate? received)
     {
-        var replay = new AnswerReplay(received);
-        await foreach (var update in client.GetStreamingResponseAsync(messages, settings, cancellationToken).ConfigureAwait(false))
+        if (call.IsWhole && await TryGetResponseAsync(request).ConfigureAwait(false) is { } response)
         {
-            if (!replay.TryRemoveReceived(update))
-            {
-                break;
-            }
-
-            if (update.Contents.Count > 0 || update.FinishReason is not null)
-            {
-                yield return update;
-            }
+            yield return new ChatChunk { Response = AIJson.Write(response) };
+            yield break;
         }
 
-        if (!replay.IsComplete)
+        var writer = new ChatChunkWriter();
+        var updates = received is null ? request.StreamAsync() : new AnswerResumption(request, received, options, name, logger).RunAsync();
+        await foreach (var update in updates.ConfigureAwait(false))
         {
-            AILog.AnswerDiffers(logger, name);
-            await foreach (var update in ContinueAsync(messages, settings, received, cancellationToken).ConfigureAwait(false))
-            {
-                yield return update;
-            }
+            var chunk = writer.Write(update);
+            var runsTool = !_runner.IsPlain && update.Contents.Any(c => c is FunctionCallContent && (_invokesFunctions || WorkerTools.MayRun(c, call.Functions)));
+            yield return runsTool ? chunk with { RunsTool = true } : chunk;
         }
     }
 
-    /// <summary>Lets the model go on from the text that the caller has.</summary>
-    private IAsyncEnumerable<ChatResponseUpdate> ContinueAsync(
-        IList<ChatMessage> messages, ChatOptions? settings, ChatResponseUpdate received, CancellationToken cancellationToken)
+    /// <summary>Returns null if the answer has to be streamed: other clients may run functions, and only a stream shows those before they run.</summary>
+    private async Task<ChatResponse?> TryGetResponseAsync(ModelRequest request)
     {
-        var answer = new ChatMessage(ChatRole.Assistant, [.. received.Contents.Where(static c => c is not UsageContent)]);
-        if (answer.Contents.Count > 0)
+        try
         {
-            messages = options.Continue([.. messages], answer) is { } continued ? [.. continued] : throw new RpcFaultException(
-                RpcStatusCode.Aborted,
-                $"The worker that generated this answer was lost, and the model '{name}' can't continue it. Send the messages again for a new answer.");
-            AILog.AnswerContinued(logger, name, answer.Text.Length);
+            return _runner.IsPlain && !_hasTimedOut ? await request.GetResponseAsync().ConfigureAwait(false) : null;
         }
-
-        return client.GetStreamingResponseAsync(messages, settings, cancellationToken);
+        catch (ModelException e) when (e is { Status: RpcStatusCode.DeadlineExceeded } or { InnerException: ArgumentException, Response: null })
+        {
+            // The client doesn't wait for a long answer, or refuses to ask for one. A stream has no such limit.
+            _hasTimedOut |= e.Status == RpcStatusCode.DeadlineExceeded;
+            return null;
+        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.AI;
 using RpcNet.AI.Models;
 
 namespace RpcNet.AI.Chat;
@@ -7,21 +6,19 @@ namespace RpcNet.AI.Chat;
 /// <summary>Serves this process's chat models.</summary>
 internal sealed class ChatService(ServedModels<ChatModel> models) : IChatService
 {
-    public async IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, int received, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ChatChunk> GenerateAsync(
+        ChatCall call, IAsyncEnumerable<bool> receipts, int received, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var model = models.Find(call.Model);
-        var answer = call.Answer is { } json ? AIJson.Read<ChatResponseUpdate>(json) : null;
-        if (answer?.FinishReason is not null)
+        var receipt = receipts.GetAsyncEnumerator(cancellationToken);
+        await using var disposal = receipt.ConfigureAwait(false);
+        await foreach (var chunk in models.Find(call.Model).GenerateAsync(call, cancellationToken).ConfigureAwait(false))
         {
-            // Only the end of the stream was lost.
-            yield break;
-        }
-
-        var writer = new ChatChunkWriter();
-        var updates = model.GenerateAsync(AIJson.Read<IList<ChatMessage>>(call.Messages), call.ReadOptions(), answer, cancellationToken);
-        await foreach (var update in updates.ConfigureAwait(false))
-        {
-            yield return writer.Write(update);
+            yield return chunk;
+            if (chunk.RunsTool)
+            {
+                // The tool runs when the next chunk is read. If this worker is lost then, the caller has to know. Callers of 0.2 send no receipts.
+                await receipt.MoveNextAsync().ConfigureAwait(false);
+            }
         }
     }
 }

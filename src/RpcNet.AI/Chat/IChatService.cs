@@ -8,12 +8,14 @@ internal interface IChatService
 {
     /// <summary>Generates an answer.</summary>
     /// <param name="call">The messages and options. If the stream continues after the loss of a worker, it has the answer so far.</param>
-    /// <param name="received">How many items the caller has.</param>
+    /// <param name="receipts">One for each chunk with <see cref="ChatChunk.RunsTool"/>. Version 0.2 neither sends nor reads them.</param>
+    /// <param name="received">Unused, but workers of version 0.2 expect it.</param>
     /// <param name="cancellationToken">Stops the model.</param>
-    IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, [RpcResume] int received = 0, CancellationToken cancellationToken = default);
+    [RpcMethod(Idempotent = true)]
+    IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, IAsyncEnumerable<bool> receipts, int received, CancellationToken cancellationToken = default);
 }
 
-/// <summary>A part of an answer: a whole update, or the text of one that's otherwise like the last whole one.</summary>
+/// <summary>A part of an answer: a whole update, the text of one that's otherwise like the last whole one, or the whole response.</summary>
 internal sealed record ChatChunk
 {
     [Key(0)]
@@ -22,6 +24,18 @@ internal sealed record ChatChunk
     /// <summary>A ChatResponseUpdate as JSON.</summary>
     [Key(1)]
     public byte[]? Update { get; init; }
+
+    /// <summary>A ChatResponse as JSON. Only a call with <see cref="ChatCall.IsWhole"/> gets one.</summary>
+    [Key(2)]
+    public byte[]? Response { get; init; }
+
+    /// <summary>Whether the update calls a function that the worker may run. It waits for the caller's receipt first.</summary>
+    [Key(3)]
+    public bool RunsTool { get; init; }
+
+    /// <summary>With <see cref="Text"/>: the update's time, if it isn't that of the last whole one.</summary>
+    [Key(4)]
+    public DateTimeOffset? CreatedAt { get; init; }
 }
 
 /// <summary>A function that the model can ask the caller to run.</summary>
@@ -40,4 +54,12 @@ internal sealed record ChatFunction
     /// <summary>The JSON schema of the result, or null.</summary>
     [Key(3)]
     public string? ReturnSchema { get; init; }
+
+    /// <summary>The additional properties as JSON, or null.</summary>
+    [Key(4)]
+    public byte[]? Properties { get; init; }
+
+    /// <summary>Whether their dictionary finds a key in any case. OpenAI's client looks for "strict", and Anthropic's for "Strict".</summary>
+    [Key(5)]
+    public bool PropertiesIgnoreCase { get; init; }
 }

@@ -1,6 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.AI;
-using RpcNet.AI.Models;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Chat;
 
@@ -9,51 +9,56 @@ namespace RpcNet.AI.Chat;
 internal sealed class ReceivedAnswer
 {
     private readonly List<AIContent> _contents = [];
-    private readonly StringBuilder _text = new();
-    private ChatResponseUpdate? _last;
-    private ChatFinishReason? _finishReason;
+    private readonly StringBuilder _letters = new();
+    private bool _isReasoning;
+    private ChatResponseUpdate? _all;
+
+    /// <summary>Grows with each content that adds to the answer.</summary>
+    public int Progress { get; private set; }
 
     public void Add(ChatResponseUpdate update)
     {
         foreach (var content in update.Contents)
         {
-            if (content.GetType() == typeof(TextContent))
+            if (content is TextContent { Annotations: null } or TextReasoningContent { ProtectedData: null })
             {
-                _text.Append(((TextContent)content).Text);
-                continue;
+                if (content.ToString() is { Length: > 0 } letters)
+                {
+                    EndLetters(unless: _isReasoning == content is TextReasoningContent);
+                    _isReasoning = content is TextReasoningContent;
+                    _letters.Append(letters);
+                    Progress++;
+                }
             }
-
-            EndText();
-            _contents.Add(content);
+            else
+            {
+                EndLetters();
+                _contents.Add(content);
+                Progress += content is UsageContent ? 0 : 1;
+            }
         }
 
-        _last = update;
-        _finishReason = update.FinishReason ?? _finishReason;
+        var all = _all ??= new ChatResponseUpdate { Contents = _contents };
+        all.Role = update.Role ?? all.Role;
+        all.ResponseId = update.ResponseId ?? all.ResponseId;
+        all.MessageId = update.MessageId ?? all.MessageId;
+        all.ConversationId = update.ConversationId ?? all.ConversationId;
+        all.FinishReason = update.FinishReason ?? all.FinishReason;
     }
 
     /// <summary>Returns all updates as one, in JSON; null before the first one.</summary>
     public byte[]? ToJson()
     {
-        if (_last is null)
-        {
-            return null;
-        }
-
-        EndText();
-        return AIJson.Write(new ChatResponseUpdate(_last.Role, _contents)
-        {
-            ResponseId = _last.ResponseId,
-            MessageId = _last.MessageId,
-            FinishReason = _finishReason,
-        });
+        EndLetters();
+        return _all is null ? null : AIJson.Write(_all);
     }
 
-    private void EndText()
+    private void EndLetters(bool unless = false)
     {
-        if (_text.Length > 0)
+        if (_letters.Length > 0 && !unless)
         {
-            _contents.Add(new TextContent(_text.ToString()));
-            _text.Clear();
+            _contents.Add(_isReasoning ? new TextReasoningContent(_letters.ToString()) : new TextContent(_letters.ToString()));
+            _letters.Clear();
         }
     }
 }

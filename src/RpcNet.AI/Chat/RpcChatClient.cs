@@ -8,23 +8,15 @@ internal sealed class RpcChatClient(IChatService workers, string? model) : IChat
 {
     private readonly ChatClientMetadata _metadata = new("rpcnet", defaultModelId: model);
 
-    public Task<ChatResponse> GetResponseAsync(
+    public async Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages, ChatOptions? options = null, CancellationToken cancellationToken = default) =>
-        GetStreamingResponseAsync(messages, options, cancellationToken).ToChatResponseAsync(cancellationToken);
+        await Ask(messages, options, isWhole: true).ReadWholeAsync(cancellationToken).ConfigureAwait(false);
 
     public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages, ChatOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(messages);
-        IList<ChatMessage> all = [.. messages];
-        var call = ChatCall.Create(model, all, options);
-        var reader = new ChatChunkReader();
-        var chunks = workers.WithCallOptions(new RpcCallOptions { AffinityKey = ConversationKey.Of(all, options) })
-            .GenerateAsync(call, received: 0, cancellationToken);
-        await foreach (var chunk in chunks.ConfigureAwait(false))
+        await foreach (var update in Ask(messages, options, isWhole: false).ReadAsync(cancellationToken).ConfigureAwait(false))
         {
-            var update = reader.Read(chunk);
-            call.Received!.Add(update);
             yield return update;
         }
     }
@@ -41,5 +33,12 @@ internal sealed class RpcChatClient(IChatService workers, string? model) : IChat
     /// <summary>The channel belongs to the host.</summary>
     public void Dispose()
     {
+    }
+
+    private AnswerReader Ask(IEnumerable<ChatMessage> messages, ChatOptions? options, bool isWhole)
+    {
+        ArgumentNullException.ThrowIfNull(messages);
+        IList<ChatMessage> all = [.. messages];
+        return new AnswerReader(workers, ChatCall.Create(model, all, options, isWhole), ConversationKey.Of(all, options));
     }
 }

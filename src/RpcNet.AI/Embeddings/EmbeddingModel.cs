@@ -1,36 +1,36 @@
-using System.Text;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.Logging;
+using RpcNet.AI.Failures;
 using RpcNet.AI.Models;
 using RpcNet.Batching;
 
 namespace RpcNet.AI.Embeddings;
 
-using TextCall = RpcBatchCall<(string Text, string? Options), Embedding<float>>;
+using TextCall = RpcBatchCall<(string Text, EmbeddingCall Call), EmbeddedText>;
 
 /// <summary>An embedding model that this process serves. Texts of different callers are computed together.</summary>
 internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
 {
     private readonly IEmbeddingGenerator<string, Embedding<float>> _generator;
-    private readonly ILogger _logger;
-    private readonly RpcBatcher<(string Text, string? Options), Embedding<float>> _batcher;
+    private readonly ModelRunner _runner;
+    private readonly RpcBatcher<(string Text, EmbeddingCall Call), EmbeddedText> _batcher;
 
     public EmbeddingModel(
         string name, IEmbeddingGenerator<string, Embedding<float>> generator, RpcBatchOptions options, ILogger logger, TimeProvider time)
     {
         Name = name;
         _generator = generator;
-        _logger = logger;
-        _batcher = RpcBatcher<(string, string?), Embedding<float>>.ForCalls(RunAsync, options, time);
+        _runner = new ModelRunner(name, Providers.IsPlain(generator), logger, time);
+        _batcher = RpcBatcher<(string, EmbeddingCall), EmbeddedText>.ForCalls(RunAsync, options, time);
     }
 
     public string Name { get; }
 
-    public async Task<Embedding<float>[]> GenerateAsync(string[] texts, string? options, CancellationToken cancellationToken)
+    public async Task<EmbeddedText[]> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken)
     {
         // If one text fails, nobody needs the others.
         using var rest = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var embeddings = texts.Select(text => _batcher.InvokeAsync((text, options), rest.Token)).ToArray();
+        var embeddings = _batcher.InvokeAll(call.Texts.Select(text => (text, call)), rest.Token);
         try
         {
             foreach (var embedding in embeddings)
@@ -56,41 +56,49 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
 
     private async ValueTask RunAsync(IReadOnlyList<TextCall> calls, CancellationToken cancellationToken)
     {
-        foreach (var group in calls.GroupBy(static c => c.Request.Options))
+        foreach (var group in calls.GroupBy(static c => c.Request.Call.Options))
         {
-            await RunAsync([.. group], group.Key, cancellationToken).ConfigureAwait(false);
+            await RunAsync([.. group], isServerSound: false, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task RunAsync(TextCall[] calls, string? options, CancellationToken cancellationToken)
+    /// <param name="calls">Texts with the same options.</param>
+    /// <param name="isServerSound">Whether the model is known to work, so that only a text can be the cause of a failure.</param>
+    /// <param name="cancellationToken">Stops the model.</param>
+    private async Task RunAsync(TextCall[] calls, bool isServerSound, CancellationToken cancellationToken)
     {
-        RpcFaultException fault;
+        RpcFaultException? fault;
         try
         {
-            var embeddings = await _generator.GenerateAsync(calls.Select(static c => c.Request.Text), Read(options), cancellationToken).ConfigureAwait(false);
-            if (embeddings.Count != calls.Length)
-            {
-                throw new InvalidOperationException($"It returned {embeddings.Count} vectors for {calls.Length} texts.");
-            }
-
+            string[] texts = [.. calls.Select(static c => c.Request.Text)];
+            var results = EmbeddedText.Split(await EmbedAsync(texts, calls, cancellationToken).ConfigureAwait(false), texts);
             for (var i = 0; i < calls.Length; i++)
             {
-                calls[i].SetResult(embeddings[i]);
+                calls[i].SetResult(results[i]);
             }
 
             return;
         }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        catch (ModelException failure)
         {
-            fault = e as RpcFaultException ?? ModelFaults.Translate(e, Name, _logger);
+            var mayBeOneCaller = IsShared(calls) && failure.MayBeTheRequest
+                && (isServerSound || failure.Status == RpcStatusCode.InvalidArgument || await IsSoundAsync(calls, cancellationToken).ConfigureAwait(false));
+            fault = mayBeOneCaller ? null : _runner.Report(failure);
+        }
+        catch (RpcFaultException own)
+        {
+            fault = own.Status == RpcStatusCode.InvalidArgument && IsShared(calls) ? null : own;
         }
 
-        if (fault.Status == RpcStatusCode.InvalidArgument && calls.Length > 1)
+        if (fault is null)
         {
             // One of the texts is wrong, and the callers of the others shouldn't pay for it.
-            var half = calls.Length / 2;
-            await RunAsync(calls[..half], options, cancellationToken).ConfigureAwait(false);
-            await RunAsync(calls[half..], options, cancellationToken).ConfigureAwait(false);
+            var callers = calls.GroupBy(static c => c.Request.Call, ReferenceEqualityComparer.Instance).ToArray();
+            foreach (var half in callers.Chunk((callers.Length + 1) / 2))
+            {
+                await RunAsync([.. half.SelectMany(static texts => texts)], isServerSound: true, cancellationToken).ConfigureAwait(false);
+            }
+
             return;
         }
 
@@ -100,15 +108,29 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
         }
     }
 
-    private static EmbeddingGenerationOptions? Read(string? json)
-    {
-        if (json is null)
-        {
-            return null;
-        }
+    private static bool IsShared(TextCall[] calls) => calls.Any(c => !ReferenceEquals(c.Request.Call, calls[0].Request.Call));
 
-        var options = AIJson.Read<EmbeddingGenerationOptions>(Encoding.UTF8.GetBytes(json));
-        AIJson.Unwrap(options.AdditionalProperties);
-        return options;
+    /// <summary>Whether the model can embed a harmless text. A server that fails anyway isn't asked again for each caller.</summary>
+    private async Task<bool> IsSoundAsync(TextCall[] calls, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await EmbedAsync(["test"], calls, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e) when (e is ModelException or RpcFaultException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<GeneratedEmbeddings<Embedding<float>>> EmbedAsync(string[] texts, TextCall[] calls, CancellationToken cancellationToken)
+    {
+        var options = calls[0].Request.Call.ReadOptions();
+        var interrupts = calls.All(static c => c.Request.Call.IsCurrent) ? Interrupt.AtPause : Interrupt.Never;
+        var embeddings = await _runner.RunAsync(token => _generator.GenerateAsync(texts, options, token), interrupts, cancellationToken).ConfigureAwait(false);
+        return embeddings.Count == texts.Length
+            ? embeddings
+            : throw new ModelException(RpcStatusCode.Internal, Remedy.None, $"It returned {embeddings.Count} vectors for {texts.Length} texts.");
     }
 }

@@ -6,5 +6,5 @@ namespace RpcNet.AI.Embeddings;
 internal sealed class EmbeddingService(ServedModels<EmbeddingModel> models) : IEmbeddingService
 {
     public async ValueTask<EmbeddingVectors> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken) =>
-        VectorCodec.Write(await models.Find(call.Model).GenerateAsync(call.Texts, call.Options, cancellationToken).ConfigureAwait(false));
+        VectorCodec.Write(await models.Find(call.Model).GenerateAsync(call, cancellationToken).ConfigureAwait(false));
 }

@@ -1,4 +1,7 @@
+using System.Text;
+using Microsoft.Extensions.AI;
 using Nerdbank.MessagePack;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Embeddings;
 
@@ -24,6 +27,17 @@ internal sealed record EmbeddingCall
     /// <summary>The EmbeddingGenerationOptions as JSON, or null.</summary>
     [Key(2)]
     public string? Options { get; init; }
+
+    /// <summary>False for a caller of version 0.2, which doesn't wait when a model's server asks for a pause.</summary>
+    [Key(3)]
+    public bool IsCurrent { get; init; }
+
+    public EmbeddingGenerationOptions? ReadOptions()
+    {
+        var options = Options is null ? null : AIJson.Read<EmbeddingGenerationOptions>(Encoding.UTF8.GetBytes(Options));
+        AIJson.Unwrap(options?.AdditionalProperties);
+        return options;
+    }
 }
 
 /// <summary>Vectors, all of the same length, in the order of their texts.</summary>
@@ -36,4 +50,20 @@ internal sealed record EmbeddingVectors
     /// <summary>How the model calls itself, or null.</summary>
     [Key(1)]
     public string? ModelId { get; init; }
+
+    /// <summary>The UsageDetails as JSON, or null.</summary>
+    [Key(2)]
+    public byte[]? Usage { get; init; }
+
+    /// <summary>The additional properties of the result as JSON, or null.</summary>
+    [Key(3)]
+    public byte[]? Properties { get; init; }
+
+    /// <summary>For each text, when its vector was created. Null if the model doesn't say.</summary>
+    [Key(4)]
+    public DateTimeOffset?[]? CreatedAt { get; init; }
+
+    /// <summary>For each text, the additional properties of its vector as JSON. Null if none has any.</summary>
+    [Key(5)]
+    public byte[]?[]? VectorProperties { get; init; }
 }

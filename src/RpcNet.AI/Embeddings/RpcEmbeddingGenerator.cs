@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.AI;
-using RpcNet.AI.Models;
+using RpcNet.AI.Failures;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Embeddings;
 
@@ -12,6 +13,7 @@ internal sealed class RpcEmbeddingGenerator(IEmbeddingService workers, string? m
 
     private const int MaxParallelCalls = 16;
 
+    private readonly IEmbeddingService _workers = workers.WithCallOptions(new RpcCallOptions { Advisor = ModelRetries.Instance });
     private readonly EmbeddingGeneratorMetadata _metadata = new("rpcnet", defaultModelId: model);
 
     public async Task<GeneratedEmbeddings<Embedding<float>>> GenerateAsync(
@@ -22,13 +24,20 @@ internal sealed class RpcEmbeddingGenerator(IEmbeddingService workers, string? m
         var json = Write(options);
         var embeddings = new Embedding<float>[texts.Length];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelCalls, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, (texts.Length + TextsPerCall - 1) / TextsPerCall, parallel, async (part, token) =>
+        var parts = new (byte[]? Usage, byte[]? Properties)[(texts.Length + TextsPerCall - 1) / TextsPerCall];
+        await Parallel.ForAsync(0, parts.Length, parallel, async (part, token) =>
         {
             var range = (part * TextsPerCall)..Math.Min((part + 1) * TextsPerCall, texts.Length);
-            var call = new EmbeddingCall { Model = options?.ModelId ?? model, Texts = texts[range], Options = json };
-            VectorCodec.Read(await workers.GenerateAsync(call, token).ConfigureAwait(false), embeddings.AsSpan(range));
+            var call = new EmbeddingCall { Model = options?.ModelId ?? model, Texts = texts[range], Options = json, IsCurrent = true };
+            var vectors = await _workers.GenerateAsync(call, token).ConfigureAwait(false);
+            VectorCodec.Read(vectors, embeddings.AsSpan(range));
+            parts[part] = (vectors.Usage, vectors.Properties);
         }).ConfigureAwait(false);
-        return [.. embeddings];
+        return new(embeddings)
+        {
+            Usage = EmbeddedText.Sum(parts.Select(static p => p.Usage is { } usage ? AIJson.Read<UsageDetails>(usage) : null)),
+            AdditionalProperties = AIJson.ReadProperties(parts.FirstOrDefault().Properties),
+        };
     }
 
     public object? GetService(Type serviceType, object? serviceKey = null)

@@ -1,13 +1,15 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.AI;
+using RpcNet.AI.Json;
 
 namespace RpcNet.AI.Embeddings;
 
 /// <summary>Converts embeddings to <see cref="EmbeddingVectors"/> and back.</summary>
 internal static class VectorCodec
 {
-    public static EmbeddingVectors Write(Embedding<float>[] embeddings)
+    public static EmbeddingVectors Write(EmbeddedText[] texts)
     {
+        var embeddings = Array.ConvertAll(texts, static t => t.Embedding);
         var dimensions = embeddings.Length == 0 ? 0 : embeddings[0].Vector.Length;
         var values = new byte[embeddings.Length * dimensions * sizeof(float)];
         var at = 0;
@@ -25,7 +27,17 @@ internal static class VectorCodec
             }
         }
 
-        return new EmbeddingVectors { Values = values, ModelId = embeddings.FirstOrDefault()?.ModelId };
+        return new EmbeddingVectors
+        {
+            Values = values,
+            ModelId = embeddings.FirstOrDefault()?.ModelId,
+            Usage = EmbeddedText.Sum(texts.Select(static t => t.Usage)) is { } usage ? AIJson.Write(usage) : null,
+            Properties = AIJson.WriteProperties(texts.FirstOrDefault()?.Properties),
+            CreatedAt = embeddings.Any(static e => e.CreatedAt is not null) ? Array.ConvertAll(embeddings, static e => e.CreatedAt) : null,
+            VectorProperties = embeddings.Any(static e => e.AdditionalProperties is not null)
+                ? Array.ConvertAll(embeddings, static e => AIJson.WriteProperties(e.AdditionalProperties))
+                : null,
+        };
     }
 
     /// <param name="vectors">The vectors.</param>
@@ -46,7 +58,12 @@ internal static class VectorCodec
                 vector[j] = BinaryPrimitives.ReadSingleLittleEndian(vectors.Values.AsSpan((i * size) + (j * sizeof(float))));
             }
 
-            embeddings[i] = new Embedding<float>(vector) { ModelId = vectors.ModelId };
+            embeddings[i] = new Embedding<float>(vector)
+            {
+                ModelId = vectors.ModelId,
+                CreatedAt = vectors.CreatedAt?.ElementAtOrDefault(i),
+                AdditionalProperties = AIJson.ReadProperties(vectors.VectorProperties?.ElementAtOrDefault(i)),
+            };
         }
     }
 }

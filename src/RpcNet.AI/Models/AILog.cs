@@ -8,12 +8,18 @@ internal static partial class AILog
     [LoggerMessage(5000, LogLevel.Warning, "The model '{Model}' failed, and its caller gets the status {Status}")]
     public static partial void ModelFailed(ILogger logger, string model, RpcStatusCode status, Exception exception);
 
-    [LoggerMessage(5001, LogLevel.Information, "The model '{Model}' continues an answer of a lost worker after {Characters} characters")]
+    [LoggerMessage(5001, LogLevel.Information, "The model '{Model}' continued an answer of a lost worker after {Characters} characters")]
     public static partial void AnswerContinued(ILogger logger, string model, int characters);
 
     [LoggerMessage(
         5002,
         LogLevel.Warning,
-        "The model '{Model}' is declared as deterministic, but its answer differs from that of a lost worker. It continues from the text so far")]
+        "The model '{Model}' is declared as deterministic, but its answer differs from that of a lost worker")]
     public static partial void AnswerDiffers(ILogger logger, string model);
+
+    [LoggerMessage(5003, LogLevel.Information, "The model '{Model}' generated an answer of a lost worker again, and skipped {Characters} characters")]
+    public static partial void AnswerRepeated(ILogger logger, string model, int characters);
+
+    [LoggerMessage(5004, LogLevel.Warning, "The model '{Model}' can't finish an answer of a lost worker, so its caller gets Aborted: {Reason}")]
+    public static partial void AnswerAborted(ILogger logger, string model, string reason);
 }

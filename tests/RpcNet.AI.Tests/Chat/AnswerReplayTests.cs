@@ -25,19 +25,32 @@ public sealed class AnswerReplayTests
         }
 
         Assert.Equal(" a time", rest);
-        Assert.False(replay.IsComplete);
+        Assert.True(replay.IsComplete);
 
         ChatResponseUpdate usage = new(ChatRole.Assistant, [new UsageContent(), new UsageContent()]);
         Assert.True(replay.TryRemoveReceived(usage));
         Assert.Single(usage.Contents);
-        Assert.True(replay.IsComplete);
     }
 
     [Fact]
     public void Answer_ThatDiffers_IsNoticed()
     {
         var replay = new AnswerReplay(s_received);
-        Assert.True(replay.TryRemoveReceived(new(ChatRole.Assistant, "Once")));
+        Assert.True(replay.TryRemoveReceived(new(ChatRole.Assistant, [new TextReasoningContent("Hm. "), new TextContent("Once")])));
         Assert.False(replay.TryRemoveReceived(new(ChatRole.Assistant, " there was")));
+        Assert.False(new AnswerReplay(s_received).TryRemoveReceived(new(ChatRole.Assistant, "Once upon a time")));
+    }
+
+    [Theory]
+    [InlineData("Measure", "Rome", true)]
+    [InlineData("Measure", "Oslo", false)]
+    [InlineData("Heat", "Rome", false)]
+    public void Call_WithAnotherId_IsTheSameIfItsNameAndArgumentsAre(string name, string city, bool isSame)
+    {
+        var replay = new AnswerReplay(Call("1", "Measure", "Rome"));
+        Assert.Equal((isSame, isSame), (replay.TryRemoveReceived(Call("2", name, city)), replay.IsComplete));
+
+        static ChatResponseUpdate Call(string id, string name, string city) =>
+            new(ChatRole.Assistant, [new FunctionCallContent(id, name, new Dictionary<string, object?> { ["city"] = city })]);
     }
 }

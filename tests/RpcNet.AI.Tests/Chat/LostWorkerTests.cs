@@ -31,7 +31,7 @@ public sealed class LostWorkerTests
         Assert.InRange(answer.LongestPause, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
 
         // The next worker was asked to begin again, or to continue what the caller had.
-        var (messages, _) = Assert.Single(models.Models.Values.Single(m => m.Node != killed).Calls);
+        var (messages, _) = models.Models.Values.Single(m => m.Node != killed).Calls[^1];
         Assert.Equal(isDeterministic ? ["40"] : ["40", CountingModel.CountTo(10)], messages.Select(static m => m.Text));
     }
 

@@ -2,12 +2,16 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.AI;
 
-namespace RpcNet.AI.Models;
+namespace RpcNet.AI.Json;
 
-/// <summary>Converts the types of Microsoft.Extensions.AI to JSON and back, as their own attributes say.</summary>
+/// <summary>Converts the types of Microsoft.Extensions.AI to JSON and back, as their own attributes say, with <see cref="TypedValues"/>.</summary>
 internal static class AIJson
 {
-    private static readonly JsonSerializerOptions s_options = new(AIJsonUtilities.DefaultOptions) { WriteIndented = false };
+    private static readonly JsonSerializerOptions s_options = new(AIJsonUtilities.DefaultOptions)
+    {
+        WriteIndented = false,
+        TypeInfoResolver = AIJsonUtilities.DefaultOptions.TypeInfoResolver!.WithAddedModifier(TypedValues.Extend),
+    };
 
     /// <exception cref="ArgumentException">The value contains something that has no JSON form.</exception>
     public static byte[] Write<T>(T value)
@@ -37,6 +41,18 @@ internal static class AIJson
         }
     }
 
+    /// <summary>Writes the properties that have a JSON form. The others are meant for code in this process. Returns null if there are none.</summary>
+    /// <remarks>They travel as the arguments of a call, because that dictionary can have keys that differ only in case.</remarks>
+    public static byte[]? WriteProperties(IEnumerable<KeyValuePair<string, object?>>? properties) =>
+        properties?.Where(HasJsonForm).ToDictionary() is { Count: > 0 } kept ? Write(new FunctionCallContent("", "", kept)) : null;
+
+    /// <inheritdoc cref="Read"/>
+    public static AdditionalPropertiesDictionary? ReadProperties(byte[]? json) => ReadProperties(json, StringComparer.OrdinalIgnoreCase) is { } values ? new(values) : null;
+
+    /// <inheritdoc cref="Read"/>
+    public static Dictionary<string, object?>? ReadProperties(byte[]? json, StringComparer comparer) =>
+        json is null ? null : Read<FunctionCallContent>(json).Arguments?.DistinctBy(static p => p.Key, comparer).ToDictionary(comparer);
+
     /// <summary>Replaces numbers, text and truth values in JSON by those of .NET, which is what models look for.</summary>
     public static void Unwrap(AdditionalPropertiesDictionary? properties)
     {
@@ -55,6 +71,19 @@ internal static class AIJson
                     _ => element,
                 };
             }
+        }
+    }
+
+    private static bool HasJsonForm(KeyValuePair<string, object?> property)
+    {
+        try
+        {
+            Write(property.Value);
+            return true;
+        }
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException)
+        {
+            return false;
         }
     }
 

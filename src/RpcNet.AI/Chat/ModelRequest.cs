@@ -1,0 +1,62 @@
+using Microsoft.Extensions.AI;
+using RpcNet.AI.Failures;
+
+namespace RpcNet.AI.Chat;
+
+/// <summary>A caller's messages and options, and the model that answers them.</summary>
+/// <param name="Client">The model.</param>
+/// <param name="Runner">Calls it.</param>
+/// <param name="Messages">The messages.</param>
+/// <param name="Options">The options.</param>
+/// <param name="Interrupts">When to end the retries of the model's client.</param>
+/// <param name="CancellationToken">Stops the model.</param>
+internal sealed record ModelRequest(
+    IChatClient Client, ModelRunner Runner, IReadOnlyList<ChatMessage> Messages, ChatOptions? Options, Interrupt Interrupts, CancellationToken CancellationToken)
+{
+    /// <summary>Returns the request with other options.</summary>
+    public ModelRequest With(Action<ChatOptions> change)
+    {
+        var options = Options?.Clone() ?? new ChatOptions();
+        change(options);
+        return this with { Options = options };
+    }
+
+    /// <exception cref="ModelException">The model has failed.</exception>
+    public Task<ChatResponse> GetResponseAsync() =>
+        Runner.RunAsync(token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts | Interrupt.AtTimeout, CancellationToken);
+
+    /// <summary>Ends without an exception only if the answer is whole.</summary>
+    /// <exception cref="ModelException">The model has failed.</exception>
+    public async IAsyncEnumerable<ChatResponseUpdate> StreamAsync()
+    {
+        var (isUnfinished, isEmpty) = (Runner.IsPlain, true);
+        var updates = Runner.StreamAsync(token => Client.GetStreamingResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts, CancellationToken);
+        await foreach (var update in updates.ConfigureAwait(false))
+        {
+            (isUnfinished, isEmpty) = (Providers.IsUnfinished(update) ?? isUnfinished, false);
+            if (isUnfinished && Runner.IsPlain && update.RawRepresentation is null && update.Contents.Any(static c => c is FunctionCallContent))
+            {
+                // At the end of a stream, OpenAI's client makes calls of whatever it has.
+                break;
+            }
+
+            if (!Providers.IsStreamError(update))
+            {
+                yield return update;
+            }
+        }
+
+        if (isUnfinished || (isEmpty && Providers.IsBehind(Client)))
+        {
+            throw new ModelException(RpcStatusCode.Unavailable, Remedy.Again, "Its server ended the answer without a finish reason, so a part may be missing.");
+        }
+    }
+
+    /// <summary>Middleware may change what it gets, and the request may be made again.</summary>
+    private List<ChatMessage> CopyMessages() => [.. Messages.Select(static message =>
+    {
+        var copy = message.Clone();
+        copy.Contents = [.. message.Contents];
+        return copy;
+    })];
+}

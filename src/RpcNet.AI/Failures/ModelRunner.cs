@@ -1,0 +1,110 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.AI.Models;
+
+namespace RpcNet.AI.Failures;
+
+/// <summary>Makes every call to one model. It turns failures into <see cref="ModelException"/>, and keeps the pauses that the model's server asks for.</summary>
+/// <param name="name">The model's name.</param>
+/// <param name="isPlain">See <see cref="Providers.IsPlain"/>.</param>
+/// <param name="logger">Gets the failures.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, TimeProvider time)
+{
+    private volatile Pause? _pause;
+
+    public bool IsPlain => isPlain;
+
+    /// <param name="start">Calls the model.</param>
+    /// <param name="interrupts">When to end the retries of a plain client.</param>
+    /// <param name="cancellationToken">Stops the model.</param>
+    /// <exception cref="ModelException">The model has failed.</exception>
+    public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> start, Interrupt interrupts, CancellationToken cancellationToken)
+    {
+        using var watch = Begin(interrupts, cancellationToken);
+        try
+        {
+            watch.Enter();
+            return await start(watch.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not RpcFaultException && !cancellationToken.IsCancellationRequested)
+        {
+            throw Classify(e, watch);
+        }
+    }
+
+    /// <inheritdoc cref="RunAsync"/>
+    public async IAsyncEnumerable<T> StreamAsync<T>(
+        Func<CancellationToken, IAsyncEnumerable<T>> start, Interrupt interrupts, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var watch = Begin(interrupts, cancellationToken);
+        IAsyncEnumerator<T>? items = null;
+        try
+        {
+            while (true)
+            {
+                try
+                {
+                    watch.Enter();
+                    items ??= start(watch.Token).GetAsyncEnumerator(watch.Token);
+                    if (!await items.MoveNextAsync().ConfigureAwait(false))
+                    {
+                        // Some models end their stream without an error when they're cancelled.
+                        watch.Token.ThrowIfCancellationRequested();
+                        yield break;
+                    }
+                }
+                catch (Exception e) when (e is not RpcFaultException && !cancellationToken.IsCancellationRequested)
+                {
+                    throw Classify(e, watch);
+                }
+
+                yield return items.Current;
+            }
+        }
+        finally
+        {
+            if (items is not null)
+            {
+                await items.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Logs a failure, and returns the caller's fault. It has the model's text, since that says what's wrong with a prompt.</summary>
+    public RpcFaultException Report(ModelException failure)
+    {
+        if (failure is not { InnerException: null, Response.RetryAfter: not null })
+        {
+            AILog.ModelFailed(logger, name, failure.Status, failure.InnerException ?? failure);
+        }
+
+        return new RpcFaultException(failure.Status, $"The model '{name}' failed: {failure.Message}", innerException: failure.InnerException)
+        {
+            // Callers of version 0.2 go to another worker only after such a refusal.
+            MayHaveExecuted = failure.Status != RpcStatusCode.ResourceExhausted,
+            Trailers = ModelRetries.Trailers(failure.Remedy, failure.Response?.RetryAfter),
+        };
+    }
+
+    private static ModelException Paused(HttpOutcome response, Exception? cause) => ModelErrors.Of(
+        response, $"Its server answered HTTP {response.Status}, and takes requests again in {Math.Ceiling(response.RetryAfter!.Value.TotalSeconds):0} s.", cause);
+
+    private HttpWatch Begin(Interrupt interrupts, CancellationToken cancellationToken) =>
+        _pause is { } pause && pause.Response.RetryAfter - time.GetElapsedTime(pause.Since) is { Ticks: > 0 } rest
+            ? throw Paused(new HttpOutcome(pause.Response.Status, rest), cause: null)
+            : new HttpWatch(isPlain ? interrupts : Interrupt.Never, time, cancellationToken);
+
+    private ModelException Classify(Exception exception, HttpWatch watch)
+    {
+        var failure = watch is { HasEnded: true, Last: { } last } ? Paused(last, exception) : ModelErrors.Classify(exception, watch.Last, isPlain, time);
+        if (failure is { Remedy: Remedy.Elsewhere or Remedy.Again, Response: { RetryAfter: not null } response })
+        {
+            _pause = new Pause(response, time.GetTimestamp());
+        }
+
+        return failure;
+    }
+
+    private sealed record Pause(HttpOutcome Response, long Since);
+}
