@@ -7,7 +7,7 @@ usage() {
   cat <<'EOF'
 usage: ./run-tests.sh [--all] [--no-setup] [--no-build] [PROJECT ...]
 
-  --all        also the slow tier: chaos, sweeps, fuzzing at length (hours, not minutes)
+  --all        also the slow tier: chaos, sweeps, fuzzing at length, real model servers (hours, not minutes)
   --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, a browser, and ShellCheck
   --no-build   run what was built last
   PROJECT      only test projects whose name contains this text, such as "Cluster"; "lint" is the check of new files
@@ -65,6 +65,7 @@ if ((setup)); then
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
   prepare lint "the check of new shell scripts"
+  [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
   end_phase setup
 fi
 

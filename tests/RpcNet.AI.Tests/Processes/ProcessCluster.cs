@@ -88,6 +88,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         }
     }
 
-    private WorkerProcess Start(string address) => WorkerProcess.Start(
-        address, _folder.FullName, [$"RpcNet:Cluster:Seeds:0={_caller.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint}", .. _settings]);
+    /// <summary>Starts a member. Its owner has to dispose it.</summary>
+    public WorkerProcess Start(string address, params string[] settings) => WorkerProcess.Start(
+        address, _folder.FullName, [$"RpcNet:Cluster:Seeds:0={_caller.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint}", .. _settings, .. settings]);
 }

@@ -9,10 +9,11 @@ public sealed class SurvivalTests
 {
     private static readonly bool s_all = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
 
+    public static TheoryData<string> Determinism => s_all ? ["true", "false"] : ["false"];
+
     /// <summary>In the slow tier, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
     [Theory]
-    [InlineData("true")]
-    [InlineData("false")]
+    [MemberData(nameof(Determinism))]
     public async Task Answers_WhileWorkersAreKilled_AreComplete(string isDeterministic)
     {
         var (workers, readers, kills, interval) = s_all ? (4, 200, 12, TimeSpan.FromSeconds(10)) : (3, 20, 1, TimeSpan.FromSeconds(2));

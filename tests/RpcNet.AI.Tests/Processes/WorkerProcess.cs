@@ -7,6 +7,9 @@ namespace RpcNet.AI.Tests.Processes;
 /// <summary>A worker (tests/RpcNet.AI.Worker) as a process of its own.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
+    /// <summary>The setting with the path of another build of the program.</summary>
+    public const string ProgramSetting = "Program";
+
     private readonly Process _process;
     private readonly List<string> _lines = [];
 
@@ -30,9 +33,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <param name="settings">Others, as "name=value".</param>
     public static WorkerProcess Start(string address, string certificates, params string[] settings)
     {
+        var program = Array.Find(settings, static s => s.StartsWith($"{ProgramSetting}="))?.Split('=', 2)[1];
         var start = new ProcessStartInfo("dotnet")
         {
-            ArgumentList = { Path.Combine(AppContext.BaseDirectory, "RpcNet.AI.Worker.dll"), $"--RpcNet:Listen:Address={address}" },
+            ArgumentList = { program ?? Path.Combine(AppContext.BaseDirectory, "RpcNet.AI.Worker.dll"), $"--RpcNet:Listen:Address={address}" },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = certificates,

@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using RpcNet.AI.Tests.Support;
+using RpcNet.AI.Worker;
+
+namespace RpcNet.AI.Tests.Processes;
+
+/// <summary>Callers and workers of version 0.2 work with today's, also when a worker is lost. The slow tier builds that version.</summary>
+public sealed class ReleaseTests
+{
+    [Fact]
+    public async Task Answers_OfWorkersOfTheRelease_SurviveOne()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(2, $"{WorkerProcess.ProgramSetting}={await BuildAsync()}");
+        var answers = Enumerable.Range(100, 12).Select(i => Answer.Read(cluster.Client, $"{i}", TimeProvider.System)).ToList();
+        await Fleet.UntilAsync(() => answers.TrueForAll(static a => a.Count > 3));
+        await cluster.ReplaceAsync(0);
+
+        await Task.WhenAll(answers.Select(static a => a.Reading));
+        Assert.Equal(Enumerable.Range(100, 12).Select(CountingModel.CountTo), answers.Select(static a => a.Response.Text));
+    }
+
+    [Fact]
+    public async Task Answers_ForACallerOfTheRelease_SurviveAWorker()
+    {
+        var program = await BuildAsync();
+        await using var cluster = await ProcessCluster.StartAsync(2);
+        await using var caller = cluster.Start(WorkerProcess.FreeAddress(), $"{WorkerProcess.ProgramSetting}={program}", "Ask=12");
+        await Fleet.UntilAsync(() => caller.Output.Split("begun").Length > 12);
+        await cluster.ReplaceAsync(0);
+
+        await Fleet.UntilAsync(() => caller.Output.Contains("answers:") || caller.Output.Contains("Exception"));
+        Assert.Contains("answers: 12 whole", caller.Output);
+    }
+
+    private static async Task<string> BuildAsync()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs with ./run-tests.sh --all.");
+        using var build = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "eng", "build-release.sh"), "0.2", "RpcNet.AI.Worker"]) { RedirectStandardOutput = true })!;
+        var folder = await build.StandardOutput.ReadLineAsync();
+        await build.WaitForExitAsync();
+        Assert.Equal(0, build.ExitCode);
+        return Path.Combine(folder!, "tests", "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");
+    }
+}
