@@ -5,7 +5,7 @@ namespace RpcNet.AI.Models;
 /// <summary>What workers log about their models; event ids 5000 … 5099.</summary>
 internal static partial class AILog
 {
-    [LoggerMessage(5000, LogLevel.Warning, "The model '{Model}' failed, and its caller gets the status {Status}")]
+    [LoggerMessage(5000, LogLevel.Warning, "The model '{Model}' failed with the status {Status}")]
     public static partial void ModelFailed(ILogger logger, string model, RpcStatusCode status, Exception exception);
 
     [LoggerMessage(5001, LogLevel.Information, "The model '{Model}' continued an answer of a lost worker after {Characters} characters")]
