@@ -98,6 +98,38 @@ public sealed class WholeAnswerTests
         Assert.Equal(1, _toolRuns["Rome now"]);
     }
 
+    /// <summary>An approved tool runs before the model is asked at all.</summary>
+    [Fact]
+    public async Task ApprovedTool_ThatTakesItsWorkerDown_RunsOnce()
+    {
+        await using var server = new ModelServer();
+        await using var fleet = await Fleet.StartAsync();
+        var (runs, gate) = (0, new TaskCompletionSource());
+        var tool = new ApprovalRequiredAIFunction(AIFunctionFactory.Create(
+            async (string city) =>
+            {
+                if (Interlocked.Increment(ref runs) == 1)
+                {
+                    await gate.Task;
+                }
+            },
+            "Measure"));
+        await fleet.AddAsync(builder => builder.AddChatClient("agent", _ => Agent()));
+        List<ChatMessage> messages = [new(ChatRole.User, "now")];
+        messages.AddMessages(await fleet.Chat.GetResponseAsync(messages));
+        var requests = messages.SelectMany(static m => m.Contents).OfType<ToolApprovalRequestContent>().ToList();
+        messages.Add(new(ChatRole.User, [requests[0].CreateResponse(approved: true), requests[1].CreateResponse(approved: false)]));
+
+        var answer = fleet.Chat.GetResponseAsync(messages);
+        await Fleet.UntilAsync(() => runs == 1);
+        await fleet.AddAsync(builder => builder.AddChatClient("agent", _ => Agent()));
+        fleet.KillFirst();
+        gate.SetResult();
+        Assert.Equal((RpcStatusCode.Aborted, 1), ((await Assert.ThrowsAsync<RpcFaultException>(() => answer)).Status, runs));
+
+        IChatClient Agent() => Clients.Chat(Api.OpenAI, server.Address).AsBuilder().ConfigureOptions(o => o.Tools = [tool]).UseFunctionInvocation().Build();
+    }
+
     [Fact]
     public async Task WholeAnswer_OfAPlainClientWhoseWorkerIsLost_StartsAgain()
     {
