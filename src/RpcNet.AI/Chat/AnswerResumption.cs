@@ -178,7 +178,7 @@ internal sealed class AnswerResumption(ModelRequest request, ChatResponseUpdate 
                 }
             }
         }
-        catch (ModelException e) when (e.MayBeTheRequest)
+        catch (Exception e) when (ContinuationProbe.IsRefusal(e))
         {
             (isRefused, _obstacle) = (true, $"it refused the text so far ({e.Message})");
         }

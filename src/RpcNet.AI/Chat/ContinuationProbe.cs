@@ -49,8 +49,11 @@ internal static class ContinuationProbe
 
         async Task<bool> ContinuesAsync(int at)
         {
-            var rest = await SampleAsync(greedy with { Messages = [.. request.Messages, new(ChatRole.Assistant, text[..at])] }).ConfigureAwait(false);
-            return rest.Text.AsSpan().StartsWith(text.AsSpan(at).TrimEnd());
+            var expected = text[at..].TrimEnd();
+            var rest = await SampleAsync(
+                greedy with { Messages = [.. request.Messages, new(ChatRole.Assistant, text[..at])] },
+                isEnough: sample => sample.Length >= expected.Length || !expected.StartsWith(sample, StringComparison.Ordinal)).ConfigureAwait(false);
+            return rest.Text.StartsWith(expected, StringComparison.Ordinal);
         }
     }
 
@@ -68,8 +71,12 @@ internal static class ContinuationProbe
             : null;
     }
 
+    /// <summary>Whether a model may have failed because it doesn't take an assistant's message at the end.</summary>
+    public static bool IsRefusal(Exception exception) =>
+        exception is ModelException { MayBeTheRequest: true } or RpcFaultException { Status: RpcStatusCode.InvalidArgument };
+
     /// <summary>Reads the text that an answer begins with, and where its updates end. It stops at anything else, so no function runs.</summary>
-    private static async Task<(string Text, List<int> Cuts, long? InputTokens)> SampleAsync(ModelRequest request)
+    private static async Task<(string Text, List<int> Cuts, long? InputTokens)> SampleAsync(ModelRequest request, Func<string, bool>? isEnough = null)
     {
         var (text, cuts, inputTokens) = (new StringBuilder(), new List<int>(), (long?)null);
         try
@@ -85,10 +92,14 @@ internal static class ContinuationProbe
                 if (update.Text is { Length: > 0 } letters)
                 {
                     cuts.Add(text.Append(letters).Length);
+                    if (isEnough?.Invoke(text.ToString()) == true)
+                    {
+                        break;
+                    }
                 }
             }
         }
-        catch (ModelException e) when (e.MayBeTheRequest)
+        catch (Exception e) when (IsRefusal(e))
         {
             return ("", [], null);
         }
