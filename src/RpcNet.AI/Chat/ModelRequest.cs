@@ -22,8 +22,17 @@ internal sealed record ModelRequest(
     }
 
     /// <exception cref="ModelException">The model has failed.</exception>
-    public Task<ChatResponse> GetResponseAsync() =>
-        Runner.RunAsync(token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts | Interrupt.AtTimeout, CancellationToken);
+    public async Task<ChatResponse> GetResponseAsync()
+    {
+        var response = await Runner.RunAsync(
+            token => Client.GetResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts | Interrupt.AtTimeout, CancellationToken).ConfigureAwait(false);
+        return Providers.HasFailed(response)
+            ? throw new ModelException(
+                RpcStatusCode.Unavailable,
+                Remedy.Again,
+                $"Its server didn't finish the answer. {response.Messages.SelectMany(static m => m.Contents).OfType<ErrorContent>().LastOrDefault()?.Message}".TrimEnd())
+            : response;
+    }
 
     /// <summary>Ends without an exception only if the answer is whole.</summary>
     /// <exception cref="ModelException">The model has failed.</exception>

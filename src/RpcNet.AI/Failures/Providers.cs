@@ -30,6 +30,9 @@ internal static class Providers
         // OpenAI's Responses API ends with the first at the limit of tokens, and Ollama's reason is optional.
         : raw.Name is not ("StreamingResponseIncompleteUpdate" or "ChatDoneResponseStream");
 
+    /// <summary>OpenAI's Responses API reports a failed answer with the status 200, and its client only notes that in a property.</summary>
+    public static bool HasFailed(ChatResponse response) => response.AdditionalProperties?.GetValueOrDefault("Error") is { } error && Owns(error.GetType());
+
     /// <summary>Whether an update only stands for an error in the stream. OllamaSharp makes an empty one of it, which would begin a new message.</summary>
     public static bool IsStreamError(ChatResponseUpdate update) =>
         update is { Role.Value: "unknown", Text: "", RawRepresentation: { } raw } && raw.GetType().FullName == "OllamaSharp.Models.Chat.ChatResponseStream";

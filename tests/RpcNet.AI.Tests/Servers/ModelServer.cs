@@ -41,6 +41,9 @@ internal sealed class ModelServer : IAsyncDisposable
 
     public ConcurrentQueue<ServerRequest> Requests { get; } = [];
 
+    /// <summary>Creates the right reply.</summary>
+    public Func<ServerRequest, TinyModel, ServerReply> Answer { get; init; } = ApiFormats.Answer;
+
     /// <summary>Replaces the right reply.</summary>
     public Func<ServerRequest, ServerReply, ServerReply> Change { get; set; } = static (_, reply) => reply;
 
@@ -84,7 +87,7 @@ internal sealed class ModelServer : IAsyncDisposable
             {
                 Requests.Enqueue(request);
                 await (Hangs(request) ? new TaskCompletionSource().Task : Gate).WaitAsync(_stopping.Token);
-                var reply = Change(request, ApiFormats.Answer(request, Model));
+                var reply = Change(request, Answer(request, Model));
                 if (reply.Status == 0)
                 {
                     return;
