@@ -7,23 +7,25 @@ const string Help = """
     Shows RpcNet beside its peers: the same work, the same machine, the same run.
 
     compare                        runs all systems, each as a server and a client process, in interleaved rounds
-      --systems NAMES              rpcnet,grpc,http2,streamjsonrpc,orleans,bare (default: all; rpcnet and bare mean every engine
-                                   that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope
-      --scenarios NAMES            default: all; --help-scenarios lists them; groups: payloads, streams
+      --systems NAMES              rpcnet,grpc,http2,signalr,streamjsonrpc,orleans,bare (default: all; rpcnet and bare mean every
+                                   engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope
+      --scenarios NAMES            default: all; --help-scenarios lists them; groups: everyday, payloads, streams
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)
       --seconds S                  measured time of a window (default 2)
       --rounds N                   windows of each system in each scenario; results are medians (default 3)
-      --warmup S                   load before the first window (default 2)
+      --warmup S                   load before the first window (default 2); from 1 s on, it lasts until the JIT compiler is quiet
       --connections N              idle connections (default 10,000; needs that many file descriptors)
       --cores NUMBERS              repeats everything with that many cores for client and server together, such as 2,4,8
                                    (default: all; needs Linux)
+      --mtu BYTES                  runs in a network namespace whose loopback has this MTU, if one can be made (default 1,500;
+                                   0 uses the machine's loopback)
       --json FILE                  writes the rows
       --html FILE                  writes a self-contained page with bars
       --quick                      a smoke run: one short round of a few scenarios; options after it refine it
 
-    server SYSTEM                  serves alone and prints "ready {address}"; ends with its input
+    server SYSTEM [--worker]       serves alone, or as one of several workers, and prints "ready {address}"; ends with its input
     client SYSTEM SCENARIO --server PORT,CERTIFICATE [--concurrency N] [--seconds S]
-                                   runs one window against such a server, for instance under a profiler
+                                   runs one window against such a server, for instance under a profiler; repeat --server for workers
     """;
 
 try
@@ -34,17 +36,20 @@ try
             Console.WriteLine(Help);
             return 0;
         case ["compare", .. var options]:
-            return await CompareCommand.RunAsync(CompareOptions.Parse(options));
-        case ["server", var system]:
+            var parsed = CompareOptions.Parse(options);
+            return (parsed.Mtu == 0 ? null : await NetworkNamespace.TryCompareAsync(parsed.Mtu, options)) ?? await CompareCommand.RunAsync(parsed);
+        case ["busy"]:
+            return BusyProcess.Run();
+        case ["server", _] or ["server", _, "--worker"]:
             using (IgnoreInterrupts())
             {
-                return await ServerProcess.RunAsync(Find(system));
+                return await ServerProcess.RunAsync(Find(args[1]), isWorker: args.Length == 3);
             }
 
-        case ["client", var system, "--server", var address]:
+        case ["client", var system, "--server", .. var addresses]:
             using (IgnoreInterrupts())
             {
-                return await ClientProcess.RunAsync(Find(system), ParseAddress(address));
+                return await ClientProcess.RunAsync(Find(system), [.. addresses.Select(ParseAddress)]);
             }
 
         case ["client", var system, var scenario, .. var options]:
@@ -80,11 +85,8 @@ static ServerAddress ParseAddress(string text)
 
 static Task<int> RunOnceAsync(LoadSystem system, Scenario scenario, IEnumerable<string> options)
 {
-    var order = new WorkOrder
-    {
-        Kind = scenario.Kind, PayloadBytes = scenario.PayloadBytes, Concurrency = scenario.Concurrency?[0] ?? 64, Seconds = 5, RampSeconds = 2,
-    };
-    ServerAddress? address = null;
+    var order = scenario.CreateOrder(scenario.Concurrency?[0] ?? 64, seconds: 5) with { RampSeconds = 2 };
+    List<ServerAddress> servers = [];
     var rest = new Queue<string>(options);
     while (rest.TryDequeue(out var name))
     {
@@ -92,7 +94,7 @@ static Task<int> RunOnceAsync(LoadSystem system, Scenario scenario, IEnumerable<
         switch (name)
         {
             case "--server":
-                address = ParseAddress(value);
+                servers.Add(ParseAddress(value));
                 break;
             case "--concurrency":
                 order = order with { Concurrency = (int)CompareOptions.Number(name, value, 1, 4096) };
@@ -105,5 +107,5 @@ static Task<int> RunOnceAsync(LoadSystem system, Scenario scenario, IEnumerable<
         }
     }
 
-    return ClientProcess.RunOnceAsync(system, address ?? throw new UsageException("client needs --server PORT,CERTIFICATE"), order);
+    return ClientProcess.RunOnceAsync(system, servers.Count > 0 ? servers : throw new UsageException("client needs --server PORT,CERTIFICATE"), order);
 }

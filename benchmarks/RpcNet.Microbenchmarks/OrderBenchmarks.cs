@@ -17,6 +17,8 @@ public interface IOrders
 /// <summary>Writes an order with 500 lines into a buffer that's reused, and reads it.</summary>
 public class OrderBenchmarks
 {
+    private readonly Order _order = Order.WithLines(500);
+    private readonly OrderMessage _message = OrderMessage.From(Order.WithLines(500));
     private readonly ArrayBufferWriter<byte> _buffer = new(1 << 16);
     private readonly MessagePackRpcSerializer _withOptions = new(new());
 
@@ -24,7 +26,7 @@ public class OrderBenchmarks
     public OrderMessage Protobuf()
     {
         _buffer.ResetWrittenCount();
-        OrderMessage.Sample.WriteTo(_buffer);
+        _message.WriteTo(_buffer);
         return OrderMessage.Parser.ParseFrom(_buffer.WrittenSpan);
     }
 
@@ -37,7 +39,7 @@ public class OrderBenchmarks
     private Order WriteAndRead(MessagePackRpcSerializer serializer)
     {
         _buffer.ResetWrittenCount();
-        serializer.Serialize(_buffer, Order.Sample);
+        serializer.Serialize(_buffer, _order);
         var payload = _buffer.WrittenMemory;
         return serializer.Deserialize<Order>(ref payload);
     }

@@ -8,9 +8,9 @@ internal static class ClientProcess
 {
     private const int ParallelConnects = 16;
 
-    public static async Task<int> RunAsync(LoadSystem system, ServerAddress address)
+    public static async Task<int> RunAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers)
     {
-        await using var client = system.CreateClient(address);
+        await using var client = system.CreateClientOf(servers);
         await client.ConnectAsync();
         LineProtocol.Send(LineProtocol.Ready, system.Id);
 
@@ -22,9 +22,9 @@ internal static class ClientProcess
     }
 
     /// <summary>Runs one window and prints its result, for use by hand and under a profiler.</summary>
-    public static async Task<int> RunOnceAsync(LoadSystem system, ServerAddress address, WorkOrder order)
+    public static async Task<int> RunOnceAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers, WorkOrder order)
     {
-        await using var client = system.CreateClient(address);
+        await using var client = system.CreateClientOf(servers);
         await client.ConnectAsync();
         var result = await Task.Run(() => Window.Run(client, order, static _ => { }));
         LineProtocol.Send(LineProtocol.End, result);

@@ -6,10 +6,10 @@ namespace RpcNet.LoadTest.Children;
 /// <summary>The main loop of a server's process.</summary>
 internal static class ServerProcess
 {
-    public static async Task<int> RunAsync(LoadSystem system)
+    public static async Task<int> RunAsync(LoadSystem system, bool isWorker)
     {
         using var identity = LoadCertificate.Create();
-        await using var server = system.CreateServer();
+        await using var server = ((isWorker ? system.CreateWorker : null) ?? system.CreateServer)();
         var port = await server.StartAsync(identity);
         LineProtocol.Send(LineProtocol.Ready, new ServerAddress(port, Convert.ToBase64String(identity.RawData)));
 

@@ -17,7 +17,7 @@ internal static class Window
     /// <exception cref="TimeoutException">Workers did not end after the window.</exception>
     public static WindowResult Run(LoadClient client, WorkOrder order, Action<string> boundary)
     {
-        var work = new Workload(order.Kind == WorkKind.UnaryBesideStream ? 1 : order.Concurrency);
+        var work = new Workload(order.Kind == WorkKind.UnaryBesideStream ? 1 : order.Concurrency, order.CallsPerSecond);
         var stream = order.Kind == WorkKind.UnaryBesideStream ? new Workload(1) : work;
         var workers = Start(client, order, work, stream);
         Thread.Sleep(TimeSpan.FromSeconds(order.RampSeconds));
@@ -63,7 +63,7 @@ internal static class Window
         return order.Kind switch
         {
             WorkKind.Unary => StartWorkers(worker => client.CallAsync(payload, worker, work), work),
-            WorkKind.Order => StartWorkers(_ => client.OrderAsync(work), work),
+            WorkKind.Order => StartWorkers(_ => client.OrderAsync(Order.WithLines(order.OrderLines), work), work),
             WorkKind.Receive => StartWorkers(worker => client.ReceiveAsync(order.PayloadBytes, order.StreamBytesPerSecond, worker, work), work),
             WorkKind.Send => StartWorkers(worker => client.SendAsync(payload, worker, work), work),
             WorkKind.Exchange => StartWorkers(worker => client.ExchangeAsync(payload, worker, work), work),

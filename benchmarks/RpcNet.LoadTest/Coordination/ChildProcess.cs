@@ -24,12 +24,17 @@ internal sealed class ChildProcess : IAsyncDisposable
         _readingErrors = ReadErrorsAsync();
     }
 
+    /// <summary>The command that starts this program.</summary>
+    public static string[] ThisProgram => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
+        ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
+        : [Environment.ProcessPath!];
+
     /// <summary>Starts this program again with other arguments, on the first cores of the machine.</summary>
     public static ChildProcess Start(
         string name, int cores, IReadOnlyDictionary<string, string> environment, params IReadOnlyList<string> arguments)
     {
         // The runtime decides by the cores that it may use at the start, so it can't be restricted afterwards.
-        string[] command = cores == Environment.ProcessorCount ? [Environment.ProcessPath!] : ["taskset", "-c", $"0-{cores - 1}", Environment.ProcessPath!];
+        string[] command = cores == Environment.ProcessorCount ? ThisProgram : ["taskset", "-c", $"0-{cores - 1}", .. ThisProgram];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
@@ -37,11 +42,6 @@ internal sealed class ChildProcess : IAsyncDisposable
             RedirectStandardError = true,
             UseShellExecute = false,
         };
-        if (Path.GetFileNameWithoutExtension(command[^1]) == "dotnet")
-        {
-            start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
-        }
-
         foreach (var argument in arguments)
         {
             start.ArgumentList.Add(argument);

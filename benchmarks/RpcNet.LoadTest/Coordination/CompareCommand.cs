@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using RpcNet.LoadTest.Reports;
 
@@ -34,6 +35,7 @@ internal static class CompareCommand
             $"{DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm} UTC, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}, "
                 + $"{Environment.ProcessorCount} processors, load {LoadAverage()}",
             $"Medians of {options.Rounds} interleaved rounds of {options.Seconds:0.##} s; server and client in processes of their own on one machine.",
+            $"The loopback's MTU is {NetworkNamespace.LoopbackMtu?.ToString("N0", CultureInfo.InvariantCulture) ?? "unknown"}.",
         ];
         foreach (var fact in facts)
         {

@@ -5,7 +5,7 @@ namespace RpcNet.LoadTest.Coordination;
 /// <summary>What <c>compare</c> is to run.</summary>
 internal sealed record CompareOptions
 {
-    public IReadOnlyList<string> Systems { get; private init; } = ["rpcnet", "grpc", "http2", "streamjsonrpc", "orleans", "bare"];
+    public IReadOnlyList<string> Systems { get; private init; } = ["rpcnet", "grpc", "http2", "signalr", "streamjsonrpc", "orleans", "bare"];
 
     public IReadOnlyList<Scenario> Scenarios { get; private init; } = Scenario.All;
 
@@ -27,6 +27,9 @@ internal sealed record CompareOptions
     /// <summary>Each comparison runs again with this many processor cores for client and server together.</summary>
     public IReadOnlyList<int> Cores { get; private init; } = [Environment.ProcessorCount];
 
+    /// <summary>The MTU of the loopback in a network namespace; 0 for the machine's own loopback.</summary>
+    public int Mtu { get; private init; } = 1500;
+
     public string? JsonFile { get; private init; }
 
     public string? HtmlFile { get; private init; }
@@ -46,7 +49,7 @@ internal sealed record CompareOptions
                     Rounds = 1,
                     WarmUpSeconds = 0.5,
                     Connections = 100,
-                    Scenarios = Scenario.Select(["unary", "unary-16k", "server-stream", "bulk", "connect", "mixed", "idle"]),
+                    Scenarios = Scenario.Select(["unary", "unary-16k", "order-workers", "server-stream", "bulk", "connect", "mixed", "idle"]),
                 },
                 "--systems" => options with { Systems = Names(name, rest) },
                 "--scenarios" => options with { Scenarios = Scenario.Select(Names(name, rest)) },
@@ -57,6 +60,7 @@ internal sealed record CompareOptions
                 "--connections" => options with { Connections = (int)Number(name, Value(name, rest), 1, 100_000) },
                 "--cores" when !OperatingSystem.IsLinux() => throw new UsageException("--cores needs Linux"),
                 "--cores" => options with { Cores = [.. Names(name, rest).Select(v => (int)Number(name, v, 1, Environment.ProcessorCount))] },
+                "--mtu" => options with { Mtu = (int)Number(name, Value(name, rest), 0, 65_536) },
                 "--json" => options with { JsonFile = Value(name, rest) },
                 "--html" => options with { HtmlFile = Value(name, rest) },
                 _ => throw new UsageException($"{name} is no option; try --help"),

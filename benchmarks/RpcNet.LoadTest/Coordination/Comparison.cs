@@ -1,3 +1,4 @@
+using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Reports;
 using RpcNet.LoadTest.Systems;
 
@@ -9,12 +10,18 @@ namespace RpcNet.LoadTest.Coordination;
 /// </summary>
 internal sealed class Comparison(CompareOptions options, Progress progress) : IAsyncDisposable
 {
+    private const int MaxMoreWarmUps = 20;
+
+    // The number of methods that a warm process may compile in a second.
+    private const int QuietCompiler = 20;
+
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
     private readonly Dictionary<LoadSystem, ProcessPair> _pairs = [];
     private readonly List<ResultRow> _rows = [];
     private int _cores;
+    private int _servers;
 
     /// <summary>Systems asked for that cannot run here, and why.</summary>
     public List<(string Name, string Reason)> Unavailable { get; } = [];
@@ -24,7 +31,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     {
         var systems = SelectSystems();
         var points = options.Scenarios.SelectMany(s => Levels(s).Select(c => (Scenario: s, Concurrency: c))).ToList();
-        progress.Start(points.Sum(p => systems.Count(s => s.Kinds.Contains(p.Scenario.Kind))) * (options.Rounds + 1) * options.Cores.Count);
+        progress.Start(points.Sum(p => systems.Count(s => s.CanRun(p.Scenario))) * (options.Rounds + 1) * options.Cores.Count);
         foreach (var cores in options.Cores)
         {
             await DropPairsAsync();
@@ -43,7 +50,13 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     {
         foreach (var (scenario, concurrency) in points)
         {
-            var able = systems.Where(s => s.Kinds.Contains(scenario.Kind)).ToList();
+            if (scenario.Servers != _servers)
+            {
+                await DropPairsAsync();
+                _servers = scenario.Servers;
+            }
+
+            var able = systems.Where(s => s.CanRun(scenario)).ToList();
             var rows = scenario.Kind == WorkKind.Idle
                 ? await RunIdleAsync(scenario, able, concurrency, cancellationToken)
                 : await RunWindowsAsync(scenario, able, concurrency, cancellationToken);
@@ -101,6 +114,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
         var orders = new Dictionary<LoadSystem, WorkOrder>();
         for (var round = 0; round <= options.Rounds; round++)
         {
+            await using var otherWork = scenario.IsBusy && round > 0 ? await StartOtherWorkAsync(cancellationToken) : null;
             for (var i = 0; i < systems.Count; i++)
             {
                 var system = systems[(i + round) % systems.Count];
@@ -135,13 +149,17 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             : EmptyRow(scenario, s, concurrency).With(scenario, windows[s]))];
     }
 
+    private async Task<ChildProcess> StartOtherWorkAsync(CancellationToken cancellationToken)
+    {
+        var process = ChildProcess.Start("The other work", _cores, new Dictionary<string, string>(), "busy");
+        await process.ReceiveAsync<bool>(LineProtocol.Ready, IdleTimeout, cancellationToken);
+        return process;
+    }
+
     /// <summary>Warms the scenario up and makes the order for its windows.</summary>
     private async Task<WorkOrder> WarmUpAsync(ProcessPair pair, Scenario scenario, int concurrency, CancellationToken cancellationToken)
     {
-        var order = new WorkOrder
-        {
-            Kind = scenario.Kind, PayloadBytes = scenario.PayloadBytes, Concurrency = concurrency, Seconds = options.Seconds,
-        };
+        var order = scenario.CreateOrder(concurrency, options.Seconds);
         if (scenario.StreamShare < 1)
         {
             // Half of a rate needs the rate: the stream alone, on this connection, now.
@@ -153,7 +171,12 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
 
         if (options.WarmUpSeconds > 0)
         {
-            await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
+            // Four processes on two cores can take ten seconds to reach their optimized code.
+            var window = await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
+            for (var more = 0; options.WarmUpSeconds >= 1 && more < MaxMoreWarmUps && window.CompiledMethods > QuietCompiler * _servers; more++)
+            {
+                window = await pair.RunAsync(order with { Seconds = 1 }, cancellationToken);
+            }
         }
 
         return order;
@@ -198,7 +221,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     {
         if (!_pairs.TryGetValue(system, out var pair))
         {
-            _pairs[system] = pair = await ProcessPair.StartAsync(system, _cores, cancellationToken);
+            _pairs[system] = pair = await ProcessPair.StartAsync(system, _servers, _cores, cancellationToken);
         }
 
         return pair;

@@ -4,46 +4,28 @@ using RpcNet.LoadTest.Systems;
 
 namespace RpcNet.LoadTest.Coordination;
 
-/// <summary>The server and the client of one system, each in a process of its own.</summary>
+/// <summary>The servers and the client of one system, each in a process of its own.</summary>
 internal sealed class ProcessPair : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(60);
 
-    // A server collects as ASP.NET Core's template has it, a client as console programs do; all systems alike.
-    private static readonly Dictionary<string, string> ServerEnvironment = new() { ["DOTNET_gcServer"] = "1" };
-    private static readonly Dictionary<string, string> ClientEnvironment = [];
-
-    private readonly ChildProcess _server;
-    private readonly ChildProcess _client;
-
-    private ProcessPair(ChildProcess server, ChildProcess client)
-    {
-        _server = server;
-        _client = client;
-    }
+    private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("rpcnet-loadtest-");
+    private readonly List<ChildProcess> _servers = [];
+    private ChildProcess _client = null!;
 
     /// <exception cref="ChildFailedException">One of them did not start.</exception>
-    public static async Task<ProcessPair> StartAsync(LoadSystem system, int cores, CancellationToken cancellationToken)
+    public static async Task<ProcessPair> StartAsync(LoadSystem system, int servers, int cores, CancellationToken cancellationToken)
     {
-        var server = ChildProcess.Start($"The server of {system.Id}", cores, ServerEnvironment, "server", system.Id);
-        ChildProcess? client = null;
+        var pair = new ProcessPair();
         try
         {
-            var address = await server.ReceiveAsync<ServerAddress>(LineProtocol.Ready, StartTimeout, cancellationToken);
-            client = ChildProcess.Start(
-                $"The client of {system.Id}", cores, ClientEnvironment, "client", system.Id, "--server", $"{address.Port},{address.Certificate}");
-            await client.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
-            return new ProcessPair(server, client);
+            await pair.StartProcessesAsync(system, servers, cores, cancellationToken);
+            return pair;
         }
         catch
         {
-            await server.DisposeAsync();
-            if (client is not null)
-            {
-                await client.DisposeAsync();
-            }
-
+            await pair.DisposeAsync();
             throw;
         }
     }
@@ -79,19 +61,45 @@ internal sealed class ProcessPair : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _client.DisposeAsync();
-        await _server.DisposeAsync();
+        await Task.WhenAll(_servers.Prepend(_client).OfType<ChildProcess>().Select(static p => p.DisposeAsync().AsTask()));
+        _certificates.Delete(recursive: true);
     }
 
+    private async Task StartProcessesAsync(LoadSystem system, int servers, int cores, CancellationToken cancellationToken)
+    {
+        // A server collects as ASP.NET Core's template has it, a client as console programs do; all systems alike.
+        Dictionary<string, string> clientEnvironment = new() { [LoadHost.CertificatesVariable] = _certificates.FullName };
+        Dictionary<string, string> serverEnvironment = new(clientEnvironment) { ["DOTNET_gcServer"] = "1" };
+        string[] arguments = servers == 1 ? ["server", system.Id] : ["server", system.Id, "--worker"];
+        List<string> addresses = [];
+        while (_servers.Count < servers)
+        {
+            _servers.Add(ChildProcess.Start($"The server of {system.Id}", cores, serverEnvironment, arguments));
+            var address = await _servers[^1].ReceiveAsync<ServerAddress>(LineProtocol.Ready, StartTimeout, cancellationToken);
+            addresses.Add($"{address.Port},{address.Certificate}");
+        }
+
+        _client = ChildProcess.Start($"The client of {system.Id}", cores, clientEnvironment, ["client", system.Id, "--server", .. addresses]);
+        await _client.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
+    }
+
+    /// <summary>Returns the sum of the servers' readings.</summary>
     private async Task<ProcessReading> ReadServerAsync(string command, CancellationToken cancellationToken)
     {
-        await _server.SendAsync(command, true);
-        return await _server.ReceiveAsync<ProcessReading>(command, AnswerTimeout, cancellationToken);
+        var readings = await Task.WhenAll(_servers.Select(async server =>
+        {
+            await server.SendAsync(command, true);
+            return await server.ReceiveAsync<ProcessReading>(command, AnswerTimeout, cancellationToken);
+        }));
+        return readings.Aggregate(static (a, b) => a + b);
     }
 }
 
 /// <summary>One window as both processes saw it.</summary>
-internal sealed record PairResult(WindowResult Client, ProcessReading ServerBefore, ProcessReading ServerAfter);
+internal sealed record PairResult(WindowResult Client, ProcessReading ServerBefore, ProcessReading ServerAfter)
+{
+    public long CompiledMethods => (Client.After + ServerAfter).CompiledMethods - (Client.Before + ServerBefore).CompiledMethods;
+}
 
 /// <summary>A server's memory before and with idle connections.</summary>
 internal sealed record IdleResult(int Connections, double Seconds, ProcessReading Before, ProcessReading With);

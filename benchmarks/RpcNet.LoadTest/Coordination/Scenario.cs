@@ -6,7 +6,7 @@ internal enum WorkKind
     /// <summary>Calls that echo a payload.</summary>
     Unary,
 
-    /// <summary>Calls that echo an order with many lines.</summary>
+    /// <summary>Calls that echo an order.</summary>
     Order,
 
     /// <summary>Messages from the server.</summary>
@@ -47,7 +47,12 @@ internal sealed record Scenario(
         new("unary-16k", "Unary calls, 16 KiB", WorkKind.Unary, 16 * KiB, [64]),
         new("unary-256k", "Unary calls, 256 KiB", WorkKind.Unary, 256 * KiB, [16]),
         new("unary-4m", "Unary calls, 4 MiB", WorkKind.Unary, 4 * KiB * KiB, [4]),
-        new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]),
+        new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]) { OrderLines = 500 },
+        new("unary-busy", "Unary calls, 100 B, while other work keeps all cores busy", WorkKind.Unary, 100, [1, 64]) { IsBusy = true },
+        new("unary-workers", "Unary calls, 100 B, three workers", WorkKind.Unary, 100, [64]) { Servers = 3 },
+        new("order-workers", "Unary calls, an order with 10 lines, three workers", WorkKind.Order, 0, [64]) { OrderLines = 10, Servers = 3 },
+        Steady("order-1000", 1_000),
+        Steady("order-5000", 5_000),
         new("server-stream", "Server streaming, 100 B messages", WorkKind.Receive, 100, [1, 64]),
         new("client-stream", "Client streaming, 100 B messages", WorkKind.Send, 100, [1, 64]),
         new("bidi-stream", "Bidirectional streaming, 100 B messages echoed", WorkKind.Exchange, 100, [1, 64]),
@@ -61,21 +66,51 @@ internal sealed record Scenario(
     /// <summary>Bytes of a message of the stream beside unary calls.</summary>
     public const int BulkMessageBytes = 64 * KiB;
 
+    public int OrderLines { get; init; }
+
+    /// <summary>The number of server processes among which the client balances its calls.</summary>
+    public int Servers { get; init; } = 1;
+
+    /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
+    public int CallsPerSecond { get; init; }
+
+    /// <summary>Whether another process keeps all cores busy.</summary>
+    public bool IsBusy { get; init; }
+
     /// <summary>Whether the result is messages, not calls.</summary>
     public bool IsStream => Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange;
 
     /// <summary>Whether the result is megabytes per second.</summary>
     public bool IsBulk => IsStream && PayloadBytes >= 16 * KiB;
 
-    /// <summary>Finds scenarios by name; "payloads" and "streams" name several.</summary>
+    public WorkOrder CreateOrder(int concurrency, double seconds) => new()
+    {
+        Kind = Kind,
+        PayloadBytes = PayloadBytes,
+        OrderLines = OrderLines,
+        CallsPerSecond = CallsPerSecond,
+        Concurrency = concurrency,
+        Seconds = seconds,
+    };
+
+    /// <summary>Finds scenarios by name; "everyday", "payloads" and "streams" name several.</summary>
     /// <exception cref="UsageException">There is no such name.</exception>
     public static IReadOnlyList<Scenario> Select(IEnumerable<string> names) =>
         [.. names.SelectMany(static name => name switch
         {
             "all" => All,
+            "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" || s.Kind == WorkKind.Order || s.IsBusy || s.Servers > 1),
             "payloads" => All.Where(static s => s.Kind == WorkKind.Unary && s.PayloadBytes > 100),
             "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, payloads, streams, all")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, all")).Distinct()];
+
+    private static Scenario Steady(string name, int callsPerSecond) =>
+        new(name, $"Unary calls, an order with 10 lines, three workers, {callsPerSecond:N0} calls a second", WorkKind.Order, 0, [256])
+        {
+            OrderLines = 10,
+            Servers = 3,
+            CallsPerSecond = callsPerSecond,
+        };
 }

@@ -9,6 +9,11 @@ internal sealed record WorkOrder
 
     public required int Concurrency { get; init; }
 
+    public int OrderLines { get; init; }
+
+    /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
+    public int CallsPerSecond { get; init; }
+
     /// <summary>Time under load before the measured window.</summary>
     public double RampSeconds { get; init; } = 0.3;
 

@@ -11,11 +11,17 @@ internal sealed class Workload
     private readonly LatencyHistogram _latencies = new();
     private readonly StreamCounter[] _counters;
     private readonly CancellationTokenSource _stop = new();
+    private readonly CallSchedule? _schedule;
     private volatile bool _recording;
     private volatile bool _stopped;
     private long _errors;
 
-    public Workload(int workers) => _counters = [.. Enumerable.Range(0, workers).Select(static _ => new StreamCounter())];
+    /// <param name="callsPerSecond">The rate at which calls are due; 0 for as fast as they're answered.</param>
+    public Workload(int workers, int callsPerSecond = 0)
+    {
+        _counters = [.. Enumerable.Range(0, workers).Select(static _ => new StreamCounter())];
+        _schedule = callsPerSecond == 0 ? null : new CallSchedule(callsPerSecond, workers, () => _stopped);
+    }
 
     /// <summary>Whether workers are to end.</summary>
     public bool Stopped => _stopped;
@@ -35,6 +41,9 @@ internal sealed class Workload
 
     /// <summary>The counter of one worker's messages; no other worker writes to it.</summary>
     public StreamCounter CounterOf(int worker) => _counters[worker];
+
+    /// <summary>Waits until a call is due, and returns that timestamp; null when the worker is to end.</summary>
+    public ValueTask<long?> NextCallAsync() => _schedule?.NextAsync() ?? new(_stopped ? null : Stopwatch.GetTimestamp());
 
     public void StartRecording() => _recording = true;
 

@@ -31,6 +31,7 @@ internal static class Table
     {
         WorkKind.Idle => "connections",
         WorkKind.Connect => "at once",
+        _ when scenario.CallsPerSecond > 0 => "in flight at most",
         _ when scenario.IsStream => "streams",
         _ => "in flight",
     };

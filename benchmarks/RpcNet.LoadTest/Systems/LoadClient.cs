@@ -15,8 +15,8 @@ internal abstract class LoadClient : IAsyncDisposable
     /// <summary>Echoes the payload, call after call.</summary>
     public abstract Task CallAsync(byte[] payload, int worker, Workload workload);
 
-    /// <summary>Echoes <see cref="Order.Sample"/>, call after call.</summary>
-    public virtual Task OrderAsync(Workload workload) => throw new NotSupportedException();
+    /// <summary>Echoes the order whenever a call is due.</summary>
+    public virtual Task OrderAsync(Order order, Workload workload) => throw new NotSupportedException();
 
     /// <summary>Reads messages of the server.</summary>
     public virtual Task ReceiveAsync(int payloadBytes, long bytesPerSecond, int worker, Workload workload) => throw new NotSupportedException();

@@ -22,6 +22,19 @@ internal sealed record LoadSystem(
     /// <summary>The id of a child process's system: name and engine.</summary>
     public string Id => $"{Name}/{Engine}";
 
+    /// <summary>Makes one of several servers, if that differs from <see cref="CreateServer"/>.</summary>
+    public Func<LoadServer>? CreateWorker { get; init; }
+
+    /// <summary>Makes a client of several servers; null if the system isn't measured that way.</summary>
+    public Func<IReadOnlyList<ServerAddress>, LoadClient>? CreateBalancingClient { get; init; }
+
+    public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind) && (scenario.Servers == 1 || CreateBalancingClient is not null);
+
+    /// <exception cref="UsageException">The system has no client for that many servers.</exception>
+    public LoadClient CreateClientOf(IReadOnlyList<ServerAddress> servers) => servers is [var only]
+        ? CreateClient(only)
+        : CreateBalancingClient?.Invoke(servers) ?? throw new UsageException($"{Id} calls one server");
+
     private static readonly WorkKind[] AllKinds = Enum.GetValues<WorkKind>();
 
     private static readonly WorkKind[] BareKinds =
@@ -42,16 +55,31 @@ internal sealed record LoadSystem(
     [
         .. Engines.SelectMany(static e => new LoadSystem[]
         {
-            new("rpcnet", e.Name, AllKinds, e.Unavailable, () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a)),
+            new("rpcnet", e.Name, AllKinds, e.Unavailable, () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a))
+            {
+                CreateWorker = () => new RpcNetLoadServer(e.Create(), isWorker: true),
+                CreateBalancingClient = workers => new RpcNetClusterClient(e.Create(), workers),
+            },
             new("rpcnet-noscope", e.Name, AllKinds, e.Unavailable, () => new ScopelessLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a)),
             new("bare", e.Name, BareKinds, e.Unavailable, () => new BareLoadServer(e.Create()), a => new BareLoadClient(e.Create(), a)),
         }).OrderByDescending(static s => s.Name, StringComparer.Ordinal),
 #if PEER_GRPC
         .. GrpcConfiguration.All.Select(static c =>
-            new LoadSystem("grpc", c.Name, AllKinds, null, () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))),
+            new LoadSystem("grpc", c.Name, AllKinds, null, () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
+            {
+                CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
+            }),
         new("http2", "HTTP/2-connections", [WorkKind.Unary], null, static () => new Http2LoadServer(), static a => new Http2LoadClient(a)),
 #else
         Missing("grpc", "HTTP/2"),
+#endif
+#if PEER_SIGNALR
+        new("signalr", "WebSockets", [WorkKind.Unary, WorkKind.Order], null, static () => new SignalRLoadServer(), static a => new SignalRLoadClient([a]))
+        {
+            CreateBalancingClient = static servers => new SignalRLoadClient(servers),
+        },
+#else
+        Missing("signalr", "WebSockets"),
 #endif
 #if PEER_STREAMJSONRPC
         new("streamjsonrpc", "TCP+TLS", StreamJsonRpcKinds, null, static () => new StreamJsonRpcLoadServer(), static a => new StreamJsonRpcLoadClient(a)),
@@ -72,7 +100,7 @@ internal sealed record LoadSystem(
         ("Tcp", TcpTransport.UnsupportedReason, static () => new TcpTransport()),
     ];
 
-#if !PEER_GRPC || !PEER_STREAMJSONRPC || !PEER_ORLEANS
+#if !PEER_GRPC || !PEER_SIGNALR || !PEER_STREAMJSONRPC || !PEER_ORLEANS
     private static LoadSystem Missing(string name, string engine) => new(
         name, engine, AllKinds, "this build does not contain it", static () => throw new NotSupportedException(), static _ => throw new NotSupportedException());
 #endif

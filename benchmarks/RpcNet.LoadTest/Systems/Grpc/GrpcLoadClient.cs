@@ -3,25 +3,28 @@ using System.Net.Security;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Grpc.Net.Client.Balancer;
+using Grpc.Net.Client.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.LoadTest.Coordination;
 using RpcNet.LoadTest.Measuring;
 using RpcNet.LoadTest.Systems.GrpcContract;
 
 namespace RpcNet.LoadTest.Systems;
 
-/// <summary>Grpc.Net.Client over HTTP/2 with TLS.</summary>
+/// <summary>Grpc.Net.Client over HTTP/2 with TLS. Several servers are called with round robin.</summary>
 internal sealed class GrpcLoadClient : LoadClient
 {
-    private readonly ServerAddress _address;
+    private readonly IReadOnlyList<ServerAddress> _servers;
     private readonly GrpcChannel _channel;
     private readonly Echo.EchoClient _client;
 
     private readonly GrpcConfiguration _configuration;
 
-    public GrpcLoadClient(GrpcConfiguration configuration, ServerAddress address)
+    public GrpcLoadClient(GrpcConfiguration configuration, params IReadOnlyList<ServerAddress> servers)
     {
         _configuration = configuration;
-        _address = address;
+        _servers = servers;
         _channel = CreateChannel();
         _client = new Echo.EchoClient(_channel);
     }
@@ -47,15 +50,15 @@ internal sealed class GrpcLoadClient : LoadClient
         }
     }
 
-    public override async Task OrderAsync(Workload workload)
+    public override async Task OrderAsync(Order order, Workload workload)
     {
-        while (!workload.Stopped)
+        var message = OrderMessage.From(order);
+        while (await workload.NextCallAsync() is { } due)
         {
-            var started = Stopwatch.GetTimestamp();
             try
             {
-                Check((await _client.OrderAsync(OrderMessage.Sample)).Lines.Count, Order.Sample.Lines.Count);
-                workload.Completed(started);
+                Check((await _client.OrderAsync(message)).Lines.Count, order.Lines.Count);
+                workload.Completed(due);
             }
             catch (Exception e)
             {
@@ -139,7 +142,23 @@ internal sealed class GrpcLoadClient : LoadClient
 
     private static Message ToMessage(byte[] payload) => new() { Payload = UnsafeByteOperations.UnsafeWrap(payload) };
 
-    private GrpcChannel CreateChannel() => GrpcChannel.ForAddress($"https://127.0.0.1:{_address.Port}", new GrpcChannelOptions
+    private GrpcChannel CreateChannel()
+    {
+        var options = CreateOptions();
+        if (_servers is [var only])
+        {
+            return GrpcChannel.ForAddress($"https://127.0.0.1:{only.Port}", options);
+        }
+
+        options.Credentials = ChannelCredentials.SecureSsl;
+        options.ServiceConfig = new ServiceConfig { LoadBalancingConfigs = { new RoundRobinConfig() } };
+        options.ServiceProvider = new ServiceCollection()
+            .AddSingleton<ResolverFactory>(new StaticResolverFactory(_ => _servers.Select(static s => new BalancerAddress("127.0.0.1", s.Port))))
+            .BuildServiceProvider();
+        return GrpcChannel.ForAddress("static:///localhost", options);
+    }
+
+    private GrpcChannelOptions CreateOptions() => new()
     {
         MaxReceiveMessageSize = RpcNetLoadServer.Limits.MessageBytes,
         MaxSendMessageSize = RpcNetLoadServer.Limits.MessageBytes,
@@ -150,10 +169,10 @@ internal sealed class GrpcLoadClient : LoadClient
             EnableMultipleHttp2Connections = _configuration.HasSeveralConnections,
             SslOptions = new SslClientAuthenticationOptions
             {
-                RemoteCertificateValidationCallback = (_, shown, _, _) => LoadCertificate.IsExpected(shown, _address),
+                RemoteCertificateValidationCallback = (_, shown, _, _) => _servers.Any(server => LoadCertificate.IsExpected(shown, server)),
             },
         },
-    });
+    };
 
     private sealed class Opened(GrpcChannel channel) : IAsyncDisposable
     {

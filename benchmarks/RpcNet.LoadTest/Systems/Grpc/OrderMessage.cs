@@ -1,11 +1,16 @@
+using Google.Protobuf.WellKnownTypes;
+
 namespace RpcNet.LoadTest.Systems.GrpcContract;
 
 public sealed partial class OrderMessage
 {
-    /// <summary>The same values as <see cref="Order.Sample"/>.</summary>
-    public static OrderMessage Sample { get; } = new()
+    /// <summary>Returns a message with the same values.</summary>
+    public static OrderMessage From(Order order) => new()
     {
-        Id = Order.Sample.Id,
-        Lines = { Order.Sample.Lines.Select(static l => new LineMessage { Sku = l.Sku, Name = l.Name, Quantity = l.Quantity, Price = l.Price }) },
+        Id = order.Id,
+        Customer = order.Customer,
+        PlacedAt = Timestamp.FromDateTime(order.PlacedAt),
+        Total = order.Total,
+        Lines = { order.Lines.Select(static l => new LineMessage { Sku = l.Sku, Name = l.Name, Quantity = l.Quantity, Price = l.Price }) },
     };
 }

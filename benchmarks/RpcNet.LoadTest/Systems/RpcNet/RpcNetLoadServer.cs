@@ -1,9 +1,7 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using RpcNet.Hosting;
 using RpcNet.Server;
 using RpcNet.Transports;
@@ -11,7 +9,7 @@ using RpcNet.Transports;
 namespace RpcNet.LoadTest.Systems;
 
 /// <summary>RpcNet's server as applications host it, with everything on: a DI scope a call, a filter, metrics with a listener.</summary>
-internal sealed class RpcNetLoadServer(ITransport transport) : LoadServer
+internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = false) : LoadServer
 {
     /// <summary>Room for 4 MiB of payload and what surrounds it.</summary>
     public static readonly RpcLimits Limits = new() { MessageBytes = 8 << 20 };
@@ -21,21 +19,21 @@ internal sealed class RpcNetLoadServer(ITransport transport) : LoadServer
 
     public override async Task<int> StartAsync(X509Certificate2 identity)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Logging.SetMinimumLevel(LogLevel.Warning).AddConsole(
-            static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        builder.Services.AddSingleton(transport);
-        builder.Services.AddSingleton<IRpcCertificates>(new LoadCertificates(identity));
+        var builder = isWorker ? LoadHost.CreateMember(transport, "worker", seeds: []) : LoadHost.Create(transport);
+        builder.Configuration["RpcNet:Server:MaxMessageBytes"] = $"{Limits.MessageBytes}";
         builder.Services.AddSingleton<TimingFilter>();
-        builder.Services
-            .AddRpcNet(static options =>
-            {
-                options.Listen.Address = "127.0.0.1:0";
-                options.Authorization.AllowAnonymous = true; // as the servers of the other systems do
-                options.Server.MaxMessageBytes = Limits.MessageBytes;
-            })
-            .AddService<IEcho, EchoService>()
-            .AddFilter<TimingFilter>();
+        if (!isWorker)
+        {
+            builder.Services.AddSingleton<IRpcCertificates>(new LoadCertificates(identity));
+            builder.Configuration["RpcNet:Authorization:AllowAnonymous"] = "true"; // as the servers of the other systems do
+        }
+
+        var rpc = builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IEcho, EchoService>().AddFilter<TimingFilter>();
+        if (isWorker)
+        {
+            rpc.AddCluster();
+        }
+
         _host = builder.Build();
         await _host.StartAsync();
         return _host.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
@@ -45,9 +43,7 @@ internal sealed class RpcNetLoadServer(ITransport transport) : LoadServer
     {
         if (_host is not null)
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            await _host.StopAsync(limit.Token);
-            _host.Dispose();
+            await LoadHost.StopAsync(_host);
         }
 
         _metrics.Dispose();

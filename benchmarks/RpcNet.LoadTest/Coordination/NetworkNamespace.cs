@@ -1,0 +1,48 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net.NetworkInformation;
+using System.Runtime.InteropServices;
+
+namespace RpcNet.LoadTest.Coordination;
+
+/// <summary>Runs this program in a network namespace whose loopback has the MTU of a real network. Needs Linux, unshare and ip.</summary>
+internal static class NetworkNamespace
+{
+    /// <summary>The MTU of the loopback that this process sees; null if the system doesn't say.</summary>
+    public static int? LoopbackMtu => OperatingSystem.IsMacOS() || OperatingSystem.IsLinux()
+        ? NetworkInterface.GetAllNetworkInterfaces()
+            .FirstOrDefault(static n => n.NetworkInterfaceType == NetworkInterfaceType.Loopback)?.GetIPProperties().GetIPv4Properties().Mtu
+        : null;
+
+    /// <summary>Runs <c>compare</c> there, and returns its exit code; null if no namespace can be made.</summary>
+    public static async Task<int?> TryCompareAsync(int mtu, IEnumerable<string> options)
+    {
+        if (!OperatingSystem.IsLinux() || await RunAsync(mtu, ["true"], isQuiet: true) != 0)
+        {
+            return null;
+        }
+
+        return await RunAsync(mtu, [.. ChildProcess.ThisProgram, "compare", .. options, "--mtu", "0"], isQuiet: false);
+    }
+
+    private static async Task<int?> RunAsync(int mtu, string[] command, bool isQuiet)
+    {
+        string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
+        var script = $"PATH=$PATH:/usr/sbin:/sbin ip link set lo mtu {mtu} up && exec \"$@\"";
+        try
+        {
+            using var process = Process.Start(
+                new ProcessStartInfo("unshare", [.. user, "--net", "sh", "-c", script, "sh", .. command]) { RedirectStandardError = isQuiet })!;
+
+            // Ctrl+C reaches the child too, which ends its own children first. They also end when it's killed.
+            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true);
+            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => process.Kill());
+            await process.WaitForExitAsync();
+            return process.ExitCode;
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using RpcNet.LoadTest.Measuring;
+
+namespace RpcNet.LoadTest.Systems;
+
+/// <summary>The loops of RpcNet's clients: a deadline on every call, metrics with a listener.</summary>
+internal abstract class RpcNetCaller : LoadClient
+{
+    protected static readonly RpcCallOptions CallOptions = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private static readonly RpcCallOptions StreamOptions = new() { Timeout = TimeSpan.FromMinutes(10) };
+
+    private readonly MeterListener _metrics = RpcNetLoadServer.ListenToMetrics();
+    private IEcho _calls = null!;
+    private IEcho _streams = null!;
+
+    public override async Task CallAsync(byte[] payload, int worker, Workload workload)
+    {
+        var message = new EchoMessage(payload);
+        while (!workload.Stopped)
+        {
+            var started = Stopwatch.GetTimestamp();
+            try
+            {
+                var answer = await _calls.UnaryAsync(message);
+                Check(answer.Payload.Length, payload.Length);
+                workload.Completed(started);
+            }
+            catch (Exception e)
+            {
+                workload.Failed(e);
+            }
+        }
+    }
+
+    public override async Task OrderAsync(Order order, Workload workload)
+    {
+        while (await workload.NextCallAsync() is { } due)
+        {
+            try
+            {
+                Check((await _calls.OrderAsync(order)).Lines.Count, order.Lines.Count);
+                workload.Completed(due);
+            }
+            catch (Exception e)
+            {
+                workload.Failed(e);
+            }
+        }
+    }
+
+    public override async Task ReceiveAsync(int payloadBytes, long bytesPerSecond, int worker, Workload workload)
+    {
+        var counter = workload.CounterOf(worker);
+        await foreach (var message in _streams.ReceiveAsync(new StreamOrder(payloadBytes, bytesPerSecond)))
+        {
+            counter.Items++;
+            if (workload.Stopped)
+            {
+                break;
+            }
+        }
+    }
+
+    public override async Task SendAsync(byte[] payload, int worker, Workload workload) =>
+        await _streams.SendAsync(Messages(payload, workload, workload.CounterOf(worker)));
+
+    public override async Task ExchangeAsync(byte[] payload, int worker, Workload workload)
+    {
+        var counter = workload.CounterOf(worker);
+        await foreach (var message in _streams.ExchangeAsync(Messages(payload, workload, counter: null)))
+        {
+            counter.Items++;
+        }
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        _metrics.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Sets the client that the loops use.</summary>
+    protected void Use(IEcho client) => (_calls, _streams) = (client.WithCallOptions(CallOptions), client.WithCallOptions(StreamOptions));
+
+    private static async IAsyncEnumerable<EchoMessage> Messages(byte[] payload, Workload workload, Workload.StreamCounter? counter)
+    {
+        var message = new EchoMessage(payload);
+        while (!workload.Stopped)
+        {
+            yield return message;
+            if (counter is not null)
+            {
+                counter.Items++;
+            }
+        }
+
+        await Task.CompletedTask;
+    }
+}
