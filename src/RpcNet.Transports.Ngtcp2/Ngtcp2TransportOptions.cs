@@ -58,12 +58,19 @@ public sealed class Ngtcp2TransportOptions
 
     /// <summary>
     /// How long an I/O thread polls for packets after stream data was received or acknowledged, before it sleeps. On a short path the
-    /// answer arrives sooner than a sleeping thread wakes up. A polling thread yields the processor to other threads, but keeps an
-    /// otherwise idle processor busy for this time.
+    /// answer arrives sooner than a sleeping thread wakes up. A thread whose packets take longer than this stops polling, and only tries
+    /// it again now and then.
     /// </summary>
     /// <value>Default 50 µs; 0 … 1 ms; 0 turns polling off.</value>
     [AllowedRange("00:00:00", "00:00:00.001")]
     public TimeSpan BusyPoll { get; init; } = TimeSpan.FromMicroseconds(50);
+
+    /// <summary>
+    /// Whether an I/O thread runs the handlers of small unary calls, and the code that awaits their answers, as long as they're short.
+    /// Such code may still block: another thread then takes over within a millisecond. If false, it always runs on the thread pool.
+    /// </summary>
+    /// <value>Default true.</value>
+    public bool InlineShortCalls { get; init; } = true;
 
     /// <summary>When a listener validates addresses with a Retry packet.</summary>
     /// <value>Default <see cref="Ngtcp2RetryPolicy.UnderLoad"/>.</value>

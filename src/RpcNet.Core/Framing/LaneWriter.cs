@@ -1,3 +1,4 @@
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -80,7 +81,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
 
     /// <summary>Appends a frame. Returns false if the lane has failed.</summary>
     /// <param name="inline">
-    /// Whether an idle writer sends on the calling thread, which has the lowest latency. Otherwise it sends on the thread pool, so that frames of
+    /// Whether an idle writer sends on the calling thread, which has the lowest latency. Otherwise it sends a moment later, so that frames of
     /// other calls can join the batch.
     /// </param>
     public bool Append(
@@ -217,7 +218,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
         {
             Send();
         }
-        else
+        else if (!InlineDispatcher.TryAdd(this))
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }

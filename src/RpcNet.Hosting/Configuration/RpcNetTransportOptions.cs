@@ -80,6 +80,13 @@ public sealed class RpcNetTransportOptions
     public int IoThreads { get; set; } = 1;
 
     /// <summary>
+    /// Whether ngtcp2's I/O threads run the handlers of small unary calls, and the code that awaits their answers, as long as they're short.
+    /// Turn it off for code that has to run on the thread pool, as it always does with the other engines.
+    /// </summary>
+    /// <value>Default true.</value>
+    public bool InlineShortCalls { get; set; } = true;
+
+    /// <summary>
     /// The congestion control. Set it to Bbr for long paths that lose packets, or to Cubic or Reno where other traffic on the same path suffers.
     /// Only the ngtcp2 engine has it.
     /// </summary>

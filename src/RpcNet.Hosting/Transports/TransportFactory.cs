@@ -35,6 +35,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
     private static Ngtcp2TransportOptions CreateOptions(RpcNetTransportOptions options, TransportKeys keys) => new()
     {
         IoThreads = options.IoThreads,
+        InlineShortCalls = options.InlineShortCalls,
         CongestionControl = options.CongestionControl,
         Retry = options.Retry,
         SessionTickets = options.SessionTickets,

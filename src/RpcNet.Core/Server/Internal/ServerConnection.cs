@@ -4,6 +4,7 @@ using System.Security.Claims;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 

@@ -216,6 +216,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             return;
         }
 
+        Sender.OnReceived(length);
         Handshake.FreeSessionIfDone();
         Streams.ReportStopped();
         if (State == ConnectionState.Handshaking && Handshake.IsCompleted)

@@ -18,6 +18,12 @@ internal sealed unsafe class PacketSender(Connection connection)
     // RFC 9002 section 6.1.2.
     private const ulong TimerGranularity = 1_000_000;
 
+    // Well below the 25 ms by which peers expect acknowledgements to be delayed at most (max_ack_delay).
+    private const ulong QuietGranularity = 10_000_000;
+
+    // Less than the smallest congestion window (RFC 9002 section 7.2), so a sender of this much isn't waiting for an acknowledgement.
+    private const ulong QuietBytes = 2000;
+
     // The payload of an Ethernet frame over IPv6 and IPv4 alike.
     private const int FramePayload = 1452;
 
@@ -30,6 +36,8 @@ internal sealed unsafe class PacketSender(Connection connection)
     private readonly ConnectionPath _path = connection.Path;
     private readonly SendScheduler _scheduler = connection.Scheduler;
     private ulong _sentUnderKeys;
+    private ulong _sentSinceReceiving;
+    private ulong _receivedSinceSending;
     private bool _sendsBulk;
 
     /// <summary>Key updates that this side began by <see cref="Ngtcp2TransportOptions.KeyUpdateBytes"/>.</summary>
@@ -123,6 +131,8 @@ internal sealed unsafe class PacketSender(Connection connection)
         }
     }
 
+    public void OnReceived(int bytes) => (_sentSinceReceiving, _receivedSinceSending) = (0, _receivedSinceSending + (ulong)bytes);
+
     /// <summary>When the connection's timer must expire next.</summary>
     // libngtcp2 delays an acknowledgement by an eighth of the round trip. On a short path that is over before the answer comes that the
     // acknowledgement could travel with. So timers have a coarser granularity while nothing waits for pacing.
@@ -131,8 +141,15 @@ internal sealed unsafe class PacketSender(Connection connection)
         var expiry = _native.Clock.ToLoopTime(NgApi.GetExpiry(_native.Handle));
         return _scheduler.HasQueued || connection.State != ConnectionState.Established
             ? expiry
-            : Math.Max(expiry, _loop.Now + TimerGranularity);
+            : Math.Max(expiry, _loop.Now + (IsQuiet() ? QuietGranularity : TimerGranularity));
     }
+
+    /// <summary>
+    /// Whether only small messages go to and fro, so that an acknowledgement can wait for the next one. No loss can be detected meanwhile:
+    /// that takes the acknowledgement of a packet that was sent after one in flight.
+    /// </summary>
+    private bool IsQuiet() =>
+        _receivedSinceSending < QuietBytes && _sentSinceReceiving < QuietBytes && _native.Info.BytesInFlight <= _sentSinceReceiving;
 
     private void Flush(byte* start, byte* end, int segment, byte ecn, SockAddr* local, SockAddr* remote)
     {
@@ -142,6 +159,7 @@ internal sealed unsafe class PacketSender(Connection connection)
         }
 
         _sentUnderKeys += (ulong)(end - start);
+        (_sentSinceReceiving, _receivedSinceSending) = (_sentSinceReceiving + (ulong)(end - start), 0);
         var error = _path.Socket.Send(start, (int)(end - start), segment, ecn, remote, local);
         if (error != 0)
         {

@@ -27,6 +27,7 @@ internal sealed unsafe partial class EndpointLoop
     private int _pollFd;
     private bool _readable;
     private bool _busy;
+    private PollingBackoff _polling;
 
     /// <summary>The buffer in which a connection writes the packets of one send.</summary>
     public byte* SendBuffer { get; } = (byte*)NativeMemory.Alloc(SendBufferLength);
@@ -53,7 +54,7 @@ internal sealed unsafe partial class EndpointLoop
     {
         _pollFd = _sockets.Count == 1 ? _sockets[0].Fd : _epollFd;
         _sleepsUntil = 0;
-        if (_writes.Count > 0)
+        if (_writes.Count > 0 || _thread.HasCalls)
         {
             return;
         }
@@ -75,7 +76,7 @@ internal sealed unsafe partial class EndpointLoop
         var fds = stackalloc PollFd[2];
         fds[0] = new PollFd { Fd = _eventFd, Events = LibC.PollIn };
         fds[1] = new PollFd { Fd = _pollFd, Events = LibC.PollIn };
-        var ready = _busy && until != 0 ? Poll(fds, until) : 0;
+        var ready = _busy && until != 0 && _busyPoll > 0 && _polling.ShouldPoll() ? Poll(fds, until) : 0;
         if (ready == 0)
         {
             var timeout = TimeUntil(until);
@@ -105,8 +106,8 @@ internal sealed unsafe partial class EndpointLoop
         return new TimeSpec { TvSec = (long)(wait / Second), TvNsec = (long)(wait % Second) };
     }
 
-    // Sleeping and waking up takes longer than a round trip on a short path, so poll for a moment first. Each round yields the processor to
-    // other threads. The number of rounds is limited too, since a test may control the clock.
+    // Sleeping and waking up takes longer than a round trip on a short path, so poll for a moment first. It doesn't yield: on a busy machine
+    // that gives away a whole time slice. The number of rounds is limited too, since a test may control the clock.
     private int Poll(PollFd* fds, ulong until)
     {
         var noWait = default(TimeSpec);
@@ -117,13 +118,14 @@ internal sealed unsafe partial class EndpointLoop
             var ready = LibC.PPoll(fds, 2, &noWait, 0);
             if (ready != 0)
             {
+                _polling.OnPolled(hasReceived: true);
                 return ready;
             }
 
-            Thread.Yield();
             now = ReadClock();
         }
 
+        _polling.OnPolled(hasReceived: false);
         return 0;
     }
 

@@ -14,8 +14,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// the loop finds the request before it sleeps. No other thread ever waits for the loop.
 /// </summary>
 /// <remarks>
-/// The lock <c>_turn</c> guards the state of the loop and of its connections. The I/O thread holds it, except while it sleeps. "I/O thread"
-/// in the comments of this project means: the thread that holds this lock.
+/// The lock <c>_turn</c> guards the state of the loop and of its connections. The I/O thread holds it, except while it sleeps or runs
+/// calls. "I/O thread" in the comments of this project means: the thread that holds this lock.
 /// </remarks>
 internal sealed unsafe partial class EndpointLoop
 {
@@ -42,7 +42,7 @@ internal sealed unsafe partial class EndpointLoop
     private readonly long _frequency;
     private readonly ulong _busyPoll;
     private readonly Func<EndpointLoop, bool> _mayEnd;
-    private readonly Thread _thread;
+    private readonly IoThread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Closed by the finalizer, since another thread may be about to write to it when the loop ends.
@@ -75,7 +75,7 @@ internal sealed unsafe partial class EndpointLoop
         _epollFd = Check(LibC.EpollCreate(LibC.EpollCloseOnExec));
         PrepareMessages();
         Now = ReadClock();
-        _thread = new Thread(Run, 1 << 20) { IsBackground = true, Name = name };
+        _thread = new IoThread(name, options.InlineShortCalls, Run);
         ProcessExit.Add(this);
     }
 
@@ -190,12 +190,26 @@ internal sealed unsafe partial class EndpointLoop
         _turn.TryEnter(ParkTimeout);
     }
 
-    private void Run()
+    /// <summary>Returns true when the loop has ended, and false when another thread continues it.</summary>
+    private bool Run()
     {
         try
         {
-            while (!_parked && Turn())
+            while (!_parked)
             {
+                BeginTurn();
+
+                // Before packets are written, so that acknowledgements travel with the answers.
+                if (_thread.HasCalls && !_thread.RunCalls())
+                {
+                    return false;
+                }
+
+                if (!EndTurn())
+                {
+                    break;
+                }
+
                 Sleep();
             }
         }
@@ -204,15 +218,14 @@ internal sealed unsafe partial class EndpointLoop
             Ngtcp2Log.LoopFailed(Logger, e);
             throw;
         }
-        finally
-        {
-            ProcessExit.Remove(this);
-            _ended.TrySetResult();
-        }
+
+        ProcessExit.Remove(this);
+        _ended.TrySetResult();
+        return true;
     }
 
-    /// <summary>Does all work that is due. Returns false when the loop has ended.</summary>
-    private bool Turn()
+    /// <summary>Processes requests, packets and timers.</summary>
+    private void BeginTurn()
     {
         lock (_turn)
         {
@@ -227,8 +240,17 @@ internal sealed unsafe partial class EndpointLoop
 
             ExpireTimers();
             FlushCompletions();
+        }
+    }
 
-            // Readers that continue inline have made requests meanwhile, and other threads while packets were written.
+    /// <summary>Writes packets. Returns false when the loop has ended.</summary>
+    private bool EndTurn()
+    {
+        lock (_turn)
+        {
+            Now = ReadClock();
+
+            // Readers and calls that ran on this thread have made requests meanwhile, and other threads while packets were written.
             DrainReady();
             WriteConnections();
             DrainReady();

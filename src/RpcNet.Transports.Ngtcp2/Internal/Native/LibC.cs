@@ -45,6 +45,8 @@ internal static unsafe partial class LibC
     public const int EventFdNonBlock = 0x800;
     public const int EventFdCloseOnExec = 0x80000;
     public const int EpollCloseOnExec = 0x80000;
+    public const int TimerCloseOnExec = 0x80000;
+    public const int ClockMonotonic = 1;
     public const int EpollAdd = 1;
     public const int EpollDelete = 2;
     public const uint EpollIn = 1;
@@ -89,6 +91,13 @@ internal static unsafe partial class LibC
 
     [LibraryImport(Library, EntryPoint = "eventfd", SetLastError = true)]
     public static partial int EventFd(uint initial, int flags);
+
+    [LibraryImport(Library, EntryPoint = "timerfd_create")]
+    public static partial int TimerCreate(int clock, int flags);
+
+    /// <param name="times">The interval, then the first expiry.</param>
+    [LibraryImport(Library, EntryPoint = "timerfd_settime")]
+    public static partial int TimerSet(SafeHandle timer, int flags, TimeSpec* times, TimeSpec* previous);
 
     [LibraryImport(Library, EntryPoint = "ppoll", SetLastError = true)]
     public static partial int PPoll(PollFd* fds, nuint count, TimeSpec* timeout, nint signalMask);

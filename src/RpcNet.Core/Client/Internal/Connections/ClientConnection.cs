@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Serialization;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace RpcNet.Framing;
+namespace RpcNet.Threading;
 
 /// <summary>
 /// Runs work items on the thread pool. If items arrive faster than a thread starts, one thread runs several of them, which saves the pool's
@@ -17,7 +17,16 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _items = new();
     private int _requested;
 
+    /// <summary>Queues an item, unless the calling thread is an I/O thread that will run it (<see cref="InlineDispatcher"/>).</summary>
     public void Enqueue(IThreadPoolWorkItem item)
+    {
+        if (!InlineDispatcher.TryAdd(item))
+        {
+            EnqueueToPool(item);
+        }
+    }
+
+    public void EnqueueToPool(IThreadPoolWorkItem item)
     {
         _items.Enqueue(item);
         Request();

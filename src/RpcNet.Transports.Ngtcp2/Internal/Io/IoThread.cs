@@ -1,0 +1,154 @@
+using Microsoft.Win32.SafeHandles;
+using RpcNet.Threading;
+using RpcNet.Transports.Ngtcp2.Internal.Native;
+
+namespace RpcNet.Transports.Ngtcp2.Internal.Io;
+
+/// <summary>
+/// The thread of a loop, and its standby. The I/O thread runs short calls itself (<see cref="InlineDispatcher"/>). If that takes a
+/// millisecond, the standby continues the loop, and the first thread becomes the standby when it returns.
+/// </summary>
+/// <param name="name">The name of both threads.</param>
+/// <param name="runsCalls">Whether the thread runs calls at all.</param>
+/// <param name="loop">Runs the loop until it ends, or until <see cref="RunCalls"/> returns false. Returns whether it has ended.</param>
+internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> loop)
+{
+    private static readonly TimeSpan TakeOver = TimeSpan.FromMilliseconds(1);
+
+    // Setting the timer takes as long as a small call, so runs that start within this time share one setting.
+    private static readonly TimeSpan Slack = TimeSpan.FromMicroseconds(250);
+
+    // Real threads are watched by the real clock, also when a test controls the loop's.
+    private readonly InlineDispatcher _calls = new(TimeProvider.System);
+    private Action? _watch;
+    private long _watchedAt;
+    private long _ranAt;
+    private SafeFileHandle? _timer;
+    private volatile bool _hasEnded;
+
+    /// <summary>Whether <see cref="RunCalls"/> has something to do.</summary>
+    public bool HasCalls => _calls.HasItems;
+
+    public void Start() => StartThread(isStandby: false);
+
+    /// <summary>Runs the calls that have arrived. Returns false if the other thread has taken over the loop meanwhile.</summary>
+    public bool RunCalls()
+    {
+        if (_timer is null && !TryStartStandby())
+        {
+            _calls.PassToPool();
+            return true;
+        }
+
+        var before = _ranAt;
+        _ranAt = TimeProvider.System.GetTimestamp();
+        if (!_calls.Run(_watch ??= Watch))
+        {
+            return false;
+        }
+
+        // While runs are frequent, the next one postpones the timer before it expires.
+        if (TimeProvider.System.GetElapsedTime(before, _ranAt) > TakeOver / 2)
+        {
+            _watchedAt = 0;
+            SetTimer(TimeSpan.Zero);
+        }
+
+        return true;
+    }
+
+    private void Watch()
+    {
+        if (TimeProvider.System.GetElapsedTime(_watchedAt, _ranAt) > Slack)
+        {
+            _watchedAt = _ranAt;
+            SetTimer(TakeOver + Slack);
+        }
+    }
+
+    // With the default stack, since handlers may need as much as on the thread pool. Without the creator's context, which they would see.
+    private void StartThread(bool isStandby) => new Thread(() => Run(isStandby)) { IsBackground = true, Name = name }.UnsafeStart();
+
+    /// <summary>Fails when the process has no descriptor or thread left, which mustn't end the connections that it has.</summary>
+    private bool TryStartStandby()
+    {
+        var timer = LibC.TimerCreate(LibC.ClockMonotonic, LibC.TimerCloseOnExec);
+        if (timer < 0)
+        {
+            return false;
+        }
+
+        _timer = new SafeFileHandle(timer, ownsHandle: true);
+        try
+        {
+            StartThread(isStandby: true);
+            return true;
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            _timer.Dispose();
+            _timer = null;
+            return false;
+        }
+    }
+
+    private void Run(bool isStandby)
+    {
+        if (runsCalls)
+        {
+            _calls.Attach();
+        }
+
+        for (; !isStandby || WaitToTakeOver(); isStandby = true)
+        {
+            if (loop())
+            {
+                EndStandby();
+                return;
+            }
+        }
+
+        lock (_calls)
+        {
+            _timer!.Dispose();
+        }
+    }
+
+    private void EndStandby()
+    {
+        _calls.PassToPool();
+
+        // The standby closes the timer, but not before it was set.
+        lock (_calls)
+        {
+            _hasEnded = true;
+            if (_timer is not null)
+            {
+                SetTimer(TimeSpan.FromTicks(1));
+            }
+        }
+    }
+
+    /// <summary>Returns false when the loop has ended.</summary>
+    private bool WaitToTakeOver()
+    {
+        while (!_hasEnded)
+        {
+            ulong expirations;
+            if (LibC.Read((int)_timer!.DangerousGetHandle(), &expirations, sizeof(ulong)) > 0 && _calls.TryRelieve())
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Wakes the standby after that time; 0 for never.</summary>
+    private void SetTimer(TimeSpan time)
+    {
+        var times = stackalloc TimeSpec[2];
+        (times[0], times[1]) = (default, new TimeSpec { TvNsec = time.Ticks * TimeSpan.NanosecondsPerTick });
+        _ = LibC.TimerSet(_timer!, 0, times, null);
+    }
+}
