@@ -10,10 +10,10 @@ namespace RpcNet.LoadTest.Coordination;
 /// </summary>
 internal sealed class Comparison(CompareOptions options, Progress progress) : IAsyncDisposable
 {
-    private const int MaxMoreWarmUps = 20;
-
-    // The number of methods that a warm process may compile in a second.
-    private const int QuietCompiler = 20;
+    // Warm processes spend less than this share of the time in the JIT compiler, for this many seconds in a row.
+    private const double QuietCompiler = 0.02;
+    private const int QuietSeconds = 3;
+    private const int MaxWarmUpSeconds = 40;
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
@@ -171,12 +171,14 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
 
         if (options.WarmUpSeconds > 0)
         {
-            // Four processes on two cores can take ten seconds to reach their optimized code.
-            var window = await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
-            for (var more = 0; options.WarmUpSeconds >= 1 && more < MaxMoreWarmUps && window.CompiledMethods > QuietCompiler * _servers; more++)
-            {
-                window = await pair.RunAsync(order with { Seconds = 1 }, cancellationToken);
-            }
+            await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
+        }
+
+        // Four processes on two cores can take twenty seconds to reach their optimized code.
+        for (var (seconds, quiet) = (0, 0); options.WarmUpSeconds >= 1 && seconds < MaxWarmUpSeconds && quiet < QuietSeconds; seconds++)
+        {
+            var window = await pair.RunAsync(order with { Seconds = 1, RampSeconds = 0 }, cancellationToken);
+            quiet = window.CompilerSeconds < QuietCompiler ? quiet + 1 : 0;
         }
 
         return order;

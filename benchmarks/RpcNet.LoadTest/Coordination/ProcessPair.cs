@@ -98,7 +98,7 @@ internal sealed class ProcessPair : IAsyncDisposable
 /// <summary>One window as both processes saw it.</summary>
 internal sealed record PairResult(WindowResult Client, ProcessReading ServerBefore, ProcessReading ServerAfter)
 {
-    public long CompiledMethods => (Client.After + ServerAfter).CompiledMethods - (Client.Before + ServerBefore).CompiledMethods;
+    public double CompilerSeconds => (Client.After + ServerAfter).CompilerSeconds - (Client.Before + ServerBefore).CompilerSeconds;
 }
 
 /// <summary>A server's memory before and with idle connections.</summary>

@@ -7,22 +7,22 @@ namespace RpcNet.LoadTest.Measuring;
 /// <param name="AllocatedBytes">Managed bytes allocated since its start.</param>
 /// <param name="WorkingSetBytes">Resident memory.</param>
 /// <param name="HeapBytes">Managed bytes in use.</param>
-/// <param name="CompiledMethods">Methods that the JIT compiler has compiled.</param>
-internal sealed record ProcessReading(double CpuSeconds, long AllocatedBytes, long WorkingSetBytes, long HeapBytes, long CompiledMethods)
+/// <param name="CompilerSeconds">Time that the JIT compiler has taken.</param>
+internal sealed record ProcessReading(double CpuSeconds, long AllocatedBytes, long WorkingSetBytes, long HeapBytes, double CompilerSeconds)
 {
     public static ProcessReading operator +(ProcessReading a, ProcessReading b) => new(
         a.CpuSeconds + b.CpuSeconds,
         a.AllocatedBytes + b.AllocatedBytes,
         a.WorkingSetBytes + b.WorkingSetBytes,
         a.HeapBytes + b.HeapBytes,
-        a.CompiledMethods + b.CompiledMethods);
+        a.CompilerSeconds + b.CompilerSeconds);
 
     public static ProcessReading Take() => new(
         Environment.CpuUsage.TotalTime.TotalSeconds,
         GC.GetTotalAllocatedBytes(),
         Environment.WorkingSet,
         GC.GetTotalMemory(false),
-        JitInfo.GetCompiledMethodCount());
+        JitInfo.GetCompilationTime().TotalSeconds);
 
     /// <summary>As <see cref="Take"/>, after garbage is gone and freed memory is given back to the system.</summary>
     public static ProcessReading TakeCollected()

@@ -198,7 +198,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         : FrameHeader.LengthFieldSize + (int)FrameHeader.Read(_buffer.AsSpan(_start)).Length;
 
     /// <summary>
-    /// Makes room for a read. The buffer only grows as bytes arrive, so the length in a header can't make it allocate memory. When 64 KiB of a
+    /// Makes room for a read. The buffer only grows as bytes arrive, so the length in a header can't make it allocate memory. When 32 KiB of a
     /// frame have arrived, the buffer gets the size of the frame.
     /// </summary>
     private void MakeRoom()
@@ -206,7 +206,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         // If the last read filled the buffer, more data is probably waiting.
         var isSmall = _buffer.Length < ReadAheadBufferSize;
         var filled = isSmall && _end == _buffer.Length;
-        var needed = isSmall ? 0 : FrameBytes;
+        var needed = FrameBytes;
         _smallReads = _end <= _buffer.Length / 4 ? _smallReads + 1 : 0;
         if (_start == _end)
         {
@@ -219,9 +219,15 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             _start = 0;
         }
 
-        if (needed > _buffer.Length || (needed <= _buffer.Length / 4 && _buffer.Length > KeptBufferSize))
+        var hasHalfOfReadAhead = !isSmall && _end - _start >= ReadAheadBufferSize / 2;
+        if ((needed > _buffer.Length && hasHalfOfReadAhead) || (needed <= _buffer.Length / 4 && _buffer.Length > KeptBufferSize))
         {
             Resize(Math.Max(ReadAheadBufferSize, needed));
+        }
+        else if (filled && _buffer.Length >= BufferSize && needed > 2 * _buffer.Length)
+        {
+            // Each step in between would cost a read and a copy.
+            Resize(Math.Min(ReadAheadBufferSize, needed));
         }
         else if (filled || (isSmall && _buffer.Length - _end < _buffer.Length / 4))
         {

@@ -51,6 +51,14 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
 
     public void Clear() => _count = 0;
 
+    /// <summary>Moves the content and its memory to a new writer. This one is empty afterwards.</summary>
+    public PooledBufferWriter Detach()
+    {
+        var other = new PooledBufferWriter { _buffer = _buffer, _count = _count };
+        (_buffer, _count) = ([], 0);
+        return other;
+    }
+
     /// <summary>Clears the buffer. Returns its memory to the pool if it's larger than <paramref name="keep"/> bytes.</summary>
     public void Reset(int keep)
     {

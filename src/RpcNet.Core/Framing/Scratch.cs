@@ -20,7 +20,9 @@ internal static class Scratch
     {
         if (_cached is null)
         {
+            // After a large message, the next one doesn't grow through all the small sizes again.
             buffer.Reset(KeptBytes);
+            buffer.InitialCapacity = buffer.Capacity == 0 ? KeptBytes : buffer.InitialCapacity;
             _cached = buffer;
         }
         else

@@ -13,6 +13,9 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
 
     private readonly PooledBufferWriter _buffer = new(4096);
 
+    /// <summary>A large payload that follows the buffer.</summary>
+    private SerializedMessage? _last;
+
     public bool ShouldFlush => _buffer.Count >= FlushThreshold;
 
     /// <summary>Memory in use.</summary>
@@ -31,6 +34,23 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
         _buffer.Advance(FrameHeader.Size);
         _buffer.Write(extension);
         _buffer.Write(payload);
+    }
+
+    /// <summary>Appends the last frame before a flush. It takes the memory of a large message, and copies a small one.</summary>
+    public void AppendLast(FrameType type, FrameFlags flags, ReadOnlySpan<byte> extension, in SerializedMessage message)
+    {
+        // A second write can cost a packet, which is more than a small copy.
+        if (message.Payload.Length <= FlushThreshold)
+        {
+            Append(type, flags | message.Flags, 0, extension, message.Payload.Span);
+            return;
+        }
+
+        var header = _buffer.GetSpan(FrameHeader.Size + extension.Length);
+        FrameHeader.Create(type, flags | message.Flags, extension.Length, message.Payload.Length, 0, 0).Write(header);
+        _buffer.Advance(FrameHeader.Size);
+        _buffer.Write(extension);
+        _last = message.Detach();
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>
@@ -72,17 +92,14 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     public async ValueTask FlushAsync(bool endStream, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var write = stream.WriteAsync(_buffer.WrittenMemory, endStream, CancellationToken.None);
-        if (write.IsCompletedSuccessfully)
-        {
-            write.GetAwaiter().GetResult();
-        }
-        else
-        {
-            await AwaitWriteAsync(write, cancellationToken).ConfigureAwait(false);
-        }
-
+        await WriteAsync(_buffer.WrittenMemory, endStream && _last is null, cancellationToken).ConfigureAwait(false);
         _buffer.Reset(KeptBytes);
+        if (_last is { } last)
+        {
+            await WriteAsync(last.Payload, endStream, cancellationToken).ConfigureAwait(false);
+            _last = null;
+            last.Buffer.Dispose();
+        }
     }
 
     /// <summary>
@@ -157,7 +174,11 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
         }
     }
 
-    public void Dispose() => _buffer.Dispose();
+    public void Dispose()
+    {
+        _buffer.Dispose();
+        _last?.Buffer.Dispose();
+    }
 
     /// <summary>A chunk of a Stream becomes as many items as the peer's limit requires.</summary>
     private void AppendItem<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T item, MessageLimit limit)
@@ -180,6 +201,12 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     {
         await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await enumerator.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool endStream, CancellationToken cancellationToken)
+    {
+        var write = stream.WriteAsync(bytes, endStream, CancellationToken.None);
+        return write.IsCompletedSuccessfully ? write : AwaitWriteAsync(write, cancellationToken);
     }
 
     private async ValueTask AwaitWriteAsync(ValueTask write, CancellationToken cancellationToken)

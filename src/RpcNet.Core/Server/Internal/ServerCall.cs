@@ -310,7 +310,7 @@ internal abstract partial class ServerCall(bool isInLane)
             var messageBytes = buffer.Count - extensionLength;
             Connection.MessageLimit.Check(messageBytes);
             var flags = Connection.Compression.Compress(buffer, extensionLength);
-            return SendResponseAsync(messageBytes, flags, buffer.WrittenSpan[..extensionLength], buffer.WrittenSpan[extensionLength..]);
+            return SendResponseAsync(messageBytes, buffer.WrittenSpan[..extensionLength], new SerializedMessage(buffer, extensionLength, flags));
         }
         finally
         {
@@ -390,12 +390,11 @@ internal abstract partial class ServerCall(bool isInLane)
     /// <summary>Starts to watch for the deadline and the client's cancellation, unless the lane does it.</summary>
     protected abstract void OnStarting();
 
-    /// <summary>Releases the limits and sends a response. The spans are valid until the method returns.</summary>
+    /// <summary>Releases the limits and sends a response. The extension and the buffer are valid until the method returns.</summary>
     /// <param name="messageBytes">The payload's size before compression.</param>
-    /// <param name="flags">The frame's flags.</param>
     /// <param name="extension">The frame's extension.</param>
-    /// <param name="payload">The frame's payload.</param>
-    protected abstract ValueTask SendResponseAsync(int messageBytes, FrameFlags flags, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload);
+    /// <param name="message">The frame's payload.</param>
+    protected abstract ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message);
 
     protected abstract void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload);
 

@@ -109,23 +109,16 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     {
     }
 
-    protected override ValueTask SendResponseAsync(int messageBytes, FrameFlags flags, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload)
+    protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
         if (messageBytes <= Connection.MaxInlineBytes)
         {
             ReleaseLimits();
-            WriteFrame(FrameType.Response, flags, 0, extension, payload);
+            WriteFrame(FrameType.Response, message.Flags, 0, extension, message.Payload.Span);
             return ValueTask.CompletedTask;
         }
 
-        var message = new PooledBufferWriter(extension.Length + payload.Length + FrameHeader.Size + (2 * VarInt.MaxLength));
-        message.Advance(VarInt.Write(message.GetSpan(VarInt.MaxLength), StreamType.LargeResponse));
-        message.Advance(VarInt.Write(message.GetSpan(VarInt.MaxLength), _callId));
-        FrameHeader.Create(FrameType.Response, flags, extension.Length, payload.Length, 0, 0).Write(message.GetSpan(FrameHeader.Size));
-        message.Advance(FrameHeader.Size);
-        message.Write(extension);
-        message.Write(payload);
-        return SendLargeResponseAsync(message);
+        return SendLargeResponseAsync(extension.ToArray(), message.Detach());
     }
 
     /// <summary>Frees the call's id as well: a client that has received the last frame may use it again.</summary>
@@ -148,9 +141,9 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         new(RpcStatusCode.InvalidArgument, $"{Method.Descriptor.FullName} streams messages, so it can't be called in a lane.");
 
     /// <summary>Sends a response that is too large for the lane on a stream of its own, then tells the client so in the lane.</summary>
-    private async ValueTask SendLargeResponseAsync(PooledBufferWriter message)
+    private async ValueTask SendLargeResponseAsync(byte[] extension, SerializedMessage message)
     {
-        using (message)
+        using (message.Buffer)
         {
             try
             {
@@ -158,8 +151,13 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
                     .OpenStreamAsync(TransportStreamDirection.Unidirectional, CancellationToken).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
-                    // A cancelled write resets the stream, so the rest isn't sent to a client that no longer waits for it.
-                    await stream.WriteAsync(message.WrittenMemory, endStream: true, CancellationToken).ConfigureAwait(false);
+                    using var writer = new StreamFrameWriter(stream, Connection.Compression);
+                    writer.AppendVarInt(StreamType.LargeResponse);
+                    writer.AppendVarInt(_callId);
+                    writer.AppendLast(FrameType.Response, FrameFlags.None, extension, message);
+
+                    // A cancelled flush resets the stream, so the rest isn't sent to a client that no longer waits for it.
+                    await writer.FlushAsync(endStream: true, CancellationToken).ConfigureAwait(false);
                 }
             }
             catch (TransportException e)

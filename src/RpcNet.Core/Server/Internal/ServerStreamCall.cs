@@ -186,10 +186,10 @@ internal sealed class ServerStreamCall : ServerCall
             TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.DenyChildAttach, TaskScheduler.Default);
     }
 
-    protected override ValueTask SendResponseAsync(int messageBytes, FrameFlags flags, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload)
+    protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
         // The frame is only buffered here. If that fails, the fault releases the limits.
-        WriteFrame(HasResponseStream ? FrameType.End : FrameType.Response, flags, 0, extension, payload);
+        _writer.AppendLast(HasResponseStream ? FrameType.End : FrameType.Response, FrameFlags.None, extension, message);
         ReleaseLimits();
         return ValueTask.CompletedTask;
     }

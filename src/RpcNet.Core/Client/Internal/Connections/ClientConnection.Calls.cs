@@ -13,14 +13,17 @@ internal sealed partial class ClientConnection
     /// The call; null if the caller has to wait for a slot or for room in a lane (<see cref="WaitForCapacityAsync"/>) or, when
     /// <paramref name="needsStream"/> is true, has to use a stream.
     /// </returns>
+    /// <param name="large">The request, if it has turned out too large for a lane. The caller disposes its buffer.</param>
     public UnaryCall<TRequest, TResponse>? TryStart<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         in TRequest request,
         in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
-        out bool needsStream)
+        out bool needsStream,
+        out SerializedMessage? large)
     {
+        large = null;
         needsStream = Parameters.NeedsProbe(method);
         if (needsStream)
         {
@@ -52,6 +55,10 @@ internal sealed partial class ClientConnection
             var payloadLength = buffer.Count - extensionLength;
             if (payloadLength > MaxInlineBytes)
             {
+                // The stream refuses a request that the server wouldn't accept.
+                large = payloadLength > MessageLimit.Bytes
+                    ? null
+                    : new SerializedMessage(buffer, extensionLength, Compression.Compress(buffer, extensionLength)).Detach();
                 needsStream = true;
                 ReturnSlot(slot);
                 return null;

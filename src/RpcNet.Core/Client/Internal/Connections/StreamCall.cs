@@ -126,15 +126,27 @@ internal sealed class StreamCall : IAsyncDisposable
         ClientConnection connection,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
+        SerializedMessage? serialized,
         CallSetup setup,
         TimeSpan? timeout,
         TimeProvider time,
         CancellationToken cancellationToken)
     {
-        var call = await OpenAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+        using var buffer = serialized?.Buffer;
+        var opening = OpenAsync(connection, method, setup, timeout, time, cancellationToken);
+        if (!opening.IsCompleted)
+        {
+            // Any number of calls may wait for a stream, so they mustn't hold a copy of their request.
+            buffer?.Dispose();
+            serialized = null;
+        }
+
+        var call = await opening.ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
-            await call.SendRequestAsync(method.Request, request, FrameFlags.EndOfInput).ConfigureAwait(false);
+            var sending = call.SendRequestAsync(method.Request, request, FrameFlags.EndOfInput, serialized);
+            buffer?.Dispose();
+            await sending.ConfigureAwait(false);
             return await call.ReadSingleAsync(method.Response).ConfigureAwait(false);
         }
     }
@@ -255,10 +267,13 @@ internal sealed class StreamCall : IAsyncDisposable
         }
     }
 
-    private ValueTask SendRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags) => WriteRequestAsync(
-        _connection.Parameters.Fit(_method, marshaller), _connection.SerializerOf(_method), request, flags | _connection.Parameters.FlagsOf(_method));
+    /// <param name="serialized">The request, if it's serialized already. Its buffer isn't used after the method has returned its task.</param>
+    private ValueTask SendRequestAsync<TRequest>(
+        RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags, SerializedMessage? serialized = null) => WriteRequestAsync(
+        _connection.Parameters.Fit(_method, marshaller), _connection.SerializerOf(_method), request, flags | _connection.Parameters.FlagsOf(_method), serialized);
 
-    private async ValueTask WriteRequestAsync<TRequest>(RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags)
+    private async ValueTask WriteRequestAsync<TRequest>(
+        RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
     {
         TimeSpan? timeout = _deadlineTimestamp == long.MaxValue ? null : _connection.Deadlines.Remaining(_deadlineTimestamp);
         using var extension = new PooledBufferWriter();
@@ -267,14 +282,14 @@ internal sealed class StreamCall : IAsyncDisposable
         _writer.AppendVarInt(StreamType.Call);
         try
         {
-            _writer.AppendMessage(
-                FrameType.Request,
-                flags,
-                extension.WrittenSpan,
-                marshaller,
-                serializer,
-                request,
-                _connection.MessageLimit);
+            if (serialized is { } message)
+            {
+                _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
+            }
+            else
+            {
+                _writer.AppendMessage(FrameType.Request, flags, extension.WrittenSpan, marshaller, serializer, request, _connection.MessageLimit);
+            }
         }
         catch (Exception e) when (e is RpcFaultException or RpcSerializationException)
         {

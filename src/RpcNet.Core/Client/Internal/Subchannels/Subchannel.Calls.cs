@@ -118,7 +118,7 @@ internal sealed partial class Subchannel
         out ValueTask<TResponse> response,
         out bool tookSlot)
     {
-        var call = connection.TryStart(method, request, setup, timeout, cancellationToken, out var needsStream);
+        var call = connection.TryStart(method, request, setup, timeout, cancellationToken, out var needsStream, out var large);
         tookSlot = call is not null;
         if (call is null && !needsStream)
         {
@@ -131,7 +131,7 @@ internal sealed partial class Subchannel
             context.Connection = connection;
         }
 
-        response = call?.Task ?? StreamCall.UnaryAsync(connection, method, request, setup, timeout, _time, cancellationToken);
+        response = call?.Task ?? StreamCall.UnaryAsync(connection, method, request, large, setup, timeout, _time, cancellationToken);
         return true;
     }
 

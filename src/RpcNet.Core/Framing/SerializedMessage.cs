@@ -1,0 +1,13 @@
+namespace RpcNet.Framing;
+
+/// <summary>The payload of a frame at the end of a buffer, checked against the peer's limit and compressed.</summary>
+/// <param name="Buffer">The buffer. Whatever precedes the payload doesn't belong to it.</param>
+/// <param name="Start">Where the payload begins.</param>
+/// <param name="Flags">The frame's flags that describe the payload.</param>
+internal readonly record struct SerializedMessage(PooledBufferWriter Buffer, int Start, FrameFlags Flags)
+{
+    public ReadOnlyMemory<byte> Payload => Buffer.WrittenMemory[Start..];
+
+    /// <summary>Takes the buffer's memory without copying it. The caller disposes the result's buffer.</summary>
+    public SerializedMessage Detach() => this with { Buffer = Buffer.Detach() };
+}
