@@ -218,7 +218,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
         {
             Send();
         }
-        else if (!InlineDispatcher.TryAdd(this))
+        else if (!InlineDispatcher.TryAddSend(this))
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }

@@ -8,10 +8,19 @@ namespace RpcNet.Threading;
 /// The I/O thread calls <see cref="Attach"/> once, and <see cref="Run"/> while it holds no lock. Its owner has another thread ready, which
 /// calls <see cref="TryRelieve"/> if a run doesn't end, and then becomes the I/O thread.
 /// </remarks>
-internal sealed class InlineDispatcher(TimeProvider time)
+internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> readUsage)
 {
     /// <summary>An item that takes longer is slow. Waking a thread of the pool costs about half of this.</summary>
-    public static readonly TimeSpan Budget = TimeSpan.FromMicroseconds(250);
+    public static readonly TimeSpan SlowItem = TimeSpan.FromMicroseconds(250);
+
+    /// <summary>A run ends after this time or after <see cref="ItemsPerSend"/> for each lane, so that packets are received and sent in between.</summary>
+    public static readonly TimeSpan LongestRun = TimeSpan.FromMicroseconds(500);
+
+    /// <summary>If what a run leaves would take longer, it goes to the pool. The more processors there are, the likelier one is idle.</summary>
+    public static readonly TimeSpan LongestBacklog = TimeSpan.FromMilliseconds(4) / Environment.ProcessorCount;
+
+    /// <summary>Enough to fill packets, and few enough that the peer can work on the first answers meanwhile.</summary>
+    public const int ItemsPerSend = 16;
 
     /// <summary>Each item earns one credit, and a slow one costs this many. So at most one in this many items delays the I/O.</summary>
     public const int Penalty = 512;
@@ -23,25 +32,29 @@ internal sealed class InlineDispatcher(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly Queue<IThreadPoolWorkItem> _items = new();
+    private readonly Queue<IThreadPoolWorkItem> _sends = new();
     private readonly DispatchQueue _pool = new();
-    private readonly long _budget = (long)(Budget.TotalSeconds * time.TimestampFrequency);
     private int _credit = 1;
     private bool _isRunning;
     private bool _isRelieved;
 
     /// <summary>Whether there's something to run. I/O thread.</summary>
-    public bool HasItems => _items.Count > 0;
+    public bool HasItems => _items.Count + _sends.Count > 0;
 
     /// <summary>Keeps an item for the calling thread, if that's an I/O thread that can afford it. Otherwise the caller has to queue it.</summary>
-    public static bool TryAdd(IThreadPoolWorkItem item) => t_current?.TryKeep(item) == true;
+    public static bool TryAdd(IThreadPoolWorkItem item) => t_current is { } current && current.TryKeep(current._items, item);
+
+    /// <summary>As <see cref="TryAdd"/>, for an item that sends what the others have written. It ends the run.</summary>
+    public static bool TryAddSend(IThreadPoolWorkItem item) => t_current is { } current && current.TryKeep(current._sends, item);
 
     /// <summary>Makes the calling thread keep its items here. It must have started without an execution context.</summary>
     public void Attach() => t_current = this;
 
-    /// <summary>Runs the items, and those that they add. Returns false if another thread has become the I/O thread meanwhile.</summary>
+    /// <summary>Runs some or all of the items. Returns false if another thread has become the I/O thread meanwhile.</summary>
     /// <param name="watch">Called before the first item, when <see cref="TryRelieve"/> has become possible.</param>
     public bool Run(Action watch)
     {
+        var clock = new RunClock(time, _items.Count > 1 ? readUsage : null, SlowItem);
         lock (_gate)
         {
             _isRunning = true;
@@ -49,21 +62,20 @@ internal sealed class InlineDispatcher(TimeProvider time)
 
         watch();
         var clean = ExecutionContext.Capture()!;
-        var collections = GC.CollectionCount(0);
-        var started = time.GetTimestamp();
-        var (last, isSlow) = (started, false);
+        var isSlow = false;
         for (var done = 0; ; done++)
         {
             IThreadPoolWorkItem? item;
             lock (_gate)
             {
+                var isOver = done >= ItemsPerSend * Math.Max(2, _sends.Count) || clock.Elapsed > LongestRun;
                 _credit -= isSlow ? Penalty : 0;
-                if (isSlow || IsTooMuch(last - started, done))
+                if (isSlow || (isOver && clock.Elapsed.Ticks * _items.Count > LongestBacklog.Ticks * done))
                 {
                     HandOver();
                 }
 
-                if (!_items.TryDequeue(out item))
+                if ((isOver || !_items.TryDequeue(out item)) && !_sends.TryDequeue(out item))
                 {
                     var isIoThread = !_isRelieved;
                     _isRunning = _isRelieved = false;
@@ -73,11 +85,7 @@ internal sealed class InlineDispatcher(TimeProvider time)
 
             item.Execute();
             Restore(clean);
-            var now = time.GetTimestamp();
-
-            // A garbage collection stops all threads, so it says nothing about the item.
-            isSlow = now - last > _budget && GC.CollectionCount(0) == collections;
-            last = now;
+            isSlow = clock.EndItem() > SlowItem;
         }
     }
 
@@ -112,10 +120,7 @@ internal sealed class InlineDispatcher(TimeProvider time)
         SynchronizationContext.SetSynchronizationContext(null);
     }
 
-    /// <summary>Whether the run should end: it has used its time, and other processors would finish the rest sooner.</summary>
-    private bool IsTooMuch(long elapsed, int done) => elapsed > _budget && (elapsed > 3 * _budget || elapsed * _items.Count > _budget * done);
-
-    private bool TryKeep(IThreadPoolWorkItem item)
+    private bool TryKeep(Queue<IThreadPoolWorkItem> queue, IThreadPoolWorkItem item)
     {
         lock (_gate)
         {
@@ -123,7 +128,7 @@ internal sealed class InlineDispatcher(TimeProvider time)
             _credit = Math.Min(_credit + 1, MaxCredit);
             if (keeps)
             {
-                _items.Enqueue(item);
+                queue.Enqueue(item);
             }
 
             return keeps;
@@ -132,7 +137,7 @@ internal sealed class InlineDispatcher(TimeProvider time)
 
     private void HandOver()
     {
-        while (_items.TryDequeue(out var item))
+        while (_sends.TryDequeue(out var item) || _items.TryDequeue(out item))
         {
             _pool.EnqueueToPool(item);
         }

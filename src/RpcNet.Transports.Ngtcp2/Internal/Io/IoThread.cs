@@ -19,7 +19,7 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
     private static readonly TimeSpan Slack = TimeSpan.FromMicroseconds(250);
 
     // Real threads are watched by the real clock, also when a test controls the loop's.
-    private readonly InlineDispatcher _calls = new(TimeProvider.System);
+    private readonly InlineDispatcher _calls = new(TimeProvider.System, ReadUsage);
     private Action? _watch;
     private long _watchedAt;
     private long _ranAt;
@@ -55,6 +55,16 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
         }
 
         return true;
+    }
+
+    private static ThreadUsage ReadUsage()
+    {
+        // The times of getrusage lag by up to a tick of the scheduler.
+        TimeSpec time;
+        var usage = stackalloc long[LibC.UsageFields];
+        _ = LibC.ClockGetTime(LibC.ClockThread, &time);
+        _ = LibC.GetUsage(LibC.UsageOfThread, usage);
+        return new(TimeSpan.FromSeconds(time.TvSec, microseconds: time.TvNsec / 1000), usage[LibC.UsageVoluntarySwitches]);
     }
 
     private void Watch()

@@ -47,6 +47,13 @@ internal static unsafe partial class LibC
     public const int EpollCloseOnExec = 0x80000;
     public const int TimerCloseOnExec = 0x80000;
     public const int ClockMonotonic = 1;
+    public const int ClockThread = 3;
+    public const int UsageOfThread = 1;
+
+    // struct rusage, in fields of 64 bits. musl reserves 16 more than the kernel fills.
+    public const int UsageFields = 34;
+    public const int UsageVoluntarySwitches = 16;
+
     public const int EpollAdd = 1;
     public const int EpollDelete = 2;
     public const uint EpollIn = 1;
@@ -98,6 +105,12 @@ internal static unsafe partial class LibC
     /// <param name="times">The interval, then the first expiry.</param>
     [LibraryImport(Library, EntryPoint = "timerfd_settime")]
     public static partial int TimerSet(SafeHandle timer, int flags, TimeSpec* times, TimeSpec* previous);
+
+    [LibraryImport(Library, EntryPoint = "clock_gettime")]
+    public static partial int ClockGetTime(int clock, TimeSpec* time);
+
+    [LibraryImport(Library, EntryPoint = "getrusage")]
+    public static partial int GetUsage(int who, long* usage);
 
     [LibraryImport(Library, EntryPoint = "ppoll", SetLastError = true)]
     public static partial int PPoll(PollFd* fds, nuint count, TimeSpec* timeout, nint signalMask);
