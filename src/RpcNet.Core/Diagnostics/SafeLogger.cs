@@ -37,13 +37,16 @@ internal sealed class SafeLogger(ILogger logger) : ILogger
         try
         {
             exception = PrintableException.Of(exception);
-            if (PrintableLogState.Replace(state) is { } printable)
+
+            // Every provider's code is compiled again for each struct that it gets as the state. The check boxes it anyway.
+            object? boxed = state;
+            if (PrintableLogState.Replace(boxed) is { } printable)
             {
                 logger.Log(logLevel, eventId, printable, exception, static (values, _) => values.ToString()!);
             }
             else
             {
-                logger.Log(logLevel, eventId, state, exception, formatter);
+                logger.Log(logLevel, eventId, boxed, exception, (values, error) => formatter((TState)values!, error));
             }
         }
         catch (Exception e)

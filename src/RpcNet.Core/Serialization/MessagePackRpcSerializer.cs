@@ -8,8 +8,6 @@ namespace RpcNet.Serialization;
 /// <summary>Serializes with MessagePack. It works with trimming and native AOT, limits the depth, and resists hash flooding.</summary>
 public sealed class MessagePackRpcSerializer : IRpcSerializer
 {
-    private readonly MessagePackSerializer _serializer;
-
     /// <summary>False with other options, which generated code doesn't know.</summary>
     private readonly bool _usesCodecs;
 
@@ -17,11 +15,10 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     public MessagePackRpcSerializer(MessagePackSerializer serializer)
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        _serializer = MessageLibrary.Extend(serializer);
+        Library = MessageLibrary.Extend(serializer);
     }
 
-    private MessagePackRpcSerializer()
-        : this(MessageLibrary.CreateDefault()) => _usesCodecs = true;
+    private MessagePackRpcSerializer() => _usesCodecs = true;
 
     /// <summary>The serializer that uses the generated code of contracts. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
     public static MessagePackRpcSerializer Default { get; } = new();
@@ -31,6 +28,9 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
 
     /// <inheritdoc/>
     public string Name => "msgpack";
+
+    /// <summary>Created on first use, since generated codecs don't need it and it's slow to load.</summary>
+    private MessagePackSerializer Library { get => field ??= MessageLibrary.Extend(MessageLibrary.CreateDefault()); init; }
 
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
@@ -47,7 +47,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
         {
             if (codec is null)
             {
-                _serializer.Serialize(writer, value, Shape<T>());
+                Library.Serialize(writer, value, Shape<T>());
             }
             else
             {
@@ -111,12 +111,12 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     private T ReadByShape<T>(ref MessageReader message)
     {
         var reader = new MessagePackReader(message.Rest);
-        var value = _serializer.Deserialize(ref reader, Shape<T>());
+        var value = Library.Deserialize(ref reader, Shape<T>());
         message.Advance((int)reader.Consumed);
         return value!;
     }
 
     /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, so deployed peers need that one.</summary>
     private ITypeShape<T> Shape<T>() =>
-        (_serializer.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
+        (Library.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
 }

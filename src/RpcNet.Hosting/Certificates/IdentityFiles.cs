@@ -87,7 +87,10 @@ internal sealed class IdentityFiles(RpcNetIdentityOptions options, string key, s
                 using var attached = HasPassword
                     ? X509Certificate2.CreateFromEncryptedPem(leaf.ExportCertificatePem(), pem, password)
                     : X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), pem);
-                return new TlsIdentity(CertificateFiles.WithExportableKey(attached), ListIntermediates(leaf, all));
+
+                // OpenSSL can export the key as it is, which saves deriving keys for PKCS #12 at every start.
+                var certificate = OperatingSystem.IsLinux() ? new X509Certificate2(attached) : CertificateFiles.WithExportableKey(attached);
+                return new TlsIdentity(certificate, ListIntermediates(leaf, all));
             }
             catch (Exception e) when (e is CryptographicException or ArgumentException)
             {
