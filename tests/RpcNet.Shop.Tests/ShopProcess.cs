@@ -40,6 +40,13 @@ internal sealed class ShopProcess : IDisposable
 
     public IEnumerable<string> Lines => _lines;
 
+    /// <summary>Resident memory, and open handles and threads together.</summary>
+    public (double MiB, double Handles) ReadUsage()
+    {
+        _process.Refresh();
+        return (_process.WorkingSet64 / (1024.0 * 1024), _process.HandleCount + _process.Threads.Count);
+    }
+
     /// <summary>Waits for a line of the log.</summary>
     public async Task<Match> ExpectAsync(string pattern)
     {
