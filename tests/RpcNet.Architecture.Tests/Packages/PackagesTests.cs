@@ -62,6 +62,24 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             static path => Assert.StartsWith("/_/", path));
     }
 
+    [Theory]
+    [InlineData("RpcNet.Abstractions")]
+    [InlineData("RpcNet.Core")]
+    [InlineData("RpcNet.Transports.Ngtcp2")]
+    [InlineData("RpcNet.Cluster")]
+    [InlineData("RpcNet.Hosting")]
+    public void LibraryOfEveryHost_ItsPackage_HasNativeCodeForLinuxOnly(string name)
+    {
+        using var package = packages.Open(name, "nupkg");
+        using var portable = new PEReader(new MemoryStream(Bytes(package, $"lib/net10.0/{name}.dll")));
+        using var precompiled = new PEReader(new MemoryStream(Bytes(package, $"runtimes/linux-x64/lib/net10.0/{name}.dll")));
+        Assert.Equal(0, portable.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+        Assert.NotEqual(0, precompiled.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+        Assert.Equal(ModuleId(portable.GetMetadataReader()), ModuleId(precompiled.GetMetadataReader()));
+
+        static Guid ModuleId(MetadataReader reader) => reader.GetGuid(reader.GetModuleDefinition().Mvid);
+    }
+
     [Fact]
     public void Abstractions_BringTheGeneratorAndItsCodeFixes()
     {

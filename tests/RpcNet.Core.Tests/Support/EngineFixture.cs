@@ -14,9 +14,9 @@ internal sealed class EngineFixture : IAsyncDisposable
     private readonly ITransport _transport;
     private RpcListener? _listener;
 
-    private EngineFixture(string engine, RpcServerOptions options)
+    private EngineFixture(string engine, RpcServerOptions options, Ngtcp2TransportOptions? ngtcp2)
     {
-        _transport = CreateTransport(engine);
+        _transport = CreateTransport(engine, ngtcp2);
         Server = new RpcServer(new RpcServiceMap().AddService<IProbe>(Service), options);
     }
 
@@ -32,9 +32,9 @@ internal sealed class EngineFixture : IAsyncDisposable
     public IProbe Client { get; private set; } = null!;
 
     public static async Task<EngineFixture> StartAsync(
-        string engine, RpcServerOptions? server = null, IReadOnlyList<IRpcFilter>? clientFilters = null)
+        string engine, RpcServerOptions? server = null, IReadOnlyList<IRpcFilter>? clientFilters = null, Ngtcp2TransportOptions? ngtcp2 = null)
     {
-        var fixture = new EngineFixture(engine, server ?? new RpcServerOptions());
+        var fixture = new EngineFixture(engine, server ?? new RpcServerOptions(), ngtcp2);
         await fixture.ListenAsync();
         fixture.Channel = new RpcChannel(fixture._transport, new RpcChannelOptions
         {
@@ -63,7 +63,7 @@ internal sealed class EngineFixture : IAsyncDisposable
         }
     }
 
-    private static ITransport CreateTransport(string engine)
+    private static ITransport CreateTransport(string engine, Ngtcp2TransportOptions? ngtcp2)
     {
         if (engine == "InMemory")
         {
@@ -72,7 +72,7 @@ internal sealed class EngineFixture : IAsyncDisposable
 
         var reason = engine == "Ngtcp2" ? Ngtcp2Transport.UnsupportedReason : SystemNetQuicTransport.UnsupportedReason;
         Assert.SkipWhen(reason is not null, $"{engine} cannot load here: {reason}");
-        return engine == "Ngtcp2" ? new Ngtcp2Transport() : new SystemNetQuicTransport();
+        return engine == "Ngtcp2" ? new Ngtcp2Transport(ngtcp2 ?? new()) : new SystemNetQuicTransport();
     }
 
     private async Task ListenAsync() => _listener = await RpcListener.StartAsync(

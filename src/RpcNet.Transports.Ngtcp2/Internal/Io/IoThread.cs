@@ -69,9 +69,11 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
 
     private void Watch()
     {
-        if (TimeProvider.System.GetElapsedTime(_watchedAt, _ranAt) > Slack)
+        // The clock is read after the run has begun. Otherwise the timer could expire in between, unnoticed.
+        var now = TimeProvider.System.GetTimestamp();
+        if (TimeProvider.System.GetElapsedTime(_watchedAt, now) > Slack)
         {
-            _watchedAt = _ranAt;
+            _watchedAt = now;
             SetTimer(TakeOver + Slack);
         }
     }

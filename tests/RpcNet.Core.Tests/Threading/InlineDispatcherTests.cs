@@ -1,0 +1,151 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
+using RpcNet.Core.Tests.Support;
+using RpcNet.Threading;
+
+namespace RpcNet.Core.Tests.Threading;
+
+public sealed class InlineDispatcherTests
+{
+    // Garbage collections of other tests are taken off an item's time, so a slow item is slower than any of them.
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly ConcurrentQueue<(string Name, bool OnPool)> _ran = new();
+    private readonly InlineDispatcher _dispatcher;
+    private ThreadUsage _usage;
+
+    public InlineDispatcherTests() => _dispatcher = new(_time, () => _usage);
+
+    [Fact]
+    public void TryAdd_OnAnotherThread_Refuses() => Assert.False(InlineDispatcher.TryAdd(Item("a")));
+
+    [Fact]
+    public async Task Run_ManyItems_SendsInBetween()
+    {
+        const int Run = 2 * InlineDispatcher.ItemsPerSend;
+        await OnIoThreadAsync(() =>
+        {
+            Add(Item("call", () => InlineDispatcher.TryAddSend(Item("send"))));
+            Add([.. Enumerable.Repeat(Item("call"), Run)]);
+            Assert.True(RunOnce());
+            Assert.True(_dispatcher.HasItems);
+            Assert.True(RunOnce());
+            Assert.False(_dispatcher.HasItems);
+        });
+
+        Assert.Equal([.. Enumerable.Repeat(("call", false), Run), ("send", false), ("call", false)], _ran);
+    }
+
+    [Theory]
+    [InlineData("computes", true)]
+    [InlineData("blocks", true)]
+    [InlineData("is preempted", false)]
+    public async Task Run_ItemTakesLong_OthersGoToThePoolIfThatsItsFault(string cause, bool isSlow)
+    {
+        var refused = 0;
+        await OnIoThreadAsync(() =>
+        {
+            Add(Item("first", () => Pass(Long, cause)), Item("second"));
+            RunOnce();
+            RunOnce();
+            while (refused <= InlineDispatcher.Penalty && !InlineDispatcher.TryAdd(Item("later")))
+            {
+                refused++;
+            }
+        });
+
+        await Eventually.True(() => _ran.Count == 2);
+        Assert.Equal([("first", false), ("second", isSlow)], _ran);
+        Assert.InRange(refused, isSlow ? InlineDispatcher.Penalty - 3 : 0, isSlow ? InlineDispatcher.Penalty : 0);
+    }
+
+    [Theory]
+    [InlineData(0.5, false)]
+    [InlineData(2, true)]
+    public async Task Run_LeavesABacklog_ThePoolTakesALongOne(double share, bool isPassedOn)
+    {
+        var each = InlineDispatcher.SlowItem * 0.9;
+        var backlog = InlineDispatcher.LongestBacklog * share / each;
+        var count = (int)(Math.Ceiling(InlineDispatcher.LongestRun / each) + (isPassedOn ? Math.Ceiling(backlog) : Math.Floor(backlog)));
+        await OnIoThreadAsync(() =>
+        {
+            Add([.. Enumerable.Repeat(Item("call", () => Pass(each, "computes")), count)]);
+            while (_dispatcher.HasItems)
+            {
+                RunOnce();
+            }
+        });
+
+        await Eventually.True(() => _ran.Count == count);
+        Assert.Equal(isPassedOn, _ran.Any(static r => r.OnPool));
+    }
+
+    [Fact]
+    public async Task TryRelieve_WhileAnItemBlocks_PassesOnTheOthersAndTheLoop()
+    {
+        using var release = new ManualResetEventSlim();
+        Assert.False(_dispatcher.TryRelieve());
+        var running = OnIoThreadAsync(() =>
+        {
+            Add(Item("blocks", () => Assert.True(release.Wait(Eventually.Limit) && !InlineDispatcher.TryAdd(Item("nested")))), Item("waits"));
+            InlineDispatcher.TryAddSend(Item("send"));
+            Assert.False(RunOnce());
+        });
+        await Eventually.True(() => !_ran.IsEmpty);
+
+        Assert.True(_dispatcher.TryRelieve());
+
+        await Eventually.True(() => _ran.Count == 3);
+        release.Set();
+        await running;
+        Assert.Equal([("blocks", false), ("send", true), ("waits", true)], _ran.Order());
+        Assert.False(_dispatcher.TryRelieve());
+    }
+
+    [Fact]
+    public Task Run_ItemChangesTheThreadsContexts_TheNextSeesNeither() => OnIoThreadAsync(() =>
+    {
+        var local = new AsyncLocal<string?>();
+        Add(
+            Item("sets", () => SynchronizationContext.SetSynchronizationContext(new())),
+            Item("sets", () => local.Value = "secret"),
+            Item("reads", () => Assert.Equal((null, null), (local.Value, SynchronizationContext.Current))));
+        RunOnce();
+        Assert.Equal(3, _ran.Count);
+    });
+
+    private static void Add(params IThreadPoolWorkItem[] items) => Assert.All(items, static item => Assert.True(InlineDispatcher.TryAdd(item)));
+
+    private bool RunOnce() => _dispatcher.Run(static () => { });
+
+    private void Pass(TimeSpan time, string cause)
+    {
+        if (!Thread.CurrentThread.IsThreadPoolThread)
+        {
+            _time.Advance(time);
+            _usage = new(_usage.ProcessorTime + (cause == "computes" ? time : default), _usage.Waits + (cause == "blocks" ? 1 : 0));
+        }
+    }
+
+    private Work Item(string name, Action? action = null) => new(() =>
+    {
+        _ran.Enqueue((name, Thread.CurrentThread.IsThreadPoolThread));
+        action?.Invoke();
+    });
+
+    private Task OnIoThreadAsync(Action action) => Task.Factory.StartNew(
+        () =>
+        {
+            _dispatcher.Attach();
+            action();
+        },
+        CancellationToken.None,
+        TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+        TaskScheduler.Default);
+
+    private sealed class Work(Action action) : IThreadPoolWorkItem
+    {
+        public void Execute() => action();
+    }
+}
