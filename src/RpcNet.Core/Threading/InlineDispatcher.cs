@@ -10,7 +10,10 @@ namespace RpcNet.Threading;
 /// </remarks>
 internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> readUsage)
 {
-    /// <summary>An item that takes longer is slow. Waking a thread of the pool costs about half of this.</summary>
+    /// <summary>About what waking a thread of the pool costs. Items that usually take longer don't wait for each other.</summary>
+    public static readonly TimeSpan HeavyItem = TimeSpan.FromMicroseconds(75);
+
+    /// <summary>An item that takes longer is slow: it delays the I/O too much.</summary>
     public static readonly TimeSpan SlowItem = TimeSpan.FromMicroseconds(250);
 
     /// <summary>A run ends after this time or after <see cref="ItemsPerSend"/> for each lane, so that packets are received and sent in between.</summary>
@@ -34,6 +37,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     private readonly Queue<IThreadPoolWorkItem> _items = new();
     private readonly Queue<IThreadPoolWorkItem> _sends = new();
     private readonly DispatchQueue _pool = new();
+    private TimeSpan _usualTime;
     private int _credit = 1;
     private bool _isRunning;
     private bool _isRelieved;
@@ -62,20 +66,19 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
 
         watch();
         var clean = ExecutionContext.Capture()!;
-        var isSlow = false;
+        var (taken, isSend) = (TimeSpan.Zero, true);
         for (var done = 0; ; done++)
         {
             IThreadPoolWorkItem? item;
             lock (_gate)
             {
-                var isOver = done >= ItemsPerSend * Math.Max(2, _sends.Count) || clock.Elapsed > LongestRun;
-                _credit -= isSlow ? Penalty : 0;
-                if (isSlow || (isOver && clock.Elapsed.Ticks * _items.Count > LongestBacklog.Ticks * done))
+                if (!isSend)
                 {
-                    HandOver();
+                    Record(taken);
                 }
 
-                if ((isOver || !_items.TryDequeue(out item)) && !_sends.TryDequeue(out item))
+                item = Take(isOver: done >= ItemsPerSend * Math.Max(2, _sends.Count) || clock.Elapsed > LongestRun, out isSend);
+                if (item is null)
                 {
                     var isIoThread = !_isRelieved;
                     _isRunning = _isRelieved = false;
@@ -85,7 +88,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
 
             item.Execute();
             Restore(clean);
-            isSlow = clock.EndItem() > SlowItem;
+            taken = clock.EndItem();
         }
     }
 
@@ -118,6 +121,29 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     {
         ExecutionContext.Restore(clean);
         SynchronizationContext.SetSynchronizationContext(null);
+    }
+
+    private void Record(TimeSpan taken)
+    {
+        _usualTime += ((taken < SlowItem ? taken : SlowItem) - _usualTime) / 8;
+        if (taken > SlowItem)
+        {
+            _credit -= Penalty;
+            HandOver();
+        }
+    }
+
+    /// <summary>Returns what this thread runs next, and passes on the items that other processors would finish sooner.</summary>
+    private IThreadPoolWorkItem? Take(bool isOver, out bool isSend)
+    {
+        var item = isOver || _items.Count == 0 ? null : _items.Dequeue();
+        if (_items.Count > 0 && (_usualTime > HeavyItem || (isOver && _usualTime * _items.Count > LongestBacklog)))
+        {
+            HandOver();
+        }
+
+        isSend = item is null;
+        return item ?? (_sends.Count > 0 ? _sends.Dequeue() : null);
     }
 
     private bool TryKeep(Queue<IThreadPoolWorkItem> queue, IThreadPoolWorkItem item)

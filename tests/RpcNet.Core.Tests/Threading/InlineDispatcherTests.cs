@@ -61,23 +61,32 @@ public sealed class InlineDispatcherTests
     }
 
     [Theory]
-    [InlineData(0.5, false)]
-    [InlineData(2, true)]
-    public async Task Run_LeavesABacklog_ThePoolTakesALongOne(double share, bool isPassedOn)
+    [InlineData(0.5, 0.5, false)]
+    [InlineData(0.5, 2, true)]
+    [InlineData(2, 0, true)]
+    public async Task Run_ItemsWait_ThePoolTakesHeavyOnesAndALongBacklog(double shareOfHeavy, double shareOfBacklog, bool isPassedOn)
     {
-        var each = InlineDispatcher.SlowItem * 0.9;
-        var backlog = InlineDispatcher.LongestBacklog * share / each;
+        const int Learning = 50;
+        var each = InlineDispatcher.HeavyItem * shareOfHeavy;
+        var backlog = InlineDispatcher.LongestBacklog * shareOfBacklog / each;
         var count = (int)(Math.Ceiling(InlineDispatcher.LongestRun / each) + (isPassedOn ? Math.Ceiling(backlog) : Math.Floor(backlog)));
         await OnIoThreadAsync(() =>
         {
-            Add([.. Enumerable.Repeat(Item("call", () => Pass(each, "computes")), count)]);
+            var call = Item("call", () => Pass(each, "computes"));
+            for (var i = 0; i < Learning; i++)
+            {
+                Add(call);
+                RunOnce();
+            }
+
+            Add([.. Enumerable.Repeat(call, count)]);
             while (_dispatcher.HasItems)
             {
                 RunOnce();
             }
         });
 
-        await Eventually.True(() => _ran.Count == count);
+        await Eventually.True(() => _ran.Count == Learning + count);
         Assert.Equal(isPassedOn, _ran.Any(static r => r.OnPool));
     }
 
