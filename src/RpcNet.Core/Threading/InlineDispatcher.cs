@@ -125,7 +125,8 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
 
     private void Record(TimeSpan taken)
     {
-        _usualTime += ((taken < SlowItem ? taken : SlowItem) - _usualTime) / 8;
+        // Capped and slow to follow, since an item that was briefly preempted looks heavy too.
+        _usualTime += ((taken < 2 * HeavyItem ? taken : 2 * HeavyItem) - _usualTime) / 16;
         if (taken > SlowItem)
         {
             _credit -= Penalty;
