@@ -4,7 +4,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>The server's side of one lane. It starts and cancels calls, and never runs user code on the thread that reads.</summary>
+/// <summary>The server's side of one lane. It starts and cancels calls, and never runs user code while it reads.</summary>
 internal sealed class ServerLane : IAsyncDisposable
 {
     private readonly Dictionary<uint, ServerMethod?> _methods = [];

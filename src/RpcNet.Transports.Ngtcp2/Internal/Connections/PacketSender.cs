@@ -145,7 +145,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     }
 
     /// <summary>
-    /// Whether only small messages go to and fro, so that an acknowledgement can wait for the next one. No loss can be detected meanwhile:
+    /// Whether only single small messages travel, so that an acknowledgement can wait for the next one. No loss can be detected meanwhile:
     /// that takes the acknowledgement of a packet that was sent after one in flight.
     /// </summary>
     private bool IsQuiet() =>

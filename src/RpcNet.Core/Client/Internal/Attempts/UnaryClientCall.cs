@@ -155,7 +155,7 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
         }
     }
 
-    /// <summary>Runs where the task completed, which is on the thread pool, so the awaiting code may continue inline.</summary>
+    /// <summary>Runs where the task completed, which is a thread that may run user code, so the awaiting code may continue inline.</summary>
     private void OnCompleted()
     {
         TResponse response = default!;

@@ -73,7 +73,7 @@ internal abstract class PendingCall : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Completes the call with a frame from the server. Copies the frame, since user code runs later on the thread pool.</summary>
+    /// <summary>Completes the call with a frame from the server. Copies the frame, since user code runs later.</summary>
     /// <param name="frame">The response or the fault.</param>
     /// <param name="receivedAt">The timestamp at which the frame was read from the transport.</param>
     public void CompleteWith(in Frame frame, long receivedAt)

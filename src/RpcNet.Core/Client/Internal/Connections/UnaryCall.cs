@@ -22,7 +22,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
         return call;
     }
 
-    /// <summary>Runs on the thread pool, so the awaiting code may continue inline.</summary>
+    /// <summary>Runs on a thread that may run user code, so the awaiting code may continue inline.</summary>
     public override void Execute()
     {
         TResponse response;
