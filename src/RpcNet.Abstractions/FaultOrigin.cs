@@ -20,4 +20,7 @@ internal enum FaultOrigin
 
     /// <summary>The server has no room for the request now, and asks for it later.</summary>
     Backpressure,
+
+    /// <summary>The call wasn't sent, because the server's version can't take it safely.</summary>
+    OldServer,
 }

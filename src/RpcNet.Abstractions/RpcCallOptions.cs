@@ -30,6 +30,15 @@ public sealed record RpcCallOptions
 
     /// <summary>The IRetryAdvisor of a single call, or null. This assembly doesn't know the type.</summary>
     internal object? Advisor { get; init; }
+
+    /// <summary>
+    /// Whether the call is made for a caller outside. The server then ignores this process's certificate, and gets <see cref="Metadata"/> without
+    /// what filters add, which may be this process's credentials.
+    /// </summary>
+    internal bool IsForwarded { get; init; }
+
+    /// <summary>Called when a server sends its metadata ahead of the response, for any attempt and on any thread. It must not block or throw.</summary>
+    internal Action<RpcMetadata>? OnEarlyMetadata { get; init; }
 }
 
 /// <summary>Implemented by every generated client, to create the same client with other call options.</summary>

@@ -71,6 +71,9 @@ public abstract class RpcMethod
     /// <summary>Unstated without a contract, where a tuple or raw bytes can stand for several arguments.</summary>
     internal ArgumentForm ArgumentForm { get; private protected init; }
 
+    /// <summary>The serializer of a method whose marshallers have a format of their own; null for that of the channel.</summary>
+    internal IRpcSerializer? Serializer { get; init; }
+
     /// <summary>The errors that the contract declares for the method.</summary>
     public IReadOnlyList<RpcDeclaredError> Errors { get; init; } = [];
 

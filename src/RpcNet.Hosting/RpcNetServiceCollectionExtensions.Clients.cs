@@ -32,14 +32,8 @@ public static partial class RpcNetServiceCollectionExtensions
             (target, name) = (null, target);
         }
 
-        if (target is not null && !target.Contains(':', StringComparison.Ordinal))
-        {
-            throw new ArgumentException(
-                $"'{target}' isn't a target: it {TargetText.Forms}.", nameof(target));
-        }
-
-        var key = name ?? typeof(TService).Name;
-        AddCore(services).Clients.Add(new ClientRegistration(key, typeof(TService)));
+        var builder = RegisterClient(services, typeof(TService), target, name);
+        var key = builder.Name;
         if (name is null)
         {
             services.TryAddSingleton(provider => provider.GetRequiredService<ClientChannels>().CreateClient<TService>(key));
@@ -49,8 +43,7 @@ public static partial class RpcNetServiceCollectionExtensions
             services.TryAddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<ClientChannels>().CreateClient<TService>(key));
         }
 
-        var builder = new RpcClientBuilder(key, services);
-        return target is null ? builder : builder.Configure(options => options.Target = target);
+        return builder;
     }
 
     /// <summary>
@@ -70,4 +63,20 @@ public static partial class RpcNetServiceCollectionExtensions
     /// <returns>A builder for options and filters.</returns>
     public static IRpcClientBuilder AddRpcClient<TService>(this IServiceCollection services, Action<RpcClientOptions> configure)
         where TService : class => services.AddRpcClient<TService>().Configure(configure);
+
+    /// <summary>Adds the settings and the channel of a client.</summary>
+    /// <exception cref="ArgumentException">The target is malformed.</exception>
+    internal static IRpcClientBuilder RegisterClient(IServiceCollection services, Type type, string? target, string? name)
+    {
+        if (target is not null && !target.Contains(':', StringComparison.Ordinal))
+        {
+            throw new ArgumentException(
+                $"'{target}' isn't a target: it {TargetText.Forms}.", nameof(target));
+        }
+
+        var key = name ?? type.Name;
+        AddCore(services).Clients.Add(new ClientRegistration(key, type));
+        var builder = new RpcClientBuilder(key, services);
+        return target is null ? builder : builder.Configure(options => options.Target = target);
+    }
 }

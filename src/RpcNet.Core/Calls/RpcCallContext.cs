@@ -95,6 +95,9 @@ public abstract class RpcCallContext
     /// <summary>Data that the filters and the handler of the call share.</summary>
     public IDictionary<object, object?> Items => _items ??= [];
 
+    /// <summary>Whether the caller is outside, and reaches the server through a gateway or a web server.</summary>
+    internal virtual bool IsForwarded => false;
+
     internal RpcMetadata? RequestMetadataOrNull => _requestMetadata;
 
     internal RpcMetadata? ResponseMetadataOrNull => _responseMetadata;

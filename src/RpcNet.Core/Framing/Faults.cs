@@ -88,7 +88,11 @@ internal static class Faults
 
     /// <summary>The request can't be serialized, so it wasn't sent.</summary>
     public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => (e.IsOutOfMemory() ? OutOfMemory(atServer: false, e) : e) is RpcFaultException fault
-        ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException) { MayHaveExecuted = false, Origin = FaultOrigin.Local }
+        ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException)
+        {
+            MayHaveExecuted = false,
+            Origin = fault.Origin == FaultOrigin.OldServer ? FaultOrigin.OldServer : FaultOrigin.Local,
+        }
         : new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {method.FullName} can't be serialized"), innerException: e)
         {
             MayHaveExecuted = false,
@@ -110,6 +114,14 @@ internal static class Faults
 
     public static RpcFaultException MetadataTooLarge(int bytes, int limit) =>
         new(RpcStatusCode.ResourceExhausted, $"The metadata has {bytes} bytes, but the limit is {limit}.") { MayHaveExecuted = false, Origin = FaultOrigin.Local };
+
+    /// <summary>A server of 0.1 or 0.2 would take the outside caller for the gateway.</summary>
+    public static RpcFaultException CannotForward(object server) =>
+        new(RpcStatusCode.Unavailable, $"The server at {server} can't take forwarded calls, because it would give them this process's rights. Update its RpcNet to 0.3 or later.")
+        {
+            MayHaveExecuted = false,
+            Origin = FaultOrigin.OldServer,
+        };
 
     /// <summary>There's no connection to the server, so nothing was sent.</summary>
     public static RpcFaultException Unreachable(string message, Exception? inner = null) =>

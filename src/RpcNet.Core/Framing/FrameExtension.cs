@@ -17,6 +17,7 @@ internal struct FrameExtension
     public FaultData? Fault;
     public byte? Codec;
     public string? Method;
+    public bool IsForwarded;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
     public const int BaggageOverhead = 4;
@@ -43,7 +44,8 @@ internal struct FrameExtension
         + (Message is null ? 0 : 1)
         + (Fault?.Count ?? 0)
         + (Codec is null ? 0 : 1)
-        + (Method is null ? 0 : 1);
+        + (Method is null ? 0 : 1)
+        + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
     {
@@ -96,6 +98,12 @@ internal struct FrameExtension
 
         WriteText(ref writer, ExtensionKey.Method, Method);
         WriteText(ref writer, ExtensionKey.Baggage, Baggage);
+        if (IsForwarded)
+        {
+            writer.Write(ExtensionKey.Forwarded);
+            writer.Write(true);
+        }
+
         writer.Flush();
     }
 
@@ -152,6 +160,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.Method:
                 result.Method = reader.ReadString();
+                break;
+            case ExtensionKey.Forwarded:
+                result.IsForwarded = reader.ReadBoolean();
                 break;
             default:
                 reader.Skip(new SerializationContext());

@@ -15,7 +15,8 @@ internal readonly record struct PeerSettings(
     int HostId = 0,
     bool SendsAccepted = false,
     PauseSettings Pauses = default,
-    bool ReadsArgumentForms = false)
+    bool ReadsArgumentForms = false,
+    bool ReadsForwarded = false)
 {
     public const int MaxBytes = 4096;
 
@@ -35,7 +36,8 @@ internal readonly record struct PeerSettings(
     {
         var writer = new MessagePackWriter(output);
         writer.WriteMapHeader(
-            5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3) + (ReadsArgumentForms ? 1 : 0));
+            5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3) + (ReadsArgumentForms ? 1 : 0)
+            + (ReadsForwarded ? 1 : 0));
         Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
         Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
         Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
@@ -66,6 +68,11 @@ internal readonly record struct PeerSettings(
         if (ReadsArgumentForms)
         {
             Write(ref writer, SettingKey.ReadsArgumentForms, 1);
+        }
+
+        if (ReadsForwarded)
+        {
+            Write(ref writer, SettingKey.ReadsForwarded, 1);
         }
 
         writer.Flush();
@@ -118,6 +125,9 @@ internal readonly record struct PeerSettings(
                         break;
                     case SettingKey.ReadsArgumentForms:
                         settings = settings with { ReadsArgumentForms = ReadLimit(ref reader, 0) != 0 };
+                        break;
+                    case SettingKey.ReadsForwarded:
+                        settings = settings with { ReadsForwarded = ReadLimit(ref reader, 0) != 0 };
                         break;
                     default:
                         reader.Skip(new SerializationContext());

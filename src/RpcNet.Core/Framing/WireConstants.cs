@@ -38,6 +38,14 @@ internal static class ExtensionKey
     public const int Error = 10;
     public const int Invalid = 11;
     public const int Baggage = 12;
+    public const int Forwarded = 13;
+}
+
+/// <summary>RpcNet's own codecs besides MessagePack.</summary>
+internal static class Codecs
+{
+    /// <summary>What the marshallers of a gRPC method write, which is usually protobuf.</summary>
+    public const byte Grpc = 2;
 }
 
 /// <summary>Keys in SETTINGS.</summary>
@@ -55,6 +63,7 @@ internal static class SettingKey
     public const int TetherToken = 10;
     public const int TetherPort = 11;
     public const int ReadsArgumentForms = 12;
+    public const int ReadsForwarded = 13;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

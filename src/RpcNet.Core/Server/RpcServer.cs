@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
-using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
@@ -28,12 +27,7 @@ public sealed partial class RpcServer : IConnectionHandler
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _drainStarted = new();
-    private CallCounters _calls;
-    private volatile string? _draining;
-    private volatile bool _drainsOwnHost;
     private volatile RpcLimits _limits;
-    private volatile int _maxConcurrentCalls;
-    private volatile ICallObserver? _callObserver;
 
     /// <summary>Creates the server.</summary>
     public RpcServer(
@@ -48,9 +42,10 @@ public sealed partial class RpcServer : IConnectionHandler
         Services = services;
         Options = options;
         _limits = options.Limits;
-        _maxConcurrentCalls = options.MaxConcurrentCalls;
         _logger = SafeLogger.Create<RpcServer>(loggerFactory);
         _time = timeProvider ?? TimeProvider.System;
+        Dispatcher = new Dispatcher(options, _time, _logger);
+        LocalDoor = new LocalDoor(Dispatcher);
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         UnimplementedLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
@@ -79,7 +74,7 @@ public sealed partial class RpcServer : IConnectionHandler
     /// The number of running calls on all connections. Calls to RpcNet's own services ("rpcnet.…"), such as streams of load reports, don't
     /// count.
     /// </summary>
-    public int CallsInFlight => Math.Max(0, Volatile.Read(ref _calls.InFlight) - Volatile.Read(ref _calls.BuiltIn));
+    public int CallsInFlight => Dispatcher.Admission.CallsInFlight;
 
     /// <summary>Cancelled when the server starts to drain, so that handlers can end streams that would otherwise run forever.</summary>
     public CancellationToken DrainStarted => _drainStarted.Token;
@@ -90,17 +85,12 @@ public sealed partial class RpcServer : IConnectionHandler
     /// <summary>Memory in use by the queues of all lanes.</summary>
     internal long LaneBufferBytes => _connections.Values.Sum(static c => c.LaneBufferBytes);
 
-    /// <summary>Told of each call that ends, except those to RpcNet's own services; null while nobody measures.</summary>
-    internal ICallObserver? CallObserver
-    {
-        get => _callObserver;
-        set => _callObserver = value;
-    }
+    internal Dispatcher Dispatcher { get; }
+
+    internal LocalDoor LocalDoor { get; }
 
     /// <summary>The limits of new connections.</summary>
     internal RpcLimits Limits => _limits;
-
-    internal int MaxConcurrentCalls => _maxConcurrentCalls;
 
     /// <summary>The messages that are still arriving.</summary>
     internal ArrivingMessages Arriving { get; }
@@ -109,13 +99,13 @@ public sealed partial class RpcServer : IConnectionHandler
 
     internal RpcServerOptions Options { get; }
 
-    internal string? DrainReason => _draining;
+    internal string? DrainReason => Dispatcher.Admission.DrainReason;
 
     /// <summary>The host that the server belongs to; null for a server that takes everyone's calls at once.</summary>
     internal LocalHost? Host { get; init; }
 
     /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
-    internal bool SparesOwnHost => Host is not null && !_drainsOwnHost;
+    internal bool SparesOwnHost => Host is not null && !Dispatcher.Admission.DrainsOwnHost;
 
     internal LogLimiter ViolationLog { get; }
 
@@ -131,7 +121,7 @@ public sealed partial class RpcServer : IConnectionHandler
         limits.Validate();
         ArgumentOutOfRangeException.ThrowIfLessThan(maxConcurrentCalls, 1);
         _limits = limits;
-        _maxConcurrentCalls = maxConcurrentCalls;
+        Dispatcher.Admission.MaxConcurrentCalls = maxConcurrentCalls;
     }
 
     /// <inheritdoc/>
@@ -173,68 +163,37 @@ public sealed partial class RpcServer : IConnectionHandler
     public async Task<bool> DrainAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(reason);
-        _drainsOwnHost = true;
-        return await DrainOthersAsync(reason, timeout, cancellationToken).ConfigureAwait(false);
+        return await DrainDoorsAsync(reason, timeout, includesOwnHost: true, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>As <see cref="DrainAsync"/>, but the server's own host can still call it.</summary>
-    internal async Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        _draining = reason;
-        await _drainStarted.CancelAsync().ConfigureAwait(false);
-        using var limit = new CancellationTokenSource(timeout, _time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        var drained = await Task.WhenAll(_connections.Values.Select(c => c.DrainAsync(reason, linked.Token))).ConfigureAwait(false);
-        return Array.TrueForAll(drained, static d => d);
-    }
+    internal Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken) =>
+        DrainDoorsAsync(reason, timeout, includesOwnHost: false, cancellationToken);
 
     /// <inheritdoc cref="ServerConnection.AskToReconnect"/>
     internal void AskToReconnect(ITransportConnection connection, string reason) => _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);
 
-    /// <summary>The serializer for a codec; null without one. RpcNet's own services always have theirs.</summary>
-    internal IRpcSerializer? FindSerializer(byte codec, ServerMethod method) =>
-        method.IsBuiltIn && codec == MessagePackRpcSerializer.Default.CodecId ? MessagePackRpcSerializer.Default : _serializers[codec];
-
-    internal bool TryStartCall(ServerMethod method)
-    {
-        if (Interlocked.Increment(ref _calls.InFlight) <= _maxConcurrentCalls)
-        {
-            if (method.IsBuiltIn)
-            {
-                Interlocked.Increment(ref _calls.BuiltIn);
-            }
-
-            return true;
-        }
-
-        Interlocked.Decrement(ref _calls.InFlight);
-        return false;
-    }
-
-    internal void ReleaseCall(ServerMethod method)
-    {
-        Interlocked.Decrement(ref _calls.InFlight);
-        if (method.IsBuiltIn)
-        {
-            Interlocked.Decrement(ref _calls.BuiltIn);
-        }
-    }
-
     /// <summary>
-    /// Every call changes these counters, on any processor. They have cache lines of their own, so that this doesn't slow down reading the
-    /// server's other fields.
+    /// The serializer for a codec; null without one. RpcNet's own services always have theirs. So do methods with a format of their own, which
+    /// also take the MessagePack of tools.
     /// </summary>
-    [StructLayout(LayoutKind.Explicit, Size = 256)]
-    private struct CallCounters
+    internal IRpcSerializer? FindSerializer(byte codec, ServerMethod method) => method.Descriptor.Serializer switch
     {
-        // Processors fetch lines of 64 bytes in pairs, and some have lines of 128 bytes.
-        private const int CacheLines = 128;
+        { } own when codec == own.CodecId => own,
+        var own when (own is not null || method.IsBuiltIn) && codec == MessagePackRpcSerializer.Default.CodecId => MessagePackRpcSerializer.Default,
+        null => _serializers[codec],
+        _ => null,
+    };
 
-        [FieldOffset(CacheLines)]
-        public int InFlight;
-
-        [FieldOffset(CacheLines + sizeof(int))]
-        public int BuiltIn;
+    private async Task<bool> DrainDoorsAsync(string reason, TimeSpan timeout, bool includesOwnHost, CancellationToken cancellationToken)
+    {
+        Dispatcher.Admission.StartDrain(reason, includesOwnHost);
+        await _drainStarted.CancelAsync().ConfigureAwait(false);
+        using var limit = new CancellationTokenSource(timeout, _time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        var drains = _connections.Values.Select(c => c.DrainAsync(reason, linked.Token));
+        var drained = await Task.WhenAll(includesOwnHost ? drains.Append(LocalDoor.DrainAsync(linked.Token)) : drains).ConfigureAwait(false);
+        return Array.TrueForAll(drained, static d => d);
     }
 
     [LoggerMessage(1113, LogLevel.Warning,

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.ArgumentValidation;
+using RpcNet.Framing;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Server;
@@ -89,7 +90,7 @@ public sealed class RpcServiceMap
         CreateValidators = () =>
         {
             var catalog = new RuleCatalog(_contracts, RuleCatalog.IsApplicationTrimmed);
-            foreach (var method in Methods.Where(static m => !m.IsBuiltIn))
+            foreach (var method in Methods.Where(static m => m is { IsBuiltIn: false, Descriptor.Serializer: null }))
             {
                 method.Validator = catalog.CreateValidator(method.Descriptor, method.Handler);
             }
@@ -108,14 +109,14 @@ public sealed class RpcServiceMap
     internal IEnumerable<ServerMethod> Methods => _methods.Values;
 
     /// <summary>Explains to the caller and in the log why a method can't be called.</summary>
-    internal string DescribeMissing(string name)
+    internal string DescribeMissing(string name, byte codec)
     {
         name = RpcText.ToPrintable(name);
         var slash = name.LastIndexOf('/');
         var service = slash < 0 ? name : name[..slash];
         return _methods.Values.Any(m => m.Descriptor.ServiceName == service)
             ? $"{name} isn't available: the server's service {service} has no method {name[(slash + 1)..]}. Server and client probably have different versions of the contract."
-            : $"{name} isn't available: the server has no service {service}. Add it to the server with {(service == "rpcnet.Director" ? "AddDirector" : "AddService")}, or call another server.";
+            : $"{name} isn't available: the server has no service {service}. Add it to the server with {(service == "rpcnet.Director" ? "AddDirector" : codec == Codecs.Grpc ? "AddGrpcService" : "AddService")}, or call another server.";
     }
 
     private static (string Service, string Method) SplitName(string name)
@@ -127,7 +128,7 @@ public sealed class RpcServiceMap
             : throw new ArgumentException($"'{name}' isn't a valid method name. Use the form \"service/method\".", nameof(name));
     }
 
-    private void Add(ServerMethod method, Delegate? handler = null)
+    internal void Add(ServerMethod method, Delegate? handler = null)
     {
         method.Handler = handler;
         if (!_methods.TryAdd(method.Descriptor.FullName, method))

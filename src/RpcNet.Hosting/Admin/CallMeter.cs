@@ -26,7 +26,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     private long _sampledAt;
 
     /// <summary>Whether calls are being measured.</summary>
-    public bool IsOn => _server?.CallObserver is not null;
+    public bool IsOn => _server?.Dispatcher.Observer is not null;
 
     public OutgoingCallMeter Outgoing { get; } = new();
 
@@ -39,7 +39,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     {
         lock (_gate)
         {
-            _server?.CallObserver = this;
+            _server?.Dispatcher.Observer = this;
             host.OutgoingCalls = Outgoing;
             _end ??= time.CreateTimer(static meter => ((CallMeter)meter!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _end.Change(Lease, Timeout.InfiniteTimeSpan);
@@ -87,7 +87,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     {
         lock (_gate)
         {
-            _server?.CallObserver = null;
+            _server?.Dispatcher.Observer = null;
             host.OutgoingCalls = null;
         }
     }

@@ -16,6 +16,13 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
     /// <param name="schemes">The authentication schemes that its method asks for.</param>
     public async ValueTask<CallerIdentity> AuthenticateAsync(ServerCallContext context, IReadOnlyList<string> schemes)
     {
+        if (await context.Call.AuthenticateAsync(schemes).ConfigureAwait(false) is { } known)
+        {
+            return Accept(context, known.User, known.Expires) is { } expired
+                ? new CallerIdentity(context.User, Failure: expired)
+                : new CallerIdentity(known.User, known.Scheme) { IsTransformed = true };
+        }
+
         string? failure = null;
         foreach (var authenticator in MayHaveToken(context) ? authenticators : [])
         {
@@ -28,19 +35,12 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
                 continue;
             }
 
-            if (options.CloseOnAuthenticationExpiration && result.Expires is { } expires)
+            if (Accept(context, user, result.Expires) is { } refusal)
             {
-                if (expires <= time.GetUtcNow())
-                {
-                    failure ??= $"The credentials expired at {expires:u}.";
-                    continue;
-                }
-
-                context.Call.ExpireAt(expires);
+                failure ??= refusal;
+                continue;
             }
 
-            context.User = user;
-            audit.TokenAccepted(context);
             return new CallerIdentity(user, result.Scheme);
         }
 
@@ -53,9 +53,29 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
         return new CallerIdentity(context.User, Failure: failure);
     }
 
+    /// <summary>Gives the call its user, or returns why the credentials no longer count.</summary>
+    private string? Accept(ServerCallContext context, ClaimsPrincipal user, DateTimeOffset? validTo)
+    {
+        if (options.CloseOnAuthenticationExpiration && validTo is { } expires)
+        {
+            if (expires <= time.GetUtcNow())
+            {
+                return $"The credentials expired at {expires:u}.";
+            }
+
+            context.Call.ExpireAt(expires, time);
+        }
+
+        context.User = user;
+        audit.TokenAccepted(context);
+        return null;
+    }
+
     /// <summary>Why a caller without invalid credentials has no identity.</summary>
     public string ExplainAnonymous(RpcCallContext context) =>
         context.PeerCertificate is not null ? "The caller has no authenticated identity."
+        : context.IsForwarded && (AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null)
+            ? "The call comes from outside and has no token. It doesn't get the rights of the gateway or web server."
         : AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null ? "The client has no certificate."
         : "The client has a token but no certificate, and this server doesn't accept tokens. Call AddJwtBearer().";
 }

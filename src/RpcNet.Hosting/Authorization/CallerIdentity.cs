@@ -11,5 +11,8 @@ internal sealed record CallerIdentity(ClaimsPrincipal User, string? Scheme = nul
     /// <summary>How the caller authenticated. It stays when a claims transformation replaces the user.</summary>
     public string[] Schemes { get; } = [.. User.Identities.Where(static i => i.IsAuthenticated).Select(static i => i.AuthenticationType).Append(Scheme).OfType<string>()];
 
+    /// <summary>Whether the web server has run the claims transformation.</summary>
+    public bool IsTransformed { get; init; }
+
     public bool IsAuthenticated => User.Identities.Any(static i => i.IsAuthenticated);
 }

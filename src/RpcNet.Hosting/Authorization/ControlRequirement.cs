@@ -49,7 +49,7 @@ internal sealed class ControlRequirement(IRpcCertificates certificates, bool adm
             return "The caller is known by a token, and only certificates count here";
         }
 
-        var connection = ((ServerCallContext)call).Call.Connection.Transport;
+        var connection = ((ServerCall)((ServerCallContext)call).Call).Connection.Transport;
         var own = certificates as RpcCertificates;
         if (own?.FindLapse(connection) is { } lapse)
         {

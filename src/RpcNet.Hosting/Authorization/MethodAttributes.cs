@@ -29,6 +29,11 @@ internal static class MethodAttributes
     /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
     public static List<PlacedAttribute> Read(Type contract, RpcMethod method, Type implementation)
     {
+        if (!contract.IsInterface)
+        {
+            return [.. Read([implementation, FindOverride(contract, method, implementation)], canOpen: true)];
+        }
+
         var declarations = FindDeclarations(contract, method);
         var own = declarations.SelectMany(d => new MemberInfo[] { contract, d.DeclaringType!, implementation, d, FindTarget(implementation, d) }).Distinct().ToList();
 
@@ -86,6 +91,21 @@ internal static class MethodAttributes
         {
             throw CreateUnknownException(implementation, e);
         }
+    }
+
+    /// <summary>Returns the method that runs for one of a base class. A method that only hides it doesn't.</summary>
+    private static MethodInfo FindOverride(Type contract, RpcMethod method, Type implementation)
+    {
+        for (var type = implementation; type is not null; type = type.BaseType)
+        {
+            var own = type.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly);
+            if (Array.Find(own, m => m.Name == method.Name && m.IsVirtual && m.GetBaseDefinition().DeclaringType == contract) is { } found)
+            {
+                return found;
+            }
+        }
+
+        throw CreateUnknownException(implementation, inner: null);
     }
 
     private static InvalidOperationException CreateUnknownException(Type type, Exception? inner) => new(

@@ -18,7 +18,7 @@ internal sealed class MethodAuthorization(
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied; the reason is only in the log.</exception>
     public ValueTask AuthorizeAsync(RpcCallContext context)
     {
-        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveToken(context) || TransformsClaims)
+        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveToken(context) || TransformsClaims || ((ServerCallContext)context).Call.HasUser)
         {
             return AuthenticateAsync((ServerCallContext)context);
         }
@@ -35,7 +35,7 @@ internal sealed class MethodAuthorization(
             throw Denied(rule, context, problem);
         }
 
-        var caller = (CallerIdentity?)context.Call.Caller ?? new CallerIdentity(context.Call.Connection.CreateUser());
+        var caller = (CallerIdentity?)context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
         if (rule.NeedsUser && !caller.IsAuthenticated)
         {
             throw Unauthenticated(rule, context, caller.Failure);
@@ -65,7 +65,7 @@ internal sealed class MethodAuthorization(
             return;
         }
 
-        if (TransformsClaims && caller.IsAuthenticated)
+        if (TransformsClaims && caller is { IsAuthenticated: true, IsTransformed: false })
         {
             context.User = await transformation.TransformAsync(caller.User, context.Services!).ConfigureAwait(false);
             caller = caller with { User = context.User };

@@ -117,7 +117,8 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
         try
         {
             // Without IAuthorizeData, this is the fallback policy.
-            var policy = await AuthorizationPolicy.CombineAsync(policies, attributes.Select(static a => a.Attribute).OfType<IAuthorizeData>()).ConfigureAwait(false);
+            var data = attributes.ConvertAll(static a => a.Attribute);
+            var policy = await AuthorizationPolicy.CombineAsync(policies, data.OfType<IAuthorizeData>(), data.OfType<AuthorizationPolicy>()).ConfigureAwait(false);
             var builder = (policy is null ? new AuthorizationPolicyBuilder() : new AuthorizationPolicyBuilder(policy)).AddRequirements(requirements);
             return builder.Requirements.Count == 0 ? new MethodRule(source, NeedsUser: true) : MethodRule.From(source, builder.Build());
         }

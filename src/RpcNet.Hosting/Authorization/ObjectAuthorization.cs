@@ -45,12 +45,19 @@ internal sealed class ObjectAuthorization
     /// <summary>Adds the check to a method, and returns what runs before the arguments of its calls are read.</summary>
     public Func<RpcCallContext, ValueTask> Protect(ServerMethod method, bool hasFilters)
     {
-        if (_known is not null && FindInnerServices(_known).Length == 0)
+        var plain = _known is not null && FindInnerServices(_known).Length == 0 ? _known : null;
+        if (_served.Resolve is not { } resolve)
+        {
+            method.AuthorizeService = (context, service) => service.GetType() == plain ? ValueTask.CompletedTask : CheckAsync(context, service, seen: null);
+            return _method.AuthorizeAsync;
+        }
+
+        if (plain is not null)
         {
             // Another container than Microsoft's may not follow the descriptor.
             method.AroundHandler = _served.Declared.IsSealed ? null : handler => context =>
             {
-                var service = _served.Resolve(context);
+                var service = resolve(context);
                 if (service.GetType() != _known)
                 {
                     return AdmitAndRunAsync(context, service, handler);
@@ -67,25 +74,25 @@ internal sealed class ObjectAuthorization
             return async context =>
             {
                 await _method.AuthorizeAsync(context).ConfigureAwait(false);
-                await AdmitAsync(context, _served.Resolve(context)).ConfigureAwait(false);
+                await AdmitAsync(context, resolve(context)).ConfigureAwait(false);
             };
         }
 
         // Filters may prepare what the object is made from, such as a tenant.
-        method.AroundHandler = handler => context => AdmitAndRunAsync(context, _served.Resolve(context), handler);
+        method.AroundHandler = handler => context => AdmitAndRunAsync(context, resolve(context), handler);
         method.AroundFilters = filters => async context =>
         {
             await filters(context).ConfigureAwait(false);
             if (CallOf(context).Service is null)
             {
                 // A filter has answered, perhaps from a cache.
-                await AdmitAsync(context, _served.Resolve(context)).ConfigureAwait(false);
+                await AdmitAsync(context, resolve(context)).ConfigureAwait(false);
             }
         };
         return _method.AuthorizeAsync;
     }
 
-    private static ServerCall CallOf(RpcCallContext context) => ((ServerCallContext)context).Call;
+    private static IncomingCall CallOf(RpcCallContext context) => ((ServerCallContext)context).Call;
 
     private async ValueTask AdmitAndRunAsync(RpcCallContext context, object service, RpcFilterDelegate handler)
     {

@@ -79,7 +79,8 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         }
 
         var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules);
-        return objects.Protect(method, hasFilters: registration.Filters.Count > 0);
+        var check = objects.Protect(method, hasFilters: registration.Filters.Count > 0);
+        return served.FindEndpoints is null ? check : new EndpointAuthorization(served, authorization, check, () => Rules, services).AuthorizeAsync;
     }
 
     private async Task<MethodRule> CreateRuleAsync(RpcMethod method)

@@ -35,7 +35,11 @@ internal sealed class ClientChannels(
     /// <summary>Creates the client of a contract.</summary>
     /// <param name="name">The client's name.</param>
     public TService CreateClient<TService>(string name)
-        where TService : class
+        where TService : class => GetChannel(name).CreateClient<TService>();
+
+    /// <summary>Returns the channel of a client, which this object disposes.</summary>
+    /// <param name="name">The client's name.</param>
+    public RpcChannel GetChannel(string name)
     {
         lock (_gate)
         {
@@ -45,7 +49,7 @@ internal sealed class ClientChannels(
                 _byName[name] = channel = GetOrCreate(name, settings.Clients[name]);
             }
 
-            return channel.CreateClient<TService>();
+            return channel;
         }
     }
 

@@ -113,7 +113,7 @@ public sealed class RpcClientOptions
         ArgumentNullException.ThrowIfNull(getToken);
         Filters.Add(services => new RpcInlineFilter(async (context, next) =>
         {
-            if (!context.RequestMetadata.TryGet("authorization", out _))
+            if (!context.IsForwarded && !context.RequestMetadata.TryGet("authorization", out _))
             {
                 context.RequestMetadata.Add("authorization", $"Bearer {await getToken(services, context.CancellationToken).ConfigureAwait(false)}");
             }

@@ -31,7 +31,9 @@ internal sealed class ServerRegistration(string? name)
     /// <summary>The code behind the application's methods, by their full names. Its attributes say who may call them.</summary>
     public Dictionary<string, ServedCode> Members { get; } = new(StringComparer.Ordinal);
 
-    public void AddService(Action<RpcServiceMap> add, IEnumerable<string> methods, ServedCode code)
+    public void AddService(Action<RpcServiceMap> add, IEnumerable<string> methods, ServedCode code) => AddService((map, _) => add(map), methods, code);
+
+    public void AddService(Action<RpcServiceMap, IServiceProvider> add, IEnumerable<string> methods, ServedCode code)
     {
         HasServices = true;
         foreach (var method in methods)
@@ -39,6 +41,6 @@ internal sealed class ServerRegistration(string? name)
             Members[method] = code;
         }
 
-        Services.Add((map, _) => add(map));
+        Services.Add(add);
     }
 }

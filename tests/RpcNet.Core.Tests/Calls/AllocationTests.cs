@@ -25,7 +25,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     public async Task UnaryCall_OnTheServer_AllocatesLittle_MeasuredOrNot(bool isMeasured)
     {
         await using var fixture = await RpcFixture.StartAsync(new RpcServerOptions { CreateScope = static () => new Scope() });
-        fixture.Server.CallObserver = isMeasured ? new Observer() : null;
+        fixture.Server.Dispatcher.Observer = isMeasured ? new Observer() : null;
         await using var client = await RawClient.StartAsync(fixture);
         var lane = await client.OpenLaneAsync("tests.v1.Probe/Add");
         var reader = await client.AcceptAsync(StreamType.Lane);

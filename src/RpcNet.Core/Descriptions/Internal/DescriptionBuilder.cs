@@ -89,13 +89,17 @@ internal sealed class DescriptionBuilder
         return marshaller.Describe(payload) ? payload.Values.FirstOrDefault() : [];
     }
 
-    private sealed class Payload(SchemaBuilder schemas) : IRpcPayloadVisitor
+    private sealed class Payload(SchemaBuilder schemas) : ISchemaVisitor
     {
         public List<JsonObject> Values { get; } = [];
 
         public bool IsRaw { get; private set; }
 
         public bool HasDefaults { get; private set; } = true;
+
+        public JsonObject Definitions => schemas.Definitions;
+
+        public void Add(JsonObject schema) => Values.Add(schema);
 
         public void Value<T>(bool isNotNull) => Values.Add(schemas.Describe<T>(isNotNull));
 

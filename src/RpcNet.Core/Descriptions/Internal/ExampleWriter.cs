@@ -58,6 +58,12 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
             return;
         }
 
+        if (schema.Example is { ValueKind: not JsonValueKind.Undefined } example)
+        {
+            example.WriteTo(json);
+            return;
+        }
+
         if (name is not null)
         {
             _open.Add(name);
@@ -152,7 +158,9 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
 
     /// <summary>Whether the value can be written: its type isn't being written already, and there's room.</summary>
     private bool CanOpen(Schema schema) =>
-        json.BytesPending + json.BytesCommitted < SoftLimit && (schema.DefinitionName is not { } name || !_open.Contains(name));
+        json.BytesPending + json.BytesCommitted < SoftLimit
+        && schema.Example is not { ValueKind: JsonValueKind.Undefined }
+        && (schema.DefinitionName is not { } name || !_open.Contains(name));
 
     private static string KeyOf(Schema schema) => schema.Names?.All.FirstOrDefault() ?? (schema.Type == "string" ? TextOf(schema) : "key");
 

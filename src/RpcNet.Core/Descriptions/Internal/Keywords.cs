@@ -24,6 +24,12 @@ internal static class Keywords
     /// <summary>On the arguments: true if each optional one has a <see cref="Default"/>. Servers of 0.2 describe optional arguments as required.</summary>
     public const string HasDefaults = "x-msgpack-defaults";
 
+    /// <summary>Another name that people can write for a property.</summary>
+    public const string Alias = "x-alias";
+
+    /// <summary>Values for examples. If there's none, examples leave the property out.</summary>
+    public const string Examples = "examples";
+
     /// <summary>The arguments of a call: one is the value itself, several are an array.</summary>
     public const string Arguments = "arguments";
 

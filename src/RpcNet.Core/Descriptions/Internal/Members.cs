@@ -33,6 +33,10 @@ internal sealed class Members
                 all.Add(member);
                 _byAnyCase[member.Name] = _byAnyCase.ContainsKey(member.Name) ? null : member;
                 _byWireName.TryAdd(member.WireName, member);
+                if (property.Value.TryGetProperty(Keywords.Alias, out var alias) && alias.GetString() is { } other)
+                {
+                    _byAnyCase.TryAdd(other, member);
+                }
             }
         }
 

@@ -68,6 +68,9 @@ internal sealed class Schema
                 case Keywords.Enum:
                     Names = new EnumNames(value, isFlags: !json.TryGetProperty("enum", out _));
                     break;
+                case Keywords.Examples:
+                    Example = value.EnumerateArray().FirstOrDefault();
+                    break;
                 case Keywords.Tag:
                     _tag = value;
                     break;
@@ -104,6 +107,9 @@ internal sealed class Schema
     public string? Wire { get; }
 
     public string? Format { get; }
+
+    /// <summary>The server's own example; undefined if examples should leave the value out.</summary>
+    public JsonElement? Example { get; }
 
     public decimal? Minimum { get; }
 

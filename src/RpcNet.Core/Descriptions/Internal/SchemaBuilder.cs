@@ -61,6 +61,21 @@ internal sealed class SchemaBuilder
     public JsonObject Describe<T>(bool isNotNull) =>
         RpcAttributedTypes.Find<T>() is null && MessageShapes.Find<T>() is { } shape ? Describe(shape, isNotNull) : Unknown(typeof(T));
 
+    /// <summary>Returns the members of an object that travel.</summary>
+    public static IEnumerable<(IPropertyShape Property, bool IsRequired, bool IsNotNull)> ListMembers(IObjectTypeShape shape)
+    {
+        var parameters = shape.Constructor?.Parameters ?? [];
+        foreach (var property in shape.Properties)
+        {
+            var parameter = parameters.FirstOrDefault(p => p.Name == property.Name)
+                ?? parameters.FirstOrDefault(p => p.Name.Equals(property.Name, StringComparison.OrdinalIgnoreCase));
+            if (property.HasSetter || parameter is not null || IsFilled(property))
+            {
+                yield return (property, parameter?.IsRequired == true, parameter?.IsNonNullable ?? (property.HasSetter ? property.IsSetterNonNullable : property.IsGetterNonNullable));
+            }
+        }
+    }
+
     private static JsonObject Integer<T>(T least, T most)
         where T : struct, IFormattable => new() { ["type"] = "integer", ["minimum"] = JsonValue.Create(Number(least)), ["maximum"] = JsonValue.Create(Number(most)) };
 
@@ -250,19 +265,10 @@ internal sealed class SchemaBuilder
 
     private JsonObject DescribeObject(IObjectTypeShape shape)
     {
-        var parameters = shape.Constructor?.Parameters ?? [];
         var properties = new JsonObject();
         var required = new JsonArray();
-        foreach (var property in shape.Properties)
+        foreach (var (property, isRequired, isNotNull) in ListMembers(shape))
         {
-            var parameter = parameters.FirstOrDefault(p => p.Name == property.Name)
-                ?? parameters.FirstOrDefault(p => p.Name.Equals(property.Name, StringComparison.OrdinalIgnoreCase));
-            if (!property.HasSetter && parameter is null && !IsFilled(property))
-            {
-                continue;
-            }
-
-            var isNotNull = parameter?.IsNonNullable ?? (property.HasSetter ? property.IsSetterNonNullable : property.IsGetterNonNullable);
             var schema = HasOwnConverter(property.AttributeProvider) ? Unknown(property.PropertyType.Type) : Describe(property.PropertyType, isNotNull);
             if (property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false) is { } key)
             {
@@ -270,7 +276,7 @@ internal sealed class SchemaBuilder
             }
 
             properties[property.Name] = schema;
-            if (parameter?.IsRequired == true)
+            if (isRequired)
             {
                 required.Add((JsonNode)property.Name);
             }

@@ -5,19 +5,17 @@ namespace RpcNet.Server.Internal;
 /// <summary>Counts the calls of one connection, applies the limits on them, and reports when none is left.</summary>
 internal sealed class ConnectionCalls
 {
-    private readonly RpcServer _server;
+    private readonly Admission _admission;
     private readonly ConnectionGate _gate;
     private readonly int _limit;
     private readonly SemaphoreSlim _streams;
-    private readonly Lock _idleGate = new();
-    private TaskCompletionSource? _idle;
+    private readonly RunningCalls _running = new();
     private int _inLanes;
     private int _onStreams;
-    private int _running;
 
-    public ConnectionCalls(RpcServer server, ConnectionGate gate, int limit)
+    public ConnectionCalls(Admission admission, ConnectionGate gate, int limit)
     {
-        _server = server;
+        _admission = admission;
         _gate = gate;
         _limit = limit;
         _streams = new SemaphoreSlim(limit);
@@ -27,7 +25,7 @@ internal sealed class ConnectionCalls
     public int InFlight => Volatile.Read(ref _inLanes) + Volatile.Read(ref _onStreams);
 
     /// <summary>Calls that haven't ended, including those whose last frame is being sent.</summary>
-    public int Running => Volatile.Read(ref _running);
+    public int Running => _running.Count;
 
     /// <summary>Whether the client has asked for any method besides RpcNet's own.</summary>
     public bool HasCalledApplication { get; private set; }
@@ -40,12 +38,11 @@ internal sealed class ConnectionCalls
             HasCalledApplication = true;
         }
 
-        // The order matters: a drain that sees no running call has published its reason before a new call reads it here.
-        Interlocked.Increment(ref _running);
+        _running.Start();
         if (_gate.Refusal is { } reason)
         {
             End();
-            return new RpcFaultException(RpcStatusCode.Unavailable, $"The server accepts no new calls: {reason}");
+            return Admission.CreateClosedFault(reason);
         }
 
         ref var calls = ref isInLane ? ref _inLanes : ref _onStreams;
@@ -57,12 +54,11 @@ internal sealed class ConnectionCalls
                 RpcStatusCode.ResourceExhausted, $"The connection has {_limit} calls in flight, which is the server's limit.");
         }
 
-        if (!_server.TryStartCall(method))
+        if (_admission.TryEnter(method) is { } refusal)
         {
             Interlocked.Decrement(ref calls);
             End();
-            return new RpcFaultException(
-                RpcStatusCode.ResourceExhausted, $"The server has {_server.MaxConcurrentCalls} calls in flight, which is its limit.");
+            return refusal;
         }
 
         return null;
@@ -72,26 +68,11 @@ internal sealed class ConnectionCalls
     public void Release(ServerMethod method, bool isInLane)
     {
         Interlocked.Decrement(ref isInLane ? ref _inLanes : ref _onStreams);
-        _server.ReleaseCall(method);
+        _admission.Leave(method);
     }
 
     /// <summary>Counts the end of a call, after its last frame was written.</summary>
-    public void End()
-    {
-        if (Interlocked.Decrement(ref _running) > 0)
-        {
-            return;
-        }
-
-        lock (_idleGate)
-        {
-            if (Volatile.Read(ref _running) == 0)
-            {
-                _idle?.TrySetResult();
-                _idle = null;
-            }
-        }
-    }
+    public void End() => _running.End();
 
     /// <summary>
     /// Waits until fewer calls than the limit have a stream. QUIC's limit on streams usually makes the client wait instead. But a
@@ -123,17 +104,5 @@ internal sealed class ConnectionCalls
     public void ReleaseWaitingStreams() => _streams.Release(ushort.MaxValue);
 
     /// <summary>Waits until no call is running.</summary>
-    public Task WaitUntilIdleAsync(CancellationToken cancellationToken)
-    {
-        lock (_idleGate)
-        {
-            if (Volatile.Read(ref _running) == 0)
-            {
-                return Task.CompletedTask;
-            }
-
-            _idle ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _idle.Task.WaitAsync(cancellationToken);
-        }
-    }
+    public Task WaitUntilIdleAsync(CancellationToken cancellationToken) => _running.WaitUntilIdleAsync(cancellationToken);
 }

@@ -33,7 +33,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Logger = logger;
         Deadlines = new DeadlineMonitor(time, Expire);
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
-        Calls = new ConnectionCalls(server, _gate, Limits.CallsPerConnection);
+        Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
         CallsEnded = _callsEnded.Token;
         _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint, PeerWatch.Of(transport));
     }
@@ -140,7 +140,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         catch (AggregateException e)
         {
-            LogCancellationFailed(Logger, e);
+            Dispatcher.LogCancellationFailed(Logger, e);
         }
     }
 
@@ -167,7 +167,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 return;
             }
 
-            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, ReadsArgumentForms = true, Pauses = _pauses!.Settings };
+            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, ReadsArgumentForms = true, ReadsForwarded = true, Pauses = _pauses!.Settings };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {
@@ -257,9 +257,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     [LoggerMessage(1102, LogLevel.Debug, "The connection from {RemoteEndPoint} ended: {Error}, code {Code}")]
     private static partial void LogConnectionEnded(ILogger logger, IPEndPoint remoteEndPoint, TransportError error, long? code);
-
-    [LoggerMessage(1105, LogLevel.Error, "A handler's cancellation callback failed")]
-    private static partial void LogCancellationFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(1106, LogLevel.Error, "A lane of the connection from {RemoteEndPoint} failed")]
     private static partial void LogLaneFailed(ILogger logger, IPEndPoint remoteEndPoint, Exception exception);

@@ -91,6 +91,13 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     public override Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>
         throw NeedsStream();
 
+    /// <remarks>The response has the metadata again, because a large one can overtake the lane.</remarks>
+    public override ValueTask SendMetadataAsync()
+    {
+        WriteHeaders();
+        return ValueTask.CompletedTask;
+    }
+
     protected override ReadOnlyMemory<byte> KeepRequest(ReadOnlyMemory<byte> payload)
     {
         var size = payload.Length;

@@ -31,7 +31,7 @@ internal sealed class ServerStreamCall : ServerCall
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
 
     // The timer counts whole milliseconds, so it can fire slightly before the deadline.
-    protected override bool IsLate => _isLate || base.IsLate;
+    public override bool IsLate => _isLate || base.IsLate;
 
     private bool HasResponseStream => Method.Descriptor.Kind is RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional;
 
@@ -49,7 +49,7 @@ internal sealed class ServerStreamCall : ServerCall
         {
             if (e is not RpcFaultException refusal)
             {
-                LogOutOfMemory(connection.Logger, e);
+                Dispatcher.LogOutOfMemory(connection.Logger, e);
                 refusal = Faults.OutOfMemory(atServer: true, e);
             }
 
@@ -147,11 +147,26 @@ internal sealed class ServerStreamCall : ServerCall
         {
             await _writer.WriteItemsAsync(
                 UntilExpired(items), marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
-                beforeFirstItem: () => WriteHeaders(context)).ConfigureAwait(false);
+                beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
         }
         catch (TransportException e) when (e.Error != TransportError.Internal)
         {
             // The client cancelled the call or has gone. That isn't a failure of the handler.
+            Cancel();
+            throw new OperationCanceledException(CancellationToken);
+        }
+    }
+
+    public override async ValueTask SendMetadataAsync()
+    {
+        try
+        {
+            WriteHeaders();
+            Context!.ResponseMetadata = new RpcMetadata();
+            await _writer.FlushAsync(endStream: false, CancellationToken).ConfigureAwait(false);
+        }
+        catch (TransportException e) when (e.Error != TransportError.Internal)
+        {
             Cancel();
             throw new OperationCanceledException(CancellationToken);
         }
@@ -255,29 +270,15 @@ internal sealed class ServerStreamCall : ServerCall
         new(e.ErrorCode == RpcErrorCode.LimitExceeded ? RpcStatusCode.ResourceExhausted : RpcStatusCode.InvalidArgument, e.Message);
 
     /// <summary>Sends the response metadata ahead of the first message.</summary>
-    private void WriteHeaders(ServerCallContext context)
+    private void BeginItems(ServerCallContext context)
     {
         Progress = CallProgress.Working;
-        if (context.ResponseExtension.Metadata is not { Count: > 0 } metadata)
+        if (context.ResponseExtension.Metadata is { Count: > 0 })
         {
-            return;
-        }
-
-        var buffer = Scratch.Rent();
-        try
-        {
-            new FrameExtension { Metadata = metadata }.Write(buffer);
-            Connection.CheckMetadata(buffer.Count);
-            WriteFrame(FrameType.Headers, FrameFlags.None, 0, buffer.WrittenSpan, []);
+            WriteHeaders();
             context.ResponseMetadata = new RpcMetadata();
         }
-        finally
-        {
-            Scratch.Return(buffer);
-        }
     }
-
-    private IAsyncEnumerable<T> UntilExpired<T>(IAsyncEnumerable<T> items) => Expiration?.Guard(items) ?? items;
 
     private long GetAbortCode() =>
         IsLate ? RpcErrorCode.DeadlineExceeded : Expiration is { HasExpired: true } ? RpcErrorCode.Unauthorized : RpcErrorCode.Cancelled;

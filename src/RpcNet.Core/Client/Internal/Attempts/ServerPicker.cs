@@ -96,7 +96,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         }
 
         call.Span?.Server = endpoint.Address;
-        var received = call.Options is null or { OnResponseMetadata: null, OnTrailers: null } ? null : new ReceivedMetadata();
+        var received = call.Options is null or { OnResponseMetadata: null, OnTrailers: null } ? null : new ReceivedMetadata { OnEarly = call.Options.OnEarlyMetadata };
         if (call.HasOneServer)
         {
             return new Attempt(endpoint, lease, received, StartedAt: 0);

@@ -9,6 +9,9 @@ namespace RpcNet.Client.Internal;
 /// <param name="Context">The context that filters share; null without filters.</param>
 internal readonly record struct CallSetup(ICallOwner Owner, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
 {
+    /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
+    public bool IsForwarded { get; init; }
+
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)
@@ -31,4 +34,7 @@ internal sealed class ReceivedMetadata
     public RpcMetadata? Metadata { get; set; }
 
     public RpcMetadata? Trailers { get; set; }
+
+    /// <inheritdoc cref="RpcCallOptions.OnEarlyMetadata"/>
+    public Action<RpcMetadata>? OnEarly { get; init; }
 }

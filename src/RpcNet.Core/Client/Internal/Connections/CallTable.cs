@@ -89,6 +89,9 @@ internal sealed class CallTable
         return (state & StateMask) == Active && IsGeneration(state, callId) ? TryTake(ref slot, state) : null;
     }
 
+    /// <summary>Returns the call with this id without taking it, so it can end at any moment.</summary>
+    public PendingCall? Peek(uint callId) => IsActive(callId) ? Volatile.Read(ref _slots[callId & 0xFFFF].Call) : null;
+
     /// <summary>Whether the call with this id is still active.</summary>
     public bool IsActive(uint callId)
     {

@@ -46,6 +46,8 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         }
     }
 
+    internal override bool IsForwarded => _setup.IsForwarded;
+
     public override RpcCallSide Side => RpcCallSide.Client;
 
     public override RpcMethod Method { get; }
@@ -110,7 +112,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     public CallSetup StartAttempt()
     {
         ResetAnswer();
-        return _setup with { Metadata = RequestMetadataOrNull, Context = this };
+        return _setup with { Metadata = _setup.IsForwarded ? _setup.Metadata : RequestMetadataOrNull, Context = this };
     }
 
     /// <summary>Keeps the metadata for the caller as the filters have left it.</summary>

@@ -48,7 +48,7 @@ internal sealed partial class ClientConnection
         try
         {
             var serializer = SerializerOf(method);
-            WriteExtension(buffer, setup.Metadata, timeout, serializer);
+            WriteExtension(buffer, setup, timeout, serializer);
             var extensionLength = buffer.Count;
             CheckMetadata(extensionLength);
             Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
@@ -222,12 +222,18 @@ internal sealed partial class ClientConnection
 
     /// <summary>Writes the extension of a request: what travels besides the payload.</summary>
     public void WriteExtension(
-        PooledBufferWriter buffer, RpcMetadata? metadata, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
+        PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
     {
+        if (setup.IsForwarded && !_peer.ReadsForwarded)
+        {
+            throw Faults.CannotForward(_options.EndPoint);
+        }
+
         var extension = new FrameExtension
         {
             TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
-            Metadata = metadata,
+            Metadata = setup.Metadata,
+            IsForwarded = setup.IsForwarded,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,
         };
@@ -312,6 +318,14 @@ internal sealed partial class ClientConnection
                 else
                 {
                     call.CompleteWith(frame, receivedAt);
+                }
+
+                break;
+            case FrameType.Headers:
+                // A call that has ended in the meantime may already be another one.
+                if (_calls.Peek(callId)?.Received?.OnEarly is { } onEarly && _calls.IsActive(callId))
+                {
+                    onEarly(FrameExtension.Read(frame.Extension).Metadata ?? RpcMetadata.Empty);
                 }
 
                 break;

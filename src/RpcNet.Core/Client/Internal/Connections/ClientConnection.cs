@@ -315,7 +315,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>The serializer for a method's calls. RpcNet's built-in services always use the default one.</summary>
     public IRpcSerializer SerializerOf(RpcMethod method)
     {
-        var serializer = _options.Serializer;
+        var serializer = method.Serializer ?? _options.Serializer;
         return ReferenceEquals(serializer, MessagePackRpcSerializer.Default) || !BuiltInServices.Contains(method)
             ? serializer
             : MessagePackRpcSerializer.Default;

@@ -30,6 +30,8 @@ internal abstract class PendingCall : IThreadPoolWorkItem
     /// <summary>Null once the call has ended.</summary>
     public ICallOwner? Owner => Setup.Owner;
 
+    public ReceivedMetadata? Received => Setup.Received;
+
     protected ClientConnection Connection { get; private set; } = null!;
 
     protected CallSetup Setup { get; private set; }

@@ -277,7 +277,7 @@ internal sealed class StreamCall : IAsyncDisposable
     {
         TimeSpan? timeout = _deadlineTimestamp == long.MaxValue ? null : _connection.Deadlines.Remaining(_deadlineTimestamp);
         using var extension = new PooledBufferWriter();
-        _connection.WriteExtension(extension, _setup.Metadata, timeout, serializer, _method);
+        _connection.WriteExtension(extension, _setup, timeout, serializer, _method);
         _connection.CheckMetadata(extension.Count);
         _writer.AppendVarInt(StreamType.Call);
         try
@@ -373,7 +373,9 @@ internal sealed class StreamCall : IAsyncDisposable
                 _sending = send();
                 return false;
             case FrameType.Headers:
-                _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
+                var headers = ResponseReader.ReadExtension(frame.Extension);
+                _setup.Deliver(headers);
+                _setup.Received?.OnEarly?.Invoke(headers.Metadata ?? RpcMetadata.Empty);
                 return false;
             case FrameType.End:
                 _completed = true;

@@ -12,13 +12,13 @@ internal sealed class CallExpiration : IDisposable
     private readonly TimeProvider _time;
     private readonly DateTimeOffset _expires;
     private readonly ITimer _timer;
-    private ServerCall? _call;
+    private IncomingCall? _call;
     private volatile bool _hasExpired;
 
-    public CallExpiration(ServerCall call, DateTimeOffset expires)
+    public CallExpiration(IncomingCall call, DateTimeOffset expires, TimeProvider time)
     {
         _call = call;
-        _time = call.Connection.Time;
+        _time = time;
         _expires = expires;
         _timer = _time.CreateTimer(static self => ((CallExpiration)self!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Check();

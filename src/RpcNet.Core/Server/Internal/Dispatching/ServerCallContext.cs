@@ -6,12 +6,12 @@ using RpcNet.Framing;
 namespace RpcNet.Server.Internal;
 
 /// <summary>What filters and handlers see of a call at the server.</summary>
-internal abstract class ServerCallContext(ServerCall call) : RpcCallContext
+internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 {
-    private ServerCall? _call = call;
+    private IncomingCall? _call = call;
 
     /// <exception cref="InvalidOperationException">The call has ended.</exception>
-    public ServerCall Call => _call ?? throw new InvalidOperationException("The call has ended, so its context can't be used any more.");
+    public IncomingCall Call => _call ?? throw new InvalidOperationException("The call has ended, so its context can't be used any more.");
 
     public override RpcCallSide Side => RpcCallSide.Server;
 
@@ -21,17 +21,17 @@ internal abstract class ServerCallContext(ServerCall call) : RpcCallContext
 
     public override TimeSpan? RemainingTime => _call?.RemainingTime;
 
-    public override IPEndPoint? RemoteEndPoint => Call.Connection.Transport.RemoteEndPoint;
+    public override IPEndPoint? RemoteEndPoint => Call.RemoteEndPoint;
 
-    public override X509Certificate2? PeerCertificate => Call.Connection.Transport.RemoteCertificate;
+    public override X509Certificate2? PeerCertificate => Call.PeerCertificate;
 
     public override ClaimsPrincipal User
     {
-        get => Call.User ??= Call.Connection.CreateUser();
+        get => Call.User ??= Call.CreateUser();
         set => Call.User = value ?? throw new ArgumentNullException(nameof(value));
     }
 
-    public override IServiceProvider? Services => Call.Services;
+    public override IServiceProvider? Services => Call.Scope?.Services;
 
     /// <summary>The pooled call stores this, so that it doesn't add to the memory that each context takes.</summary>
     public ServerResponseState ResponseState
@@ -43,6 +43,8 @@ internal abstract class ServerCallContext(ServerCall call) : RpcCallContext
     public bool HasResponseMetadata => ResponseMetadataOrNull is { Count: > 0 } || TrailersOrNull is { Count: > 0 };
 
     public FrameExtension ResponseExtension => new() { Metadata = ResponseMetadataOrNull, Trailers = TrailersOrNull };
+
+    internal override bool IsForwarded => Call.IsForwarded;
 
     internal override void OnNestedCall()
     {
@@ -58,7 +60,7 @@ internal abstract class ServerCallContext(ServerCall call) : RpcCallContext
     public abstract void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output);
 }
 
-internal sealed class ServerCallContext<TRequest, TResponse>(ServerCall call, RpcMarshaller<TResponse>? response)
+internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, RpcMarshaller<TResponse>? response)
     : ServerCallContext(call)
 {
     /// <summary>The default value until the caller is authorized.</summary>

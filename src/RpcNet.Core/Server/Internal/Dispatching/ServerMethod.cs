@@ -30,6 +30,15 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Wraps the filters. It returns before a response that a filter has set is sent.</summary>
     public Func<RpcFilterDelegate, RpcFilterDelegate>? AroundFilters { get; set; }
 
+    /// <summary>For a handler that creates its service itself: refuses callers that the object's attributes don't admit. Null without such a rule.</summary>
+    public Func<RpcCallContext, object, ValueTask>? AuthorizeService { get; set; }
+
+    /// <summary>What the caller gets for an unexpected exception.</summary>
+    public RpcStatusCode FailureStatus { get; init; } = RpcStatusCode.Internal;
+
+    /// <summary>Whether callers get the text of an unexpected exception, whatever the server's options say.</summary>
+    public bool HasDetailedErrors { get; init; }
+
     /// <remarks>Validation comes after the filters, which may refuse the caller or replace the request.</remarks>
     public void Compose(FilterPipelines pipelines)
     {
@@ -42,7 +51,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     public abstract void Describe(DescriptionBuilder builder);
 
     /// <summary>Creates the context for the filters and the handler.</summary>
-    public abstract ServerCallContext CreateContext(ServerCall call);
+    public abstract ServerCallContext CreateContext(IncomingCall call);
 
     /// <summary>Reads the request into the call's context.</summary>
     public abstract void ReadRequest(ServerCallContext context);
@@ -79,7 +88,7 @@ internal sealed class UnaryServerMethod<TRequest, TResponse>(
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, RpcMarshaller.Empty, method.Response);
 
-    public override ServerCallContext CreateContext(ServerCall call) =>
+    public override ServerCallContext CreateContext(IncomingCall call) =>
         new ServerCallContext<TRequest, TResponse>(call, method.Response);
 
     public override void ReadRequest(ServerCallContext context) =>
@@ -108,7 +117,7 @@ internal sealed class ClientStreamingServerMethod<TRequest, TInput, TOutput>(
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, method.Input, method.Output);
 
-    public override ServerCallContext CreateContext(ServerCall call) =>
+    public override ServerCallContext CreateContext(IncomingCall call) =>
         new ServerCallContext<TRequest, TOutput>(call, method.Output);
 
     public override void ReadRequest(ServerCallContext context) =>
@@ -129,7 +138,7 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, method.Input, method.Output);
 
-    public override ServerCallContext CreateContext(ServerCall call) =>
+    public override ServerCallContext CreateContext(IncomingCall call) =>
         new ServerCallContext<TRequest, IAsyncEnumerable<TOutput>>(call, response: null);
 
     public override void ReadRequest(ServerCallContext context) =>

@@ -1,0 +1,59 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Collections.Frozen;
+using System.Net;
+
+namespace RpcNet;
+
+/// <summary>Converts between the HTTP headers of a caller outside and the metadata of its call, for every door that HTTP reaches.</summary>
+internal static class OutsideHeaders
+{
+    private const string ForwardedFor = "x-forwarded-for";
+    private const string RichStatus = "grpc-status-details-bin";
+
+    private static readonly SearchValues<char> KeyCharacters = SearchValues.Create("-._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+
+    /// <summary>They describe one HTTP connection or its body.</summary>
+    private static readonly FrozenSet<string> OfHttp = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase,
+        "accept-encoding", "connection", "content-encoding", "content-length", "content-type", "expect", "host", "keep-alive", "proxy-authorization",
+        "proxy-connection", "te", "trailer", "transfer-encoding", "upgrade");
+
+    /// <summary>Cookies are secrets of the web site, and the trace travels with the current activity.</summary>
+    private static readonly FrozenSet<string> OfTheGateway = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase, "baggage", "cookie", "traceparent", "tracestate", ForwardedFor);
+
+    /// <summary>Creates metadata that says where the caller is.</summary>
+    public static RpcMetadata CreateMetadata(IPAddress? caller) => caller is null ? [] : new RpcMetadata { { ForwardedFor, caller.ToString() } };
+
+    /// <summary>Adds a request's header, unless it isn't meant for the service.</summary>
+    /// <exception cref="RpcFaultException">InvalidArgument: a binary header isn't base64.</exception>
+    public static void Add(RpcMetadata metadata, string name, string value)
+    {
+        if (IsReserved(name) || OfTheGateway.Contains(name) || name.AsSpan().ContainsAnyExcept(KeyCharacters))
+        {
+            return;
+        }
+
+        if (!name.EndsWith("-bin", StringComparison.OrdinalIgnoreCase))
+        {
+            metadata.Add(name, value);
+            return;
+        }
+
+        // gRPC lets senders join values with commas, and leave out the padding.
+        foreach (var part in value.Split(',', StringSplitOptions.TrimEntries))
+        {
+            var padded = part.PadRight((part.Length + 3) / 4 * 4, '=');
+            metadata.Add(name, Base64.IsValid(padded)
+                ? Convert.FromBase64String(padded)
+                : throw new RpcFaultException(RpcStatusCode.InvalidArgument, $"The header {name} isn't base64."));
+        }
+    }
+
+    /// <summary>Whether a name belongs to HTTP or gRPC, so that metadata mustn't use it.</summary>
+    public static bool IsReserved(string name) => OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && name != RichStatus);
+
+    /// <summary>HTTP allows only printable ASCII, so any other text is percent-encoded.</summary>
+    public static string ToHeaderValue(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Uri.EscapeDataString(text) : text;
+}

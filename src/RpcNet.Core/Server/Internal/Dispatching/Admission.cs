@@ -1,0 +1,83 @@
+using System.Runtime.InteropServices;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>Decides whether a server takes another call: it counts the calls of all doors, and knows whether the server drains.</summary>
+/// <remarks>All members can be called concurrently.</remarks>
+internal sealed class Admission(int maxConcurrentCalls)
+{
+    private CallCounters _calls;
+    private volatile int _maxConcurrentCalls = maxConcurrentCalls;
+    private volatile string? _drainReason;
+    private volatile bool _drainsOwnHost;
+
+    public int MaxConcurrentCalls
+    {
+        get => _maxConcurrentCalls;
+        set => _maxConcurrentCalls = value;
+    }
+
+    /// <summary>Without the calls to RpcNet's own services.</summary>
+    public int CallsInFlight => Math.Max(0, Volatile.Read(ref _calls.InFlight) - Volatile.Read(ref _calls.BuiltIn));
+
+    /// <summary>Null until the server drains.</summary>
+    public string? DrainReason => _drainReason;
+
+    /// <summary>Whether the drain also refuses the calls of the server's own host.</summary>
+    public bool DrainsOwnHost => _drainsOwnHost;
+
+    public static RpcFaultException CreateClosedFault(string reason) => new(RpcStatusCode.Unavailable, $"The server accepts no new calls: {reason}");
+
+    public void StartDrain(string reason, bool includesOwnHost)
+    {
+        if (includesOwnHost)
+        {
+            _drainsOwnHost = true;
+        }
+
+        _drainReason = reason;
+    }
+
+    /// <summary>Counts a call, or returns why there's no room for it.</summary>
+    public RpcFaultException? TryEnter(ServerMethod method)
+    {
+        if (Interlocked.Increment(ref _calls.InFlight) <= _maxConcurrentCalls)
+        {
+            if (method.IsBuiltIn)
+            {
+                Interlocked.Increment(ref _calls.BuiltIn);
+            }
+
+            return null;
+        }
+
+        Interlocked.Decrement(ref _calls.InFlight);
+        return new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server has {_maxConcurrentCalls} calls in flight, which is its limit.");
+    }
+
+    public void Leave(ServerMethod method)
+    {
+        Interlocked.Decrement(ref _calls.InFlight);
+        if (method.IsBuiltIn)
+        {
+            Interlocked.Decrement(ref _calls.BuiltIn);
+        }
+    }
+
+    /// <summary>
+    /// Every call changes these counters, on any processor. They have cache lines of their own, so that this doesn't slow down reading the
+    /// server's other fields.
+    /// </summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct CallCounters
+    {
+        // Processors fetch lines of 64 bytes in pairs, and some have lines of 128 bytes.
+        private const int CacheLines = 128;
+
+        [FieldOffset(CacheLines)]
+        public int InFlight;
+
+        [FieldOffset(CacheLines + sizeof(int))]
+        public int BuiltIn;
+    }
+}

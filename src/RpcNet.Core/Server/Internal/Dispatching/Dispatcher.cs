@@ -1,0 +1,147 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
+using RpcNet.Framing;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>
+/// Runs a server's calls, through whichever door they come: scope, authorization, filters, handler and telemetry. It knows no connection.
+/// </summary>
+/// <remarks>All members can be called concurrently.</remarks>
+internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider time, ILogger logger)
+{
+    private volatile ICallObserver? _observer;
+
+    /// <summary>A door passes it before it dispatches a call.</summary>
+    public Admission Admission { get; } = new(options.MaxConcurrentCalls);
+
+    public TimeProvider Time => time;
+
+    public ILogger Logger => logger;
+
+    /// <summary>Told of each call that ends, except those to RpcNet's own services; null while nobody measures.</summary>
+    public ICallObserver? Observer
+    {
+        get => _observer;
+        set => _observer = value;
+    }
+
+    /// <summary>Runs an admitted call until its handler has returned. Returns the fault to send instead of the context's response.</summary>
+    public ValueTask<RpcFaultException?> DispatchAsync(IncomingCall call) =>
+        RpcTelemetry.IsServerEnabled || Observer is not null || (call.Trace.Parent ?? call.Trace.Baggage) is not null
+            ? RunMeasuredAsync(call)
+            : RunAsync(call);
+
+    /// <summary>The fault that the client gets for an exception. The log gets the rest.</summary>
+    public RpcFaultException ToFault(IncomingCall call, Exception e)
+    {
+        var method = call.Method.Descriptor.FullName;
+        var details = options.EnableDetailedErrors || call.Method.HasDetailedErrors;
+        switch (e)
+        {
+            case RpcFaultException { Origin: FaultOrigin.Local, InnerException: { } cause } exhausted when cause.IsOutOfMemory():
+                LogOutOfMemory(logger, cause);
+                return exhausted;
+            case var _ when DeclaredErrors.ToFault(call.Method.Descriptor, e, call.Serializer) is { } fault:
+                if (fault.SerializedError is { Members: null, Name: var error })
+                {
+                    LogErrorNotSerialized(logger, error, method, fault.InnerException);
+                }
+
+                return fault;
+            case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
+                return DeadlineFault(call) ?? new RpcFaultException(RpcStatusCode.Cancelled, $"{method} was cancelled.");
+            case RpcSerializationException failure:
+                LogHandlerFailed(logger, method, e);
+                var summary = $"The result of {method} can't be serialized";
+                return new RpcFaultException(RpcStatusCode.Internal, details || failure.IsCycle ? RpcSerializationException.Explain(e, summary) : summary + ".");
+            default:
+                LogHandlerFailed(logger, method, e);
+                return new RpcFaultException(
+                    call.Method.FailureStatus,
+                    details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. See the server's log for the reason.");
+        }
+    }
+
+    /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
+    private static RpcFaultException? DeadlineFault(IncomingCall call) =>
+        call.CancellationToken.IsCancellationRequested && call.IsLate ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
+
+    private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
+
+    /// <summary>Runs the call within a span and records its duration.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcFaultException?> RunMeasuredAsync(IncomingCall call)
+    {
+        var started = time.GetTimestamp();
+        var method = call.Method.Descriptor;
+        var activity = RpcTelemetry.StartServer(method, call.RemoteEndPoint, call.Trace.Parent, call.Trace.State, call.Trace.Baggage, logger);
+        var fault = await RunAsync(call).ConfigureAwait(false);
+        var duration = time.GetElapsedTime(started);
+        RpcTelemetry.EndServer(activity, method, duration, fault, logger);
+        if (!call.Method.IsBuiltIn)
+        {
+            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, fault?.Status ?? RpcStatusCode.Ok);
+        }
+
+        return fault;
+    }
+
+    /// <summary>Creates the scope and the context, authorizes the caller, then runs the filters and the handler.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call)
+    {
+        try
+        {
+            call.Scope = options.CreateScope?.Invoke();
+            try
+            {
+                var method = call.Method;
+                var context = call.Context = method.CreateContext(call);
+                if (call.Metadata is { } metadata)
+                {
+                    context.RequestMetadata = metadata;
+                }
+
+                RpcContextAccessor.Current = context;
+                if (method.Authorize is { } authorize)
+                {
+                    await authorize(context).ConfigureAwait(false);
+                }
+
+                method.ReadRequest(context);
+                call.Progress = CallProgress.Filtering;
+                await method.Pipeline(context).ConfigureAwait(false);
+            }
+            finally
+            {
+                call.Expiration?.Dispose();
+                if (call.Scope is { } scope)
+                {
+                    call.Scope = null;
+                    await scope.DisposeAsync().ConfigureAwait(false);
+                }
+            }
+
+            return DeadlineFault(call) ?? ExpirationFault(call);
+        }
+        catch (Exception e)
+        {
+            var fault = ToFault(call, e);
+            return DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
+        }
+    }
+
+    [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed")]
+    private static partial void LogHandlerFailed(ILogger logger, string method, Exception exception);
+
+    [LoggerMessage(1105, LogLevel.Error, "A handler's cancellation callback failed")]
+    public static partial void LogCancellationFailed(ILogger logger, Exception exception);
+
+    [LoggerMessage(1120, LogLevel.Error, "The error {Error} of {Method} can't be serialized, so the caller gets an ordinary fault")]
+    private static partial void LogErrorNotSerialized(ILogger logger, string error, string method, Exception? exception);
+
+    [LoggerMessage(1122, LogLevel.Error, "The server ran out of memory for a message, so the call fails with ResourceExhausted")]
+    public static partial void LogOutOfMemory(ILogger logger, Exception exception);
+}

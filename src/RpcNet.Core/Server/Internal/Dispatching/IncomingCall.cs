@@ -1,0 +1,107 @@
+using System.Net;
+using System.Security.Claims;
+using System.Security.Cryptography.X509Certificates;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>
+/// A call as the <see cref="Dispatcher"/> sees it. A door derives from this class: it turns bytes into a caller and messages, and decides
+/// nothing.
+/// </summary>
+internal abstract class IncomingCall
+{
+    public ServerMethod Method { get; protected set; } = null!;
+
+    public IRpcSerializer Serializer { get; protected set; } = null!;
+
+    public RpcMetadata? Metadata { get; protected set; }
+
+    /// <summary>The caller's trace and baggage, unless the current activity has them.</summary>
+    public (string? Parent, string? State, string? Baggage) Trace { get; protected set; }
+
+    public abstract CancellationToken CancellationToken { get; }
+
+    /// <summary>Null without a deadline and once the call has ended.</summary>
+    public abstract TimeSpan? RemainingTime { get; }
+
+    /// <summary>Whether the call was cancelled because its deadline passed.</summary>
+    public abstract bool IsLate { get; }
+
+    public abstract IPEndPoint RemoteEndPoint { get; }
+
+    /// <summary>The caller's own certificate, which the server's authorities have validated. It identifies the caller.</summary>
+    public virtual X509Certificate2? PeerCertificate => null;
+
+    /// <summary>Whether the caller is outside, and reaches the server through a gateway or a web server.</summary>
+    public abstract bool IsForwarded { get; }
+
+    /// <summary>Whether <see cref="AuthenticateAsync"/> finds a user without being told a scheme.</summary>
+    public virtual bool HasUser => false;
+
+    public ServerCallContext? Context { get; set; }
+
+    /// <summary>Null without a scope and once the handler has returned.</summary>
+    public IRpcServiceScope? Scope { get; set; }
+
+    public ServerResponseState ResponseState { get; set; }
+
+    public CallProgress Progress { get; set; }
+
+    /// <summary>The caller, once somebody has asked for it.</summary>
+    public ClaimsPrincipal? User { get; set; }
+
+    /// <summary>What the host's authentication has found out, for its later checks.</summary>
+    public object? Caller { get; set; }
+
+    /// <summary>The object that handles the call, if the host's authorization had to see it first.</summary>
+    public object? Service { get; set; }
+
+    /// <summary>Null unless the call ends with the caller's credentials.</summary>
+    public CallExpiration? Expiration { get; private set; }
+
+    /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
+    public void ExpireAt(DateTimeOffset expires, TimeProvider time) => Expiration = new CallExpiration(this, expires, time);
+
+    /// <summary>Creates the user of <see cref="PeerCertificate"/>, or one that isn't authenticated.</summary>
+    public virtual ClaimsPrincipal CreateUser() => new(new ClaimsIdentity());
+
+    /// <summary>Returns the user that the door's own server has authenticated; null for none.</summary>
+    /// <param name="schemes">The authentication schemes that the method asks for.</param>
+    public virtual ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
+
+    /// <summary>Reads the request for the method's context.</summary>
+    /// <exception cref="RpcFaultException">InvalidArgument: the payload isn't what the method takes.</exception>
+    public abstract TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller);
+
+    /// <summary>The messages that the client streams.</summary>
+    public abstract IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller);
+
+    /// <summary>Sends the messages that the handler streams.</summary>
+    public abstract Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller);
+
+    /// <summary>Sends the response metadata now, if the door can. Called at most once, before any message is sent.</summary>
+    public virtual ValueTask SendMetadataAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Cancels the handler's token on the thread pool.</summary>
+    public abstract void RequestCancel();
+
+    protected IAsyncEnumerable<T> UntilExpired<T>(IAsyncEnumerable<T> items) => Expiration?.Guard(items) ?? items;
+
+    /// <summary>Clears what belongs to the call. Code that outlives it may still hold the context, which must not show it another call.</summary>
+    protected virtual void Reset()
+    {
+        Context?.Detach();
+        Context = null;
+        ResponseState = ServerResponseState.Missing;
+        User = null;
+        Caller = null;
+        Service = null;
+        Expiration = null;
+        Method = null!;
+        Metadata = null;
+        Trace = default;
+    }
+}
+
+/// <summary>A user that a door has authenticated, and whose claims are transformed already.</summary>
+internal sealed record DoorUser(ClaimsPrincipal User, string? Scheme, DateTimeOffset? Expires);

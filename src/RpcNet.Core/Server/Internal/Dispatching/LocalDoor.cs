@@ -1,0 +1,64 @@
+using RpcNet.Diagnostics;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>Takes the calls that another server of the same host has received, such as its web server. They count as the host's own.</summary>
+/// <remarks>All members can be called concurrently.</remarks>
+internal sealed class LocalDoor(Dispatcher dispatcher)
+{
+    private readonly RunningCalls _running = new();
+    private readonly CancellationTokenSource _drainTimedOut = new();
+
+    /// <summary>Runs a call and lets it send its response. Returns the fault to send instead.</summary>
+    public async ValueTask<RpcFaultException?> RunAsync(LocalCall call)
+    {
+        var (admission, method) = (dispatcher.Admission, call.Method);
+        _running.Start();
+        try
+        {
+            if ((admission is { DrainReason: { } reason, DrainsOwnHost: true } ? Admission.CreateClosedFault(reason) : admission.TryEnter(method)) is { } refusal)
+            {
+                RpcTelemetry.CallRefused(refusal.Status, dispatcher.Logger);
+                return refusal;
+            }
+
+            try
+            {
+                call.Begin(dispatcher, _drainTimedOut.Token);
+                if (await dispatcher.DispatchAsync(call).ConfigureAwait(false) is { } fault)
+                {
+                    return fault;
+                }
+
+                call.WriteResponse();
+                return null;
+            }
+            catch (Exception e)
+            {
+                return dispatcher.ToFault(call, e);
+            }
+            finally
+            {
+                admission.Leave(method);
+                call.End();
+            }
+        }
+        finally
+        {
+            _running.End();
+        }
+    }
+
+    /// <summary>Waits for the running calls, and cancels them with the token. Returns whether they ended before.</summary>
+    public async Task<bool> DrainAsync(CancellationToken cancellationToken)
+    {
+        var idle = _running.WaitUntilIdleAsync(cancellationToken);
+        await idle.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (idle.IsCanceled)
+        {
+            await _drainTimedOut.CancelAsync().ConfigureAwait(false);
+        }
+
+        return !idle.IsCanceled;
+    }
+}

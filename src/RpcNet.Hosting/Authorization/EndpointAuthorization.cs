@@ -1,0 +1,46 @@
+using Microsoft.AspNetCore.Authorization;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Hosting.Authorization;
+
+/// <summary>
+/// Applies what RequireAuthorization demands at the web server's endpoint of the same method, so that RpcNet isn't a way around it. It adds to
+/// the method's rule. The web server builds its endpoints after RpcNet has started, so the first call reads them.
+/// </summary>
+internal sealed class EndpointAuthorization(
+    ServedObject served, MethodAuthorization method, Func<RpcCallContext, ValueTask> inner, Func<MethodRules> rules, IServiceProvider services)
+{
+    private MethodRule? _rule;
+    private volatile bool _isKnown;
+
+    public ValueTask AuthorizeAsync(RpcCallContext context) => _isKnown && _rule is null ? inner(context) : CheckAsync(context);
+
+    private async ValueTask CheckAsync(RpcCallContext context)
+    {
+        await inner(context).ConfigureAwait(false);
+        if ((_isKnown ? _rule : await ReadRuleAsync().ConfigureAwait(false)) is { } rule)
+        {
+            await method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<MethodRule?> ReadRuleAsync()
+    {
+        var (metadata, isFinal) = served.FindEndpoints!(method.Method, services);
+        var own = MethodAttributes.Read(served.Contract, method.Method, served.Declared);
+        var added = metadata
+            .Where(m => m is IAllowAnonymous || (m is IAuthorizeData or IAuthorizationRequirementData or AuthorizationPolicy && !own.Exists(a => a.Attribute.Equals(m))))
+            .Select(m => new PlacedAttribute(served.Declared, m))
+            .ToList();
+        var rule = added.Exists(static a => a.Opens) ? null : await rules().ReadAttributesAsync(added).ConfigureAwait(false);
+        rule = rule is null ? null : rule with { Source = $"RequireAuthorization on the endpoint of {served.Declared.Name}" };
+        if (isFinal)
+        {
+            _rule = rule;
+            _isKnown = true;
+        }
+
+        return rule;
+    }
+}
