@@ -1,0 +1,52 @@
+using Grpc.Core;
+using RpcNet.Grpc.Calls;
+
+namespace RpcNet.Grpc.Client;
+
+/// <summary>Runs the call credentials of a channel and of one call.</summary>
+internal sealed class CallAuthentication : CallCredentialsConfiguratorBase
+{
+    private readonly List<AsyncAuthInterceptor> _interceptors = [];
+    private readonly string _serviceUrl;
+    private readonly string _method;
+    private readonly TimeProvider _time;
+
+    public CallAuthentication(string serviceUrl, string method, CallCredentials? ofChannel, CallCredentials? ofCall, TimeProvider time)
+    {
+        (_serviceUrl, _method, _time) = (serviceUrl, method, time);
+        ofChannel?.InternalPopulateConfiguration(this, state: null);
+        ofCall?.InternalPopulateConfiguration(this, state: null);
+    }
+
+    public override void SetAsyncAuthInterceptorCredentials(object? state, AsyncAuthInterceptor interceptor) => _interceptors.Add(interceptor);
+
+    public override void SetCompositeCredentials(object? state, IReadOnlyList<CallCredentials> credentials)
+    {
+        foreach (var part in credentials)
+        {
+            part.InternalPopulateConfiguration(this, state);
+        }
+    }
+
+    /// <summary>Returns the options with the credentials' headers. The time that this takes counts against the deadline.</summary>
+    /// <exception cref="RpcFaultException">DeadlineExceeded.</exception>
+    public async Task<RpcCallOptions> ApplyAsync(RpcCallOptions options, CancellationToken cancellationToken)
+    {
+        var (started, headers) = (_time.GetTimestamp(), options.Metadata.ToGrpc());
+        using var deadline = Deadlines.CreateSource(options.Timeout ?? TimeSpan.MaxValue, _time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        try
+        {
+            foreach (var interceptor in _interceptors)
+            {
+                await interceptor(new AuthInterceptorContext(_serviceUrl, _method, limit.Token), headers).WaitAsync(limit.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            throw new RpcFaultException(RpcStatusCode.DeadlineExceeded, $"The deadline of {_method} passed while its credentials were fetched.");
+        }
+
+        return options with { Metadata = new RpcMetadata().AddAll(headers), Timeout = GrpcCall.NotNegative(options.Timeout - _time.GetElapsedTime(started)) };
+    }
+}

@@ -1,0 +1,77 @@
+using System.Runtime.InteropServices;
+using Grpc.Core;
+using RpcNet.Grpc.Client;
+using Payload = System.ReadOnlyMemory<byte>;
+
+namespace RpcNet.Grpc.Gateway;
+
+/// <summary>Passes the messages, headers, trailers and status of one call between an outside caller and a server, without reading the messages.</summary>
+internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallContext context, Forwarder forwarder)
+{
+    public Task<byte[]> UnaryAsync(byte[] request) => RespondAsync(call.UnaryAsync((RpcUnaryMethod<Payload, Payload>)method, request));
+
+    public Task<byte[]> ClientStreamingAsync(IAsyncStreamReader<byte[]> input) =>
+        RespondAsync(call.ClientStreamingAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, Read(input)));
+
+    public Task ServerStreamingAsync(byte[] request, IServerStreamWriter<byte[]> output) =>
+        StreamAsync((RpcStreamingMethod<Payload, RpcEmpty, Payload>)method, request, input: null, output);
+
+    public Task DuplexAsync(IAsyncStreamReader<byte[]> input, IServerStreamWriter<byte[]> output) =>
+        StreamAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, default, Read(input), output);
+
+    private static IAsyncEnumerable<Payload> Read(IAsyncStreamReader<byte[]> input) => input.ReadAllAsync().Select(static bytes => (Payload)bytes);
+
+    private static byte[] ToArray(Payload payload) =>
+        MemoryMarshal.TryGetArray(payload, out var segment) && segment.Count == segment.Array!.Length ? segment.Array : payload.ToArray();
+
+    private static Metadata ToOutside(Metadata metadata) =>
+    [
+        .. metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)).Select(static e => e.IsBinary ? e : new Metadata.Entry(e.Key, OutsideHeaders.ToHeaderValue(e.Value))),
+    ];
+
+    private async Task<byte[]> RespondAsync(Task<Payload> response)
+    {
+        await FinishAsync(response, SendHeadersAsync()).ConfigureAwait(false);
+        return ToArray(await response.ConfigureAwait(false));
+    }
+
+    private Task StreamAsync<TRequest, TInput>(
+        RpcStreamingMethod<TRequest, TInput, Payload> streaming, TRequest request, IAsyncEnumerable<TInput>? input, IServerStreamWriter<byte[]> output)
+    {
+        var headers = SendHeadersAsync();
+        return FinishAsync(call.StreamAsync(streaming, request, input, WriteAsync), headers);
+
+        async Task WriteAsync(Payload message)
+        {
+            await headers.ConfigureAwait(false);
+            await output.WriteAsync(ToArray(message)).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendHeadersAsync()
+    {
+        var headers = call.GetHeadersAsync();
+        await ((Task)headers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (headers.IsCompletedSuccessfully && call.HasHeaders)
+        {
+            await context.WriteResponseHeadersAsync(ToOutside(await headers.ConfigureAwait(false))).ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="RpcException">The call has failed.</exception>
+    private async Task FinishAsync(Task running, Task headers)
+    {
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await headers.ConfigureAwait(false);
+        context.CancellationToken.ThrowIfCancellationRequested();
+        foreach (var trailer in ToOutside(call.GetTrailers()))
+        {
+            context.ResponseTrailers.Add(trailer);
+        }
+
+        if (call.Failure is { } failure)
+        {
+            throw new RpcException(forwarder.ToOutside(method, failure.Status));
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using RpcNet.Client;
+using RpcNet.Diagnostics;
+using RpcNet.Grpc.Client;
+
+namespace RpcNet.Grpc.Gateway;
+
+/// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
+internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger)
+{
+    private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(1));
+
+    public static RpcException CreateUnavailable() => new(new Status(StatusCode.Unavailable, "The service is unavailable."));
+
+    /// <exception cref="RpcException">InvalidArgument: a header is malformed.</exception>
+    public ForwardedCall Start(RpcMethod method, ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        var metadata = OutsideHeaders.CreateMetadata(http.Connection.RemoteIpAddress);
+        try
+        {
+            foreach (var (name, values) in http.Request.Headers)
+            {
+                foreach (var value in values)
+                {
+                    OutsideHeaders.Add(metadata, name, value ?? "");
+                }
+            }
+        }
+        catch (RpcFaultException malformed)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, malformed.Message));
+        }
+
+        var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, Timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System) };
+        return new ForwardedCall(new GrpcCall(channel, options, authentication: null, context.CancellationToken), method, context, this);
+    }
+
+    /// <summary>The messages of a service and about limits pass. RpcNet's other ones name servers and addresses, so they go to the log.</summary>
+    public Status ToOutside(RpcMethod method, Status status)
+    {
+        switch (status.DebugException)
+        {
+            case null or OperationCanceledException:
+            case RpcFaultException { Origin: FaultOrigin.Server, MayHaveExecuted: true }:
+            case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:
+                return new Status(status.StatusCode, status.Detail);
+            case RpcFaultException { Status: RpcStatusCode.DeadlineExceeded }:
+                return new Status(status.StatusCode, "Deadline Exceeded");
+        }
+
+        if (_failures.ShouldLog(out var suppressed))
+        {
+            GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, suppressed);
+        }
+
+        return status.StatusCode == StatusCode.Unavailable ? CreateUnavailable().Status : new Status(status.StatusCode, "The call failed. See the gateway's log for the reason.");
+    }
+}

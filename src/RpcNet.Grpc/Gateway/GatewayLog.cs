@@ -1,0 +1,12 @@
+using Microsoft.Extensions.Logging;
+
+namespace RpcNet.Grpc.Gateway;
+
+internal static partial class GatewayLog
+{
+    [LoggerMessage(6100, LogLevel.Warning, "The gateway can't forward {Method} to {Target}: {Reason} ({Suppressed} similar messages suppressed)")]
+    public static partial void NotForwarded(ILogger logger, string method, string target, string reason, long suppressed);
+
+    [LoggerMessage(6101, LogLevel.Warning, "The gateway can't find out which gRPC services {Server} has: {Reason} ({Suppressed} similar messages suppressed)")]
+    public static partial void NotListed(ILogger logger, string server, string reason, long suppressed);
+}

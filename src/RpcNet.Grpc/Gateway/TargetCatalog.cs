@@ -1,0 +1,183 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Text.Json;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
+using RpcNet.Client;
+using RpcNet.Diagnostics;
+using RpcNet.Grpc.Methods;
+
+namespace RpcNet.Grpc.Gateway;
+
+/// <summary>
+/// The gRPC services of a target's servers, which can differ. It asks all of them when a method is unknown, and now and then while it's used.
+/// </summary>
+/// <remarks>All members can be called concurrently.</remarks>
+internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogger logger)
+{
+    private const int MaxParallelQuestions = 32;
+
+    /// <summary>Calls to unknown methods can't make the gateway ask the same servers more often.</summary>
+    private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
+    private static readonly RpcCallOptions Question = new() { Timeout = TimeSpan.FromSeconds(5) };
+
+    private readonly Lock _gate = new();
+    private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(10));
+
+    /// <summary>A method stays when its servers have gone, so that its calls wait for new ones as those of any client do.</summary>
+    private readonly ConcurrentDictionary<(string Service, string Name), RpcMethod> _methods = new();
+    private readonly ConcurrentDictionary<RpcEndpoint, Listing> _listings = new();
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ImmutableArray<RpcEndpoint> _asked = [];
+    private Task<bool> _refresh = Task.FromResult(false);
+    private long _refreshedAt;
+    private bool _hasAnswers;
+
+    public RpcChannel Channel => channel;
+
+    /// <summary>Returns a method whose messages are bytes; null if no server has it.</summary>
+    /// <exception cref="global::Grpc.Core.RpcException">Unavailable: a server that may have it didn't answer.</exception>
+    public async ValueTask<RpcMethod?> FindAsync(string service, string name, CancellationToken cancellationToken)
+    {
+        if (_methods.TryGetValue((service, name), out var method))
+        {
+            _ = time.GetElapsedTime(Volatile.Read(ref _refreshedAt)) > MaxAge ? RefreshAsync() : null;
+            return method;
+        }
+
+        var refresh = RefreshAsync();
+        while (true)
+        {
+            var (changed, isDone) = (Volatile.Read(ref _changed).Task, refresh.IsCompleted);
+            if (_methods.TryGetValue((service, name), out method) || isDone)
+            {
+                return method ?? (await refresh.ConfigureAwait(false) ? null : throw Forwarder.CreateUnavailable());
+            }
+
+            await Task.WhenAny(changed, refresh).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns what each server has listed.</summary>
+    public async Task<KeyValuePair<RpcEndpoint, Listing>[]> ListAsync(CancellationToken cancellationToken)
+    {
+        var isCurrent = time.GetElapsedTime(Volatile.Read(ref _refreshedAt)) < MaxAge && channel.Endpoints is { IsEmpty: false } servers && servers.All(_listings.ContainsKey);
+        await (isCurrent ? Task.CompletedTask : RefreshAsync().WaitAsync(cancellationToken)).ConfigureAwait(false);
+        return [.. _listings];
+    }
+
+    /// <summary>Whether any server has ever listed a service.</summary>
+    public bool Knows(string service) => _methods.Any(m => m.Key.Service == service);
+
+    /// <summary>The task never fails. Its result says whether the servers have answered.</summary>
+    private Task<bool> RefreshAsync()
+    {
+        lock (_gate)
+        {
+            var isRecent = _hasAnswers && time.GetElapsedTime(_refreshedAt) < MinAge && channel.Endpoints.SequenceEqual(_asked);
+            return _refresh.IsCompleted && !isRecent ? _refresh = Task.Run(AskAllAsync) : _refresh;
+        }
+    }
+
+    private async Task<bool> AskAllAsync()
+    {
+        _hasAnswers = false;
+        Volatile.Write(ref _refreshedAt, time.GetTimestamp());
+        try
+        {
+            using var limit = new CancellationTokenSource(Question.Timeout!.Value, time);
+            await channel.ConnectAsync(cancellationToken: limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RpcFaultException or OperationCanceledException or ObjectDisposedException)
+        {
+            return Report(channel.Target.ToString(), e);
+        }
+
+        var (servers, failures, answers) = (_asked = channel.Endpoints, 0, 0);
+        await Parallel.ForEachAsync(servers, new ParallelOptions { MaxDegreeOfParallelism = MaxParallelQuestions }, async (server, _) =>
+        {
+            if (await AskAsync(server).ConfigureAwait(false) is { } hasAnswered)
+            {
+                Interlocked.Increment(ref hasAnswered ? ref answers : ref failures);
+            }
+        }).ConfigureAwait(false);
+        foreach (var gone in _listings.Keys.Except(servers))
+        {
+            _listings.TryRemove(gone, out _);
+        }
+
+        _hasAnswers = answers > 0;
+        return _hasAnswers && failures == 0;
+    }
+
+    /// <returns>Null for an address without a server, such as ::1 of "localhost".</returns>
+    private async Task<bool?> AskAsync(RpcEndpoint server)
+    {
+        try
+        {
+            var text = await channel.ForEndpoint(server).InvokeUnaryAsync(ServiceListing.Method, "", Question, CancellationToken.None).ConfigureAwait(false);
+            var listing = _listings[server] = _listings.Values.FirstOrDefault(l => l.Text == text) ?? new Listing(text);
+            foreach (var entry in listing.Methods)
+            {
+                // Connections know a method by its object, so that stays as long as it can.
+                if (!_methods.TryGetValue((entry.Service, entry.Name), out var known) || known.Kind != entry.Kind || known.Idempotent != IsIdempotentEverywhere(entry))
+                {
+                    _methods[(entry.Service, entry.Name)] = GrpcMethods.CreateRaw(entry.Service, entry.Name, entry.Kind, IsIdempotentEverywhere(entry));
+                }
+            }
+
+            Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            return true;
+        }
+        catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unimplemented)
+        {
+            _listings[server] = Listing.Empty;
+            return true;
+        }
+        catch (RpcFaultException e) when (e.Origin == FaultOrigin.Connecting && !server.HasAnswered)
+        {
+            return null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return Report(server.Name, e);
+        }
+    }
+
+    private bool IsIdempotentEverywhere(ServiceListing.Entry entry) => entry.Idempotent && !_listings.Values.Distinct().Any(l => l.Methods.Contains(entry with { Idempotent = false }));
+
+    private bool Report(string server, Exception error)
+    {
+        if (_failures.ShouldLog(out var suppressed))
+        {
+            GatewayLog.NotListed(logger, server, error.Message, suppressed);
+        }
+
+        return false;
+    }
+
+    /// <summary>The answer of a server. Servers with the same services share one.</summary>
+    internal sealed class Listing
+    {
+        /// <exception cref="JsonException">The text isn't a listing. Protobuf throws other exceptions for wrong descriptors.</exception>
+        public Listing(string text)
+        {
+            var listing = ServiceListing.Read(text);
+            (Text, Methods) = (text, [.. listing.Methods.Where(static m => Enum.IsDefined(m.Kind))]);
+            Services = [.. FileDescriptor.BuildFromByteStrings(listing.Files.Select(static bytes => ByteString.CopyFrom(bytes))).SelectMany(static f => f.Services).Where(s => Has(s.FullName))];
+        }
+
+        public static Listing Empty { get; } = new("""{"methods":[],"files":[]}""");
+
+        public string Text { get; }
+
+        public HashSet<ServiceListing.Entry> Methods { get; }
+
+        public List<ServiceDescriptor> Services { get; }
+
+        public bool Has(string service) => Methods.Any(m => m.Service == service);
+    }
+}

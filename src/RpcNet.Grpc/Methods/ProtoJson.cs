@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using RpcNet.Messages;
+
+namespace RpcNet.Grpc.Methods;
+
+/// <summary>Converts between a protobuf message and its JSON in MessagePack, which is what tools send and expect.</summary>
+internal sealed class ProtoJson
+{
+    /// <summary>Protobuf's parser reads each number as a double, which holds integers up to this one.</summary>
+    private const long MaxExact = 1L << 53;
+
+    private readonly MessageDescriptor _message;
+    private readonly JsonParser _parser;
+    private readonly JsonFormatter _formatter;
+
+    public ProtoJson(MessageDescriptor message)
+    {
+        var types = TypeRegistry.FromFiles(message.File);
+        _message = message;
+        _parser = new JsonParser(JsonParser.Settings.Default.WithTypeRegistry(types));
+        _formatter = new JsonFormatter(JsonFormatter.Settings.Default.WithTypeRegistry(types).WithFormatDefaultValues(true));
+    }
+
+    public void Write(IBufferWriter<byte> output, IMessage value)
+    {
+        var writer = new MessageWriter(output);
+        JsonFormat.Write(ref writer, JsonElement.Parse(_formatter.Format(value)));
+        writer.Flush();
+    }
+
+    /// <summary>Nil is the empty message.</summary>
+    public IMessage Read(ReadOnlyMemory<byte> payload)
+    {
+        var reader = new MessageReader(payload);
+        if (reader.TryReadNil())
+        {
+            return _message.Parser.ParseFrom([]);
+        }
+
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            JsonFormat.Read(ref reader, json);
+        }
+
+        RpcMarshaller.EnsureConsumed(reader.Rest);
+        return _parser.Parse(QuoteLargeIntegers(buffer.WrittenSpan), _message);
+    }
+
+    private static string QuoteLargeIntegers(ReadOnlySpan<byte> json)
+    {
+        var (text, copied) = (new StringBuilder(), 0);
+        var reader = new Utf8JsonReader(json);
+        while (reader.Read())
+        {
+            if (reader.TokenType == JsonTokenType.Number && (reader.TryGetInt64(out var number) ? number is > MaxExact or < -MaxExact : reader.TryGetUInt64(out _)))
+            {
+                text.Append(Encoding.UTF8.GetString(json[copied..(int)reader.TokenStartIndex])).Append('"').Append(Encoding.UTF8.GetString(reader.ValueSpan)).Append('"');
+                copied = (int)reader.BytesConsumed;
+            }
+        }
+
+        return text.Append(Encoding.UTF8.GetString(json[copied..])).ToString();
+    }
+}

@@ -1,0 +1,49 @@
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RpcNet.Grpc.Gateway;
+using RpcNet.Hosting;
+
+namespace Microsoft.AspNetCore.Builder;
+
+/// <summary>Lets gRPC clients in any language, and browsers, reach gRPC services that RpcNet serves.</summary>
+public static class RpcNetGrpcGatewayExtensions
+{
+    /// <summary>Forwards gRPC and gRPC-Web calls to a target's gRPC services, and answers health checks and reflection for them.</summary>
+    /// <remarks>
+    /// C# contracts and RpcNet's own services can't be reached. Servers authorize each caller by its own token, not by the gateway's
+    /// certificate.
+    /// </remarks>
+    /// <param name="endpoints">The application.</param>
+    /// <param name="target">The target, such as <c>"cluster:role=greeter"</c> (see <see cref="RpcClientOptions.Target"/>).</param>
+    /// <param name="services">The services to expose, such as "greet.Greeter". Without any: all that no other gateway of the application names.</param>
+    /// <returns>A builder for conventions such as RequireAuthorization and RequireCors.</returns>
+    /// <exception cref="ArgumentException">The target is malformed, or a service belongs to RpcNet.</exception>
+    /// <exception cref="InvalidOperationException">RpcNet wasn't added to the services, or another gateway exposes the same services.</exception>
+    public static IEndpointConventionBuilder MapRpcGrpcGateway(this IEndpointRouteBuilder endpoints, string target, params string[] services) =>
+        endpoints.MapRpcGrpcGateway(target, static _ => { }, services);
+
+    /// <inheritdoc cref="MapRpcGrpcGateway(IEndpointRouteBuilder, string, string[])"/>
+    /// <param name="endpoints">The application.</param>
+    /// <param name="target">The target, such as <c>"cluster:role=greeter"</c>.</param>
+    /// <param name="configure">Sets the options of the calls to the target, such as their retries.</param>
+    /// <param name="services">The services to expose. Without any: all that no other gateway of the application names.</param>
+    public static IEndpointConventionBuilder MapRpcGrpcGateway(
+        this IEndpointRouteBuilder endpoints, string target, Action<RpcClientOptions> configure, params string[] services)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        ArgumentNullException.ThrowIfNull(configure);
+        ArgumentNullException.ThrowIfNull(services);
+        if (Array.Find(services, static s => string.IsNullOrEmpty(s) || s.Contains('/', StringComparison.Ordinal) || GatewayRoute.IsOfRpcNet(s)) is { } wrong)
+        {
+            throw new ArgumentException($"'{wrong}' can't be exposed. Name a gRPC service of the application, such as \"greet.Greeter\".", nameof(services));
+        }
+
+        var provider = endpoints.ServiceProvider;
+        var factory = provider.GetService<IRpcChannelFactory>()
+            ?? throw new InvalidOperationException("MapRpcGrpcGateway needs RpcNet. Call builder.Services.AddRpcClients(), or AddRpcNet().AddCluster() for a target \"cluster:\".");
+        var channel = factory.Create(target, configure);
+        provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(() => channel.DisposeAsync().AsTask().GetAwaiter().GetResult());
+        return GatewayEndpoints.Of(provider).Map(endpoints, channel, services);
+    }
+}

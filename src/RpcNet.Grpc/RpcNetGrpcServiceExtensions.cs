@@ -1,0 +1,36 @@
+using System.Diagnostics.CodeAnalysis;
+using RpcNet.Grpc.Server;
+using RpcNet.Hosting;
+using RpcNet.Hosting.Configuration;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Serves gRPC services with RpcNet.</summary>
+public static class RpcNetGrpcServiceExtensions
+{
+    /// <summary>Serves a class that derives from the base class that Grpc.Tools generates. It can stay mapped with MapGrpcService as well.</summary>
+    /// <remarks>
+    /// The class is created as grpc-dotnet does it. Its [Authorize] attributes apply, and so do the interceptors of AddGrpc and AddServiceOptions.
+    /// RpcNet's filters run around the interceptors.
+    /// </remarks>
+    /// <typeparam name="TService">The class.</typeparam>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">TService isn't a gRPC service.</exception>
+    public static IRpcNetBuilder AddGrpcService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TService>(this IRpcNetBuilder builder)
+        where TService : class
+    {
+        var registration = RpcNetBuilder.ServerOf(builder);
+        var service = new ServiceBinder<TService>();
+        builder.Services.AddGrpc();
+        var served = new ServedObject(
+            service.BaseClass,
+            typeof(TService),
+            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TService)) ?? ServiceDescriptor.Transient<TService, TService>(),
+            Resolve: null)
+        {
+            FindEndpoints = KestrelEndpoints.Find,
+        };
+        registration.AddService(service.AddTo, service.MethodNames, served);
+        return builder;
+    }
+}
