@@ -1,0 +1,236 @@
+using System.Buffers;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Nerdbank.MessagePack;
+using PolyType;
+using PolyType.Abstractions;
+using RpcNet.Descriptions.Internal;
+using RpcNet.Messages;
+using RpcNet.Serialization;
+
+namespace RpcNet.AspNetCore.Json;
+
+/// <summary>Builds the forms of one method's types from their shapes, and from the attributes of System.Text.Json. Not for concurrent use.</summary>
+/// <remarks>Its methods throw <see cref="NotSupportedException"/> for a type that JSON can't carry, with the end of a sentence.</remarks>
+internal sealed class FormBuilder
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly byte[] Nil = [MessagePackCode.Nil];
+
+    private readonly Dictionary<(Type Type, bool IsUnion), JsonForm> _known = [];
+
+    public NullabilityInfoContext Nullability { get; } = new();
+
+    public static string ToJsonName(string name) => JsonNamingPolicy.CamelCase.ConvertName(name);
+
+    public static byte[] Serialize<T>(T value)
+    {
+        if (value is null)
+        {
+            return Nil;
+        }
+
+        var bytes = new ArrayBufferWriter<byte>();
+        MessagePackRpcSerializer.Default.Serialize(bytes, value);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Finds the property or field of a member by its name on the wire.</summary>
+    public static MemberInfo? FindDeclaration(Type owner, string name)
+    {
+        var members = Ancestors(owner).SelectMany(static t => t.GetProperties(Declared).Concat<MemberInfo>(t.GetFields(Declared))).ToList();
+        return members.Find(m => (m.GetCustomAttribute<PropertyShapeAttribute>()?.Name ?? m.GetCustomAttribute<DataMemberAttribute>()?.Name) == name)
+            ?? members.Find(m => m.Name == name);
+    }
+
+    /// <summary>Returns when JSON leaves a member out. An attribute on the member that it overrides or implements counts too.</summary>
+    public static JsonIgnoreCondition FindIgnoreCondition(Type owner, MemberInfo? member) => Ancestors(owner)
+        .SelectMany(type => member is null ? [] : type.GetMember(member.Name, MemberTypes.Property | MemberTypes.Field, Declared))
+        .Select(static m => m.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition)
+        .FirstOrDefault(static condition => condition is not null) ?? JsonIgnoreCondition.Never;
+
+    /// <param name="isNotNull">Whether a reference type is declared without "?".</param>
+    /// <param name="annotations">Says which elements can be null; null if that's unknown.</param>
+    public JsonForm Build<T>(bool isNotNull, NullabilityInfo? annotations) =>
+        RpcAttributedTypes.Find<T>() is not null ? OrNull(new LibraryForm<T>(), !isNotNull && default(T) is null)
+        : Build(MessageShapes.Find<T>() ?? throw new NotSupportedException($"only the application's own serializer knows {typeof(T).Name}"), isNotNull, annotations);
+
+    private static IEnumerable<Type> Ancestors(Type type) =>
+        type.BaseType is { } parent ? Ancestors(parent).Prepend(type).Union(type.GetInterfaces()) : type.GetInterfaces().Prepend(type);
+
+    private static JsonForm OrNull(JsonForm form, bool allowsNull) => allowsNull && form is not NullableForm ? new NullableForm(form) : form;
+
+    private static bool HasOwnConverter(IGenericCustomAttributeProvider attributes) => attributes.IsDefined<MessagePackConverterAttribute>(inherit: false);
+
+    private static bool HasIgnoredMembers(Type type) => Ancestors(type).SelectMany(static t => t.GetMembers(Declared)).Any(static m => m.IsDefined(typeof(JsonIgnoreAttribute)));
+
+    /// <summary>Only a collection class of the application can contain itself.</summary>
+    private static Type? OwnerOf(ITypeShape shape) => shape.Type.IsArray || shape.Type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true ? null : shape.Type;
+
+    private JsonForm Build(ITypeShape shape, bool isNotNull, NullabilityInfo? annotations) => OrNull(Build(shape, annotations), !isNotNull && !shape.Type.IsValueType);
+
+    private JsonForm Build(ITypeShape shape, NullabilityInfo? annotations)
+    {
+        shape = MessageShapes.Resolve(shape);
+        if (ScalarForms.Find(shape.Type) is { } scalar)
+        {
+            return scalar;
+        }
+
+        if (shape is { Kind: TypeShapeKind.Object, Type.Namespace: "System.Text.Json" or "System.Text.Json.Nodes" })
+        {
+            return new AnyForm(isElement: shape.Type == typeof(JsonElement));
+        }
+
+        var isOpaque = HasOwnConverter(shape.AttributeProvider);
+        if ((shape.Type.IsDefined(typeof(JsonConverterAttribute), inherit: false) && !shape.Type.IsEnum)
+            || ((isOpaque || shape is ISurrogateTypeShape) && HasIgnoredMembers(shape.Type))
+            || shape.Invoke(new Typed(Typed.Question.IsAttributed)) is true)
+        {
+            return (JsonForm)shape.Invoke(new Typed(Typed.Question.LibraryForm))!;
+        }
+
+        return shape switch
+        {
+            _ when isOpaque => new AnyForm(isElement: false),
+            _ when _known.TryGetValue((shape.Type, shape is IUnionTypeShape), out var known) => known,
+            IOptionalTypeShape optional => OrNull(Build(optional.ElementType, annotations), allowsNull: true),
+            ISurrogateTypeShape surrogate => Build(surrogate.SurrogateType, annotations: null).NotNull,
+            IEnumTypeShape => new EnumForm(shape.Type),
+            IUnionTypeShape union => BuildUnion(union),
+            IDictionaryTypeShape dictionary => BuildDictionary(dictionary, annotations),
+            IEnumerableTypeShape list => BuildList(list, annotations),
+            IObjectTypeShape { IsTupleType: true } tuple =>
+                new ListForm(owner: null, isTuple: true) { Places = [.. tuple.Properties.Select(p => BuildElement(p.PropertyType, annotations))] },
+            IObjectTypeShape { Properties.Count: > 0 } or IObjectTypeShape { Constructor: not null } => BuildObject((IObjectTypeShape)shape),
+            _ => new AnyForm(isElement: false),
+        };
+    }
+
+    private JsonForm BuildElement(ITypeShape element, NullabilityInfo? ofCollection)
+    {
+        var candidates = ofCollection?.ElementType is { } ofArray ? [ofArray] : Array.FindAll(ofCollection?.GenericTypeArguments ?? [], a => a.Type == element.Type);
+        return Build(element, candidates.Length > 0 && Array.TrueForAll(candidates, static c => c.ReadState == NullabilityState.NotNull), candidates.LastOrDefault());
+    }
+
+    private TForm Remember<TForm>(ITypeShape shape, TForm form, bool canContainItself = true)
+        where TForm : JsonForm
+    {
+        if (canContainItself)
+        {
+            _known[(shape.Type, shape is IUnionTypeShape)] = form;
+        }
+
+        return form;
+    }
+
+    private ListForm BuildList(IEnumerableTypeShape shape, NullabilityInfo? annotations)
+    {
+        var owner = OwnerOf(shape);
+        var list = Remember(shape, new ListForm(owner, isTuple: false), owner is not null);
+        var element = BuildElement(shape.ElementType, owner is null ? annotations : null);
+        for (var rank = 1; rank < shape.Rank; rank++)
+        {
+            element = new ListForm(owner: null, isTuple: false) { Places = [element] };
+        }
+
+        list.Places = [element];
+        return list;
+    }
+
+    private DictionaryForm BuildDictionary(IDictionaryTypeShape shape, NullabilityInfo? annotations)
+    {
+        var owner = OwnerOf(shape);
+        var keys = Build(shape.KeyType, annotations: null) is { IsText: true } text
+            ? text
+            : throw new NotSupportedException($"{shape.KeyType.Type.Name} can't be the name in a JSON object, so it can't be a dictionary's key");
+        var dictionary = Remember(shape, new DictionaryForm(owner, keys), owner is not null);
+        dictionary.Values = BuildElement(shape.ValueType, owner is null ? annotations : null);
+        return dictionary;
+    }
+
+    private UnionForm BuildUnion(IUnionTypeShape shape)
+    {
+        var union = Remember(shape, new UnionForm(shape.Type, shape.Type.GetCustomAttribute<JsonPolymorphicAttribute>()?.TypeDiscriminatorPropertyName ?? "$type"));
+        var names = shape.Type.GetCustomAttributes<JsonDerivedTypeAttribute>().ToLookup(static a => a.DerivedType, static a => a.TypeDiscriminator);
+        var cases = shape.UnionCases.Select(derived => CreateCase(
+            names[derived.UnionCaseType.Type].FirstOrDefault() is { } own ? Convert.ToString(own, CultureInfo.InvariantCulture) : derived.Name,
+            derived.IsTagSpecified ? Serialize(derived.Tag) : Serialize(derived.Name),
+            derived.UnionCaseType));
+        union.Cases = [.. shape.BaseType.Type.IsAbstract ? cases : cases.Append(CreateCase(name: null, Nil, shape.BaseType))];
+        return union;
+
+        UnionForm.Case CreateCase(string? name, byte[] tag, ITypeShape type) => new(
+            name,
+            [UnionForm.Case.Header, .. tag],
+            Build(type, annotations: null) as ObjectForm ?? throw new NotSupportedException($"{type.Type.Name}, which derives from {shape.Type.Name}, isn't a plain object"));
+    }
+
+    private ObjectForm BuildObject(IObjectTypeShape shape)
+    {
+        var form = Remember(shape, new ObjectForm(shape.Type));
+        form.Members = new MemberIndex([.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(shape.Type, m.Property, m.IsRequired, m.IsNotNull))]);
+        return form;
+    }
+
+    private JsonMember BuildMember(Type owner, IPropertyShape property, bool isRequired, bool isNotNull)
+    {
+        var declaration = FindDeclaration(owner, property.Name);
+        var ignore = FindIgnoreCondition(owner, declaration);
+        var annotations = declaration switch
+        {
+            PropertyInfo known => Nullability.Create(known),
+            FieldInfo known => Nullability.Create(known),
+            _ => null,
+        };
+        var form = ignore == JsonIgnoreCondition.Always ? null
+            : !HasOwnConverter(property.AttributeProvider) ? Build(property.PropertyType, isNotNull, annotations)
+            : HasIgnoredMembers(property.PropertyType.Type) ? throw new NotSupportedException($"the converter of {owner.Name}.{property.Name} would show members with [JsonIgnore]")
+            : OrNull(new AnyForm(isElement: false), !isNotNull);
+        var isRead = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading);
+        var key = property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false)?.Index;
+        var name = declaration?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? ToJsonName(property.Name);
+        var mayBeMissing = !isRead || form is NullableForm || ignore == JsonIgnoreCondition.WhenWritingDefault;
+        return new JsonMember(name, declaration?.Name ?? property.Name, form)
+        {
+            WireName = key is { } number ? Serialize(number) : Serialize(property.Name),
+            Key = key,
+            IsRequired = isRead && ((isRequired && !mayBeMissing) || declaration?.IsDefined(typeof(JsonRequiredAttribute)) == true),
+            IsRead = isRead,
+            IsWritten = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting),
+            Substitute = isRequired && mayBeMissing ? CreateEmpty(property.PropertyType, isNotNull) : null,
+            Omitted = ignore == JsonIgnoreCondition.WhenWritingNull ? Nil : ignore == JsonIgnoreCondition.WhenWritingDefault ? CreateEmpty(property.PropertyType, isNotNull: false) : null,
+            Declaration = declaration,
+        };
+    }
+
+    /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one.</summary>
+    private static byte[] CreateEmpty(ITypeShape shape, bool isNotNull) =>
+        !isNotNull || shape.Type.IsValueType ? (byte[])shape.Invoke(new Typed(Typed.Question.Default))!
+        : shape.Type == typeof(string) ? Serialize("")
+        : shape.Type == typeof(byte[]) ? [MessagePackCode.Bin8, 0]
+        : shape is IEnumerableTypeShape ? [MessagePackCode.MinFixArray]
+        : [MessagePackCode.MinFixMap];
+
+    /// <summary>Answers what needs a shape's type as a type argument.</summary>
+    private sealed class Typed(Typed.Question question) : ITypeShapeFunc
+    {
+        public enum Question
+        {
+            IsAttributed,
+            LibraryForm,
+            Default,
+        }
+
+        public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null) => question switch
+        {
+            Question.IsAttributed => RpcAttributedTypes.Find<T>() is not null,
+            Question.LibraryForm => new LibraryForm<T>(),
+            _ => Serialize(default(T)),
+        };
+    }
+}

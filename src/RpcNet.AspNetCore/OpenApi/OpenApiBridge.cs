@@ -1,0 +1,55 @@
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.OpenApi;
+using Microsoft.OpenApi.Reader;
+using RpcNet.AspNetCore.Services;
+
+namespace RpcNet.AspNetCore.OpenApi;
+
+/// <summary>Puts a method into the document of Microsoft.AspNetCore.OpenApi.</summary>
+/// <remarks>
+/// The package doesn't depend on that one, so this class must load without it: its types appear only in methods that run when it's there.
+/// Schemas are passed as JSON, which changes less between versions than the library's classes.
+/// </remarks>
+internal static class OpenApiBridge
+{
+    private static readonly bool IsAvailable = Type.GetType("Microsoft.AspNetCore.OpenApi.OpenApiOperationTransformerContext, Microsoft.AspNetCore.OpenApi")
+        ?.Assembly.GetName().Version?.Major == 10;
+
+    public static void Describe(IEndpointConventionBuilder endpoint, HttpMethodModel model)
+    {
+        if (IsAvailable)
+        {
+            AddTransformer(endpoint, model);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void AddTransformer(IEndpointConventionBuilder endpoint, HttpMethodModel model) => endpoint.AddOpenApiOperationTransformer((operation, context, _) =>
+    {
+        var (writer, document) = (new OperationWriter(model), context.Document!);
+        var own = OpenApiModelFactory.Parse<OpenApiOperation>(writer.Write().ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!;
+        foreach (var (name, schema) in writer.Schemas.Components)
+        {
+            document.AddComponent<IOpenApiSchema>(name, OpenApiModelFactory.Parse<OpenApiSchema>(schema!.ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!);
+        }
+
+        // What the application has said about the endpoint stays.
+        operation.OperationId ??= own.OperationId;
+        operation.Summary ??= own.Summary;
+        operation.Description ??= own.Description;
+        operation.Deprecated |= own.Deprecated;
+        operation.RequestBody = own.RequestBody;
+        operation.Parameters = [.. operation.Parameters ?? [], .. own.Parameters ?? []];
+        foreach (var (status, response) in operation.Responses ?? [])
+        {
+            if (status != "200")
+            {
+                own.Responses!.TryAdd(status, response);
+            }
+        }
+
+        operation.Responses = own.Responses;
+        return Task.CompletedTask;
+    });
+}

@@ -1,0 +1,59 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RpcNet;
+using RpcNet.AspNetCore.OpenApi;
+using RpcNet.AspNetCore.Services;
+using RpcNet.Diagnostics;
+
+namespace Microsoft.AspNetCore.Builder;
+
+/// <summary>Serves contracts as HTTP and JSON.</summary>
+public static partial class RpcServiceEndpointExtensions
+{
+    /// <summary>Maps each method of a contract to <c>POST /service/method</c>, with the arguments as a JSON object.</summary>
+    /// <remarks>
+    /// Calls go to this process's service if it has one, or else through the contract's client. The service authorizes the HTTP caller, who never
+    /// gets this process's own rights. Methods that HTTP can't carry are named in the log. Each endpoint has its <see cref="RpcMethod"/> as
+    /// metadata.
+    /// </remarks>
+    /// <typeparam name="TService">The contract.</typeparam>
+    /// <param name="endpoints">The application, or a group of its routes.</param>
+    /// <param name="methods">Chooses the methods to expose; null exposes all.</param>
+    /// <param name="client">The name of the client to call through, if there are several or also a local service.</param>
+    /// <returns>A builder for conventions such as RequireAuthorization, RequireCors and RequireRateLimiting.</returns>
+    /// <exception cref="InvalidOperationException">TService isn't a contract, belongs to RpcNet, or has neither a service nor a client.</exception>
+    public static IEndpointConventionBuilder MapRpcService<TService>(this IEndpointRouteBuilder endpoints, Func<RpcMethod, bool>? methods = null, string? client = null)
+        where TService : class
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        var (contract, services) = (RpcContracts.Get<TService>(), endpoints.ServiceProvider);
+        if (contract.Methods.Any(BuiltInServices.Contains))
+        {
+            throw new InvalidOperationException($"{contract.ServiceName} belongs to RpcNet and can't be exposed. Call it from an endpoint of your own.");
+        }
+
+        var backend = ServiceBackend.Find(contract, client, services);
+        var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.AspNetCore.Services");
+        var binder = new ContractBinder<TService>(methods ?? (static _ => true));
+        contract.Bind(binder);
+        binder.Omitted.ForEach(omitted => LogOmitted(logger, omitted.Method.FullName, omitted.Reason));
+        var group = endpoints.MapGroup("").WithTags(contract.ServiceName);
+        foreach (var model in binder.Methods)
+        {
+            RequestDelegate handle = new MethodEndpoint(model, backend, services.GetRequiredService<TimeProvider>(), logger).HandleAsync;
+            var pattern = RoutePatternFactory.Parse("/" + model.Method.FullName.Replace("{", "{{", StringComparison.Ordinal).Replace("}", "}}", StringComparison.Ordinal));
+
+            // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
+            var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata([HttpMethods.Post]), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
+            OpenApiBridge.Describe(endpoint, model);
+        }
+
+        return group;
+    }
+
+    [LoggerMessage(6003, LogLevel.Warning, "{Method} isn't available over HTTP, because {Reason}")]
+    private static partial void LogOmitted(ILogger logger, string method, string reason);
+}

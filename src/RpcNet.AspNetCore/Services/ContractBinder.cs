@@ -1,0 +1,88 @@
+using RpcNet.AspNetCore.Json;
+using RpcNet.Framing;
+using RpcNet.Hosting.Authorization;
+using RpcNet.Serialization;
+
+namespace RpcNet.AspNetCore.Services;
+
+/// <summary>Finds the methods of a contract that HTTP can carry, and why it can't carry the others.</summary>
+internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) : IRpcMethodBinder<TService>
+    where TService : class
+{
+    private const string TakesMessages = "it takes a stream of messages";
+
+    public List<HttpMethodModel> Methods { get; } = [];
+
+    /// <summary>The reason is the end of a sentence.</summary>
+    public List<(RpcMethod Method, string Reason)> Omitted { get; } = [];
+
+    public void Unary<TRequest, TResponse>(RpcUnaryMethod<TRequest, TResponse> method, Func<TService, TRequest, CancellationToken, ValueTask<TResponse>> handler) =>
+        Add(method, obstacle: null, method.Request.Describe, method.Response.Describe, async (invoker, exchange, options) =>
+            Respond(exchange, method.Response, await invoker.InvokeUnaryAsync(method, exchange.Request.Read(method.Request), options, exchange.Aborted).ConfigureAwait(false)));
+
+    public void ClientStreaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, ValueTask<TOutput>> handler) =>
+        Add(method, typeof(TInput) == typeof(RpcStreamChunk) ? null : TakesMessages, method.Request.Describe, method.Output.Describe, async (invoker, exchange, options) =>
+        {
+            var (request, input) = (exchange.Request.Read(method.Request), exchange.Request.ReadItems<TInput>());
+            Respond(exchange, method.Output, await invoker.InvokeClientStreamingAsync(method, request, input, options, exchange.Aborted).ConfigureAwait(false));
+        });
+
+    public void Streaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, IAsyncEnumerable<TOutput>> handler) => Add(
+        method,
+        method.Kind == RpcMethodKind.Bidirectional ? "it streams in both directions at once" : null,
+        method.Request.Describe,
+        typeof(TOutput) == typeof(RpcStreamChunk) ? null : method.Output.Describe,
+        (invoker, exchange, options) => exchange.Response.WriteItemsAsync(
+            invoker.InvokeStreaming(method, exchange.Request.Read(method.Request), input: null, options, CancellationToken.None), method.Output, exchange.Aborted));
+
+    private static void Respond<T>(HttpExchange exchange, RpcMarshaller<T> marshaller, T response)
+    {
+        var payload = Scratch.Rent();
+        try
+        {
+            marshaller.Write(MessagePackRpcSerializer.Default, payload, response);
+            exchange.Response.SetResult(payload.WrittenMemory);
+        }
+        finally
+        {
+            Scratch.Return(payload);
+        }
+    }
+
+    private void Add(
+        RpcMethod method,
+        string? obstacle,
+        Func<IRpcPayloadVisitor, bool> describeRequest,
+        Func<IRpcPayloadVisitor, bool>? describeResult,
+        Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> forward)
+    {
+        if (!isWanted(method))
+        {
+            return;
+        }
+
+        try
+        {
+            obstacle ??= Methods.Find(m => m.Method.Name.Equals(method.Name, StringComparison.OrdinalIgnoreCase)) is { } same ? $"its path differs from that of {same.Method.Name} only in case" : null;
+            if (obstacle is null)
+            {
+                var declaration = MethodAttributes.FindDeclarations(typeof(TService), method)[0];
+                var forms = new MethodForms(method, declaration, describeRequest, describeResult);
+                var response = describeResult is null ? ResponseKind.Bytes
+                    : method.Kind == RpcMethodKind.ServerStreaming ? ResponseKind.Events
+                    : forms.Result is null ? ResponseKind.None
+                    : ResponseKind.Json;
+                Methods.Add(new HttpMethodModel(method, declaration, forms, TakesBytes: method.Kind == RpcMethodKind.ClientStreaming, response, forward));
+                return;
+            }
+        }
+        catch (NotSupportedException e)
+        {
+            obstacle = e.Message;
+        }
+
+        Omitted.Add((method, obstacle));
+    }
+}

@@ -1,0 +1,29 @@
+using System.Reflection;
+using RpcNet.AspNetCore.Json;
+
+namespace RpcNet.AspNetCore.Services;
+
+/// <summary>What the response of a method is in HTTP.</summary>
+internal enum ResponseKind
+{
+    /// <summary>No content.</summary>
+    None,
+
+    Json,
+
+    /// <summary>Server-sent events with JSON.</summary>
+    Events,
+
+    /// <summary>The bytes of a Stream.</summary>
+    Bytes,
+}
+
+/// <summary>A method of a contract as HTTP has it.</summary>
+/// <param name="Method">The method.</param>
+/// <param name="Declaration">The method of the interface.</param>
+/// <param name="Forms">Its JSON.</param>
+/// <param name="TakesBytes">Whether the body is a Stream argument, so that the other arguments are in the query.</param>
+/// <param name="Response">Its response.</param>
+/// <param name="ForwardAsync">Makes the call of a request with a client's channel.</param>
+internal sealed record HttpMethodModel(
+    RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync);

@@ -1,0 +1,73 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Framing;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.AspNetCore.Services;
+
+/// <summary>An HTTP request as a call to a service of this process. Its caller is the user that ASP.NET Core has authenticated.</summary>
+internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, RpcMetadata metadata) : LocalCall(method, metadata, exchange.Aborted)
+{
+    public override IPEndPoint RemoteEndPoint => field ??= new(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None, exchange.Http.Connection.RemotePort);
+
+    public override bool HasUser => exchange.Http.User.Identity?.IsAuthenticated == true;
+
+    public override async ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes)
+    {
+        var http = exchange.Http;
+        foreach (var scheme in schemes)
+        {
+            if (http.RequestServices.GetService<IAuthenticationSchemeProvider>() is { } known && await known.GetSchemeAsync(scheme).ConfigureAwait(false) is not null
+                && await http.AuthenticateAsync(scheme).ConfigureAwait(false) is { Succeeded: true } named)
+            {
+                return new DoorUser(named.Principal, scheme, named.Properties?.ExpiresUtc);
+            }
+        }
+
+        var ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
+        return HasUser ? new DoorUser(http.User, ticket?.AuthenticationScheme, ticket?.Properties.ExpiresUtc) : null;
+    }
+
+    public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) => exchange.Request.Read(marshaller);
+
+    public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => UntilExpired(ReadUntilCancelled<T>());
+
+    public override async Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller)
+    {
+        exchange.Response.OnBeginning = () => exchange.Response.AddHeaders(context.ResponseMetadataOrNull);
+        await exchange.Response.WriteItemsAsync(UntilExpired(items), marshaller, CancellationToken).ConfigureAwait(false);
+    }
+
+    public override void WriteResponse()
+    {
+        var payload = Scratch.Rent();
+        try
+        {
+            Context!.WriteResponse(Serializer, payload);
+            exchange.Response.SetResult(payload.WrittenMemory);
+        }
+        finally
+        {
+            Scratch.Return(payload);
+        }
+    }
+
+    public override void End()
+    {
+        exchange.Response.AddHeaders(Context?.ResponseMetadataOrNull);
+        exchange.Response.AddHeaders(Context?.TrailersOrNull);
+        base.End();
+    }
+
+    /// <summary>A handler that waits for more of its Stream ends with its call, even if it passes no token.</summary>
+    private async IAsyncEnumerable<T> ReadUntilCancelled<T>([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(CancellationToken, cancellationToken);
+        await foreach (var item in exchange.Request.ReadItems<T>().WithCancellation(either.Token).ConfigureAwait(false))
+        {
+            yield return item;
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using RpcNet.AspNetCore.Problems;
+using RpcNet.Framing;
+using RpcNet.Serialization;
+using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
+
+namespace RpcNet.AspNetCore.Services;
+
+/// <summary>Turns the outcome of a call into an HTTP response. A stream begins with its first item, so that an earlier fault has its status code.</summary>
+internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, TimeProvider time) : IDisposable
+{
+    private const int FlushThreshold = 32 * 1024;
+
+    /// <summary>Proxies close quiet connections, and a caller that has gone is only noticed by writing.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(5);
+
+    private readonly PooledBufferWriter _unsent = new();
+    private bool _hasBegun;
+
+    /// <summary>Called before a stream begins, to add the metadata that the handler has set so far.</summary>
+    public Action? OnBeginning { get; set; }
+
+    /// <summary>Adds metadata or trailers as headers, unless the response has begun.</summary>
+    public void AddHeaders(RpcMetadata? metadata)
+    {
+        if (metadata is null || _hasBegun)
+        {
+            return;
+        }
+
+        foreach (var (key, value) in metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)))
+        {
+            http.Response.Headers.Append(key, OutsideHeaders.ToHeaderValue(value.ToString()));
+        }
+    }
+
+    /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
+    public void SetResult(ReadOnlyMemory<byte> payload)
+    {
+        if (model.Response == ResponseKind.Json)
+        {
+            model.Forms.Result!.Write(payload, _unsent);
+        }
+    }
+
+    public async Task WriteItemsAsync<T>(IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var enumerator = items.GetAsyncEnumerator(stop.Token);
+        Task<bool>? moving = null;
+        try
+        {
+            while (true)
+            {
+                var next = enumerator.MoveNextAsync();
+                if (!(next.IsCompleted ? await next.ConfigureAwait(false) : await WaitAsync(moving = next.AsTask(), cancellationToken).ConfigureAwait(false)))
+                {
+                    return;
+                }
+
+                Begin();
+                Append(enumerator.Current, marshaller);
+                if (_unsent.Count >= FlushThreshold)
+                {
+                    await FlushAsync(cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            // An enumerator must not be disposed while MoveNextAsync is running.
+            if (moving is { IsCompleted: false })
+            {
+                await stop.CancelAsync().ConfigureAwait(false);
+                await ((Task)moving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            await enumerator.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Ends the response of a call that has succeeded.</summary>
+    public ValueTask CompleteAsync()
+    {
+        switch (model.Response)
+        {
+            case ResponseKind.None:
+            case ResponseKind.Bytes when !_hasBegun:
+                http.Response.StatusCode = StatusCodes.Status204NoContent;
+                return ValueTask.CompletedTask;
+            case ResponseKind.Json:
+                http.Response.ContentType = "application/json; charset=utf-8";
+                http.Response.ContentLength = _unsent.Count;
+                break;
+            default:
+                OnBeginning = null;
+                Begin();
+                break;
+        }
+
+        return FlushAsync(CancellationToken.None);
+    }
+
+    /// <summary>Ends the response of a call that has failed. Bytes have no place for that, so the connection breaks instead of ending a part of a file.</summary>
+    public async Task FailAsync(ProblemDetails problem, Exception cause)
+    {
+        if (!_hasBegun)
+        {
+            await FaultProblems.WriteAsync(http, problem, cause).ConfigureAwait(false);
+        }
+        else if (model.Response == ResponseKind.Events)
+        {
+            _unsent.Write([.. "event: error\ndata: "u8, .. FaultProblems.Serialize(problem), .. "\n\n"u8]);
+            await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        else
+        {
+            http.Abort();
+        }
+    }
+
+    public void Dispose() => _unsent.Dispose();
+
+    private async ValueTask<bool> WaitAsync(Task<bool> moving, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            if (_hasBegun)
+            {
+                await FlushAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            if (model.Response == ResponseKind.Events)
+            {
+                await ((Task)moving).WaitAsync(KeepAliveInterval, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (moving.IsCompleted || model.Response != ResponseKind.Events)
+            {
+                return await moving.ConfigureAwait(false);
+            }
+
+            Begin();
+            _unsent.Write(":\n\n"u8);
+        }
+    }
+
+    private void Begin()
+    {
+        if (_hasBegun)
+        {
+            return;
+        }
+
+        OnBeginning?.Invoke();
+        _hasBegun = true;
+        http.Response.ContentType = model.Response == ResponseKind.Events ? "text/event-stream" : "application/octet-stream";
+        http.Response.Headers.CacheControl = http.Response.Headers.CacheControl.Count > 0 ? http.Response.Headers.CacheControl : "no-cache, no-store";
+        http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+    }
+
+    private void Append<T>(T item, RpcMarshaller<T> marshaller)
+    {
+        if (item is RpcStreamChunk chunk)
+        {
+            _unsent.Write(chunk.Bytes.Span);
+            return;
+        }
+
+        var (start, payload) = (_unsent.Count, Scratch.Rent());
+        try
+        {
+            marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
+            _unsent.Write("data: "u8);
+            model.Forms.Result!.Write(payload.WrittenMemory, _unsent);
+            _unsent.Write("\n\n"u8);
+        }
+        catch
+        {
+            _unsent.Truncate(start);
+            throw;
+        }
+        finally
+        {
+            Scratch.Return(payload);
+        }
+    }
+
+    private async ValueTask FlushAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            await http.Response.BodyWriter.WriteAsync(_unsent.WrittenMemory, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _unsent.Clear();
+        }
+    }
+}

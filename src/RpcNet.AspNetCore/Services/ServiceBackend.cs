@@ -1,0 +1,71 @@
+using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Hosting.Clients;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Serialization;
+using RpcNet.Server;
+
+namespace RpcNet.AspNetCore.Services;
+
+/// <summary>Runs the calls of a mapped contract: at this process's service, or through its client.</summary>
+/// <param name="client">The client's name; null for the local service.</param>
+/// <param name="services">The application's services. They're first used after it has started, so that the start reports wrong settings.</param>
+internal sealed class ServiceBackend(string? client, IServiceProvider services)
+{
+    public RpcNetSettings Settings => field ??= services.GetRequiredService<RpcNetSettings>();
+
+    private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
+
+    private RpcInvoker Channel => field ??= services.GetRequiredService<ClientChannels>().GetChannel(client!);
+
+    /// <exception cref="InvalidOperationException">The application neither serves the contract nor has a client for it.</exception>
+    public static ServiceBackend Find(IRpcContract contract, string? client, IServiceProvider services)
+    {
+        var registration = services.GetService<RpcNetRegistration>();
+        if (client is null && registration?.Server.Members.Values.Any(code => (code as ServedObject)?.Contract == contract.ServiceType) == true)
+        {
+            return new ServiceBackend(client: null, services);
+        }
+
+        var (type, names) = (contract.ServiceType.Name, registration?.Clients.Where(c => c.ServiceType == contract.ServiceType).Select(static c => c.Name).Distinct().ToList() ?? []);
+        return new ServiceBackend(
+            names.Find(name => name.Equals(client ?? type, StringComparison.OrdinalIgnoreCase)) ?? (client is null && names is [var only] ? only : null)
+            ?? throw new InvalidOperationException(names.Count > 0
+                ? $"MapRpcService<{type}> needs the name of one of the contract's clients: {string.Join(" or ", names)}."
+                : $"MapRpcService<{type}> has nothing to call. Add the service with AddRpcNet().AddService<{type}, …>(), or a client with AddRpcClient<{type}>(target)."),
+            services);
+    }
+
+    /// <summary>Returns the fault of a call that has failed. Its trailers are among the headers already.</summary>
+    /// <exception cref="OperationCanceledException">The caller has gone.</exception>
+    public async ValueTask<RpcFaultException?> CallAsync(HttpExchange exchange, HttpMethodModel model)
+    {
+        try
+        {
+            var metadata = exchange.Request.ReadMetadata();
+            if (client is not null)
+            {
+                Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
+                var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, OnResponseMetadata = addHeaders, OnTrailers = addHeaders };
+                await model.ForwardAsync(Channel, exchange, options).ConfigureAwait(false);
+                return null;
+            }
+
+            Server.Services.TryGet(model.Method.FullName, out var method);
+            if (await Server.LocalDoor.RunAsync(new LocalHttpCall(exchange, method!, metadata)).ConfigureAwait(false) is not { } fault)
+            {
+                return null;
+            }
+
+            exchange.Response.AddHeaders(fault.Trailers);
+            return DeclaredErrors.Restore(model.Method, fault, MessagePackRpcSerializer.Default);
+        }
+        catch (Exception e) when (RpcFaultException.Of(e) is { } fault)
+        {
+            return fault;
+        }
+        catch (RpcSerializationException e)
+        {
+            return new RpcFaultException(RpcStatusCode.Internal, e.Message, innerException: e);
+        }
+    }
+}
