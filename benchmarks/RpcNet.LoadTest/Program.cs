@@ -8,7 +8,8 @@ const string Help = """
 
     compare                        runs all systems, each as a server and a client process, in interleaved rounds
       --systems NAMES              rpcnet,grpc,http2,signalr,streamjsonrpc,orleans,bare (default: all; rpcnet and bare mean every
-                                   engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope
+                                   engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope;
+                                   rpcnet-grpc: grpc's code on RpcNet; rpcnet-json, minimal-api: JSON over HTTP
       --scenarios NAMES            default: all; --help-scenarios lists them; groups: everyday, payloads, streams
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)
       --seconds S                  measured time of a window (default 2)

@@ -48,6 +48,7 @@ internal sealed record Scenario(
         new("unary-256k", "Unary calls, 256 KiB", WorkKind.Unary, 256 * KiB, [16]),
         new("unary-4m", "Unary calls, 4 MiB", WorkKind.Unary, 4 * KiB * KiB, [4]),
         new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]) { OrderLines = 500 },
+        new("order-short", "Unary calls, an order with 10 lines", WorkKind.Order, 0, [64]) { OrderLines = 10 },
         new("unary-busy", "Unary calls, 100 B, while other work keeps all cores busy", WorkKind.Unary, 100, [1, 64]) { IsBusy = true },
         new("unary-workers", "Unary calls, 100 B, three workers", WorkKind.Unary, 100, [64]) { Servers = 3 },
         new("order-workers", "Unary calls, an order with 10 lines, three workers", WorkKind.Order, 0, [64]) { OrderLines = 10, Servers = 3 },
@@ -99,7 +100,7 @@ internal sealed record Scenario(
         [.. names.SelectMany(static name => name switch
         {
             "all" => All,
-            "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" || s.Kind == WorkKind.Order || s.IsBusy || s.Servers > 1),
+            "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" or "order" || s.IsBusy || s.Servers > 1),
             "payloads" => All.Where(static s => s.Kind == WorkKind.Unary && s.PayloadBytes > 100),
             "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),

@@ -40,6 +40,10 @@ internal sealed record LoadSystem(
     private static readonly WorkKind[] BareKinds =
         [WorkKind.Unary, WorkKind.Receive, WorkKind.Connect, WorkKind.UnaryBesideStream, WorkKind.Idle];
 
+#if PEER_GRPC
+    private static readonly WorkKind[] GrpcOnRpcNetKinds = [WorkKind.Unary, WorkKind.Order, WorkKind.Receive, WorkKind.Send, WorkKind.Exchange];
+#endif
+
 #if PEER_STREAMJSONRPC
     // A stream given as an argument ends when the method has returned, though its result be a stream.
     private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order])];
@@ -69,10 +73,14 @@ internal sealed record LoadSystem(
             {
                 CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
             }),
+        .. Engines.Select(static e => new LoadSystem(
+            "rpcnet-grpc", e.Name, GrpcOnRpcNetKinds, e.Unavailable, () => new GrpcOnRpcNetServer(e.Create()), a => new GrpcOnRpcNetClient(e.Create(), a))),
         new("http2", "HTTP/2-connections", [WorkKind.Unary], null, static () => new Http2LoadServer(), static a => new Http2LoadClient(a)),
 #else
         Missing("grpc", "HTTP/2"),
 #endif
+        new("rpcnet-json", "HTTP/1.1", [WorkKind.Unary, WorkKind.Order], null, static () => new JsonLoadServer(usesRpcNet: true), static a => new JsonLoadClient(a)),
+        new("minimal-api", "HTTP/1.1", [WorkKind.Unary, WorkKind.Order], null, static () => new JsonLoadServer(usesRpcNet: false), static a => new JsonLoadClient(a)),
 #if PEER_SIGNALR
         new("signalr", "WebSockets", [WorkKind.Unary, WorkKind.Order], null, static () => new SignalRLoadServer(), static a => new SignalRLoadClient([a]))
         {

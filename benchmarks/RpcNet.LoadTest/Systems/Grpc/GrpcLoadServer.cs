@@ -53,7 +53,7 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
         }
     }
 
-    private sealed class Service : Echo.EchoBase
+    internal sealed class Service : Echo.EchoBase
     {
         public override Task<Message> Unary(Message request, ServerCallContext context) => Task.FromResult(request);
 

@@ -15,7 +15,7 @@ internal sealed class RpcNetLoadClient : RpcNetCaller
     {
         _transport = transport;
         _address = address;
-        _channel = CreateChannel();
+        _channel = CreateChannel(_transport, _address);
         Use(_channel.CreateClient<IEcho>());
     }
 
@@ -23,7 +23,7 @@ internal sealed class RpcNetLoadClient : RpcNetCaller
 
     public override async Task<IAsyncDisposable> OpenAnotherAsync(byte[] payload)
     {
-        var channel = CreateChannel();
+        var channel = CreateChannel(_transport, _address);
         await channel.CreateClient<IEcho>(CallOptions).UnaryAsync(new EchoMessage(payload));
         return channel;
     }
@@ -34,14 +34,14 @@ internal sealed class RpcNetLoadClient : RpcNetCaller
         await base.DisposeAsync();
     }
 
-    private RpcChannel CreateChannel() => new(_transport, new RpcChannelOptions
+    public static RpcChannel CreateChannel(ITransport transport, ServerAddress address) => new(transport, new RpcChannelOptions
     {
-        Target = new IPEndPoint(IPAddress.Loopback, _address.Port),
+        Target = new IPEndPoint(IPAddress.Loopback, address.Port),
         Tls = new TlsClientOptions
         {
             TargetHost = "localhost",
             ValidateServer = CertificateValidators.CustomTrust(
-                () => [System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(Convert.FromBase64String(_address.Certificate))]),
+                () => [System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(Convert.FromBase64String(address.Certificate))]),
         },
         Limits = RpcNetLoadServer.Limits,
     });

@@ -20,14 +20,8 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
     public override async Task<int> StartAsync(X509Certificate2 identity)
     {
         var builder = isWorker ? LoadHost.CreateMember(transport, "worker", seeds: []) : LoadHost.Create(transport);
-        builder.Configuration["RpcNet:Server:MaxMessageBytes"] = $"{Limits.MessageBytes}";
+        Configure(builder, isWorker ? null : identity);
         builder.Services.AddSingleton<TimingFilter>();
-        if (!isWorker)
-        {
-            builder.Services.AddSingleton<IRpcCertificates>(new LoadCertificates(identity));
-            builder.Configuration["RpcNet:Authorization:AllowAnonymous"] = "true"; // as the servers of the other systems do
-        }
-
         var rpc = builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<IEcho, EchoService>().AddFilter<TimingFilter>();
         if (isWorker)
         {
@@ -47,6 +41,18 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
         }
 
         _metrics.Dispose();
+    }
+
+    /// <param name="builder">The host.</param>
+    /// <param name="identity">The certificate of a server for anonymous callers; null for a member.</param>
+    internal static void Configure(IHostApplicationBuilder builder, X509Certificate2? identity)
+    {
+        builder.Configuration["RpcNet:Server:MaxMessageBytes"] = $"{Limits.MessageBytes}";
+        if (identity is not null)
+        {
+            builder.Services.AddSingleton<IRpcCertificates>(new LoadCertificates(identity));
+            builder.Configuration["RpcNet:Authorization:AllowAnonymous"] = "true"; // as the servers of the other systems do
+        }
     }
 
     /// <summary>Listens to all instruments of RpcNet, as an exporter does: without a listener, metrics cost nothing.</summary>
