@@ -61,6 +61,15 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Contracts_AreServedAsJson_ButNotReservations()
+    {
+        using var placed = await _http.PostAsJsonAsync("/shop.v1.Orders/Place", new { order = new NewOrder("Ada", "teapot", 1) }, Token);
+        using var reserved = await _http.PostAsJsonAsync("/shop.v1.Inventory/Reserve", new { reservation = new Reservation(Guid.NewGuid(), "teapot", 1) }, Token);
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.NotFound, 2), (placed.StatusCode, reserved.StatusCode, await CountTeapotsAsync()));
+    }
+
+    [Fact]
     public async Task Reservation_SentTwice_CountsOnce()
     {
         var reservation = new Reservation(Guid.NewGuid(), "teapot", 1);

@@ -22,7 +22,9 @@ internal static class FrontEnd
     {
         app.UseRpcProblemDetails();
         app.MapHealthChecks("/healthz");
-        app.MapGet("/", () => Results.Redirect("/products"));
+        app.UseDefaultFiles().UseStaticFiles();
+        app.MapRpcService<IOrders>();
+        app.MapRpcService<IInventory>(method => method.Name == "List");
         app.MapGet("/products", (IInventory inventory, CancellationToken token) => inventory.ListAsync(token).ToListAsync(token));
         app.MapGet("/orders/{id}", (Guid id, IOrders orders, CancellationToken token) => orders.GetAsync(id, token));
         app.MapPost("/orders", async (NewOrder order, IOrders orders, CancellationToken token) =>

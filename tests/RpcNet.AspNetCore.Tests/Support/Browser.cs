@@ -1,7 +1,4 @@
 using Microsoft.Playwright;
-using RpcNet.AspNetCore.Tests.Support;
-
-[assembly: AssemblyFixture(typeof(Browser))]
 
 namespace RpcNet.AspNetCore.Tests.Support;
 

@@ -1,0 +1,3 @@
+using RpcNet.AspNetCore.Tests.Support;
+
+[assembly: AssemblyFixture(typeof(Browser))]

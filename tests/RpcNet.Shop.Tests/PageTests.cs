@@ -1,0 +1,45 @@
+using Microsoft.Playwright;
+using RpcNet.AspNetCore.Tests.Support;
+
+namespace RpcNet.Shop.Tests;
+
+/// <summary>The shop's page in a real browser, with real processes behind it.</summary>
+public sealed class PageTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    private readonly ShopDeployment _shop = new(output);
+    private readonly Browser _browser = new();
+
+    public ValueTask InitializeAsync()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        return _browser.InitializeAsync();
+    }
+
+    [Fact]
+    public async Task Page_ListsTheProducts_Orders_AndShowsErrors()
+    {
+        using var http = await _shop.StartFrontEndAsync("Auto", workers: 0);
+        await Task.WhenAll(_shop.StartWorkerAsync("Auto", "orders"), _shop.StartWorkerAsync("Auto", "inventory"));
+        await using var tab = await _browser.OpenAsync(http.BaseAddress!.ToString());
+        await tab.Page.GetByLabel("Product").SelectOptionAsync("teapot");
+
+        await OrderAsync("2", "Ordered 2 x teapot.");
+        await Assertions.Expect(tab.Page.Locator("option:checked")).ToHaveTextAsync("teapot (1 in stock)");
+        tab.AssertNoErrors();
+        await OrderAsync("2", "Only 1 of 'teapot' in stock.");
+        await OrderAsync("-2", "The field Quantity must be between 1 and 100.");
+
+        async Task OrderAsync(string quantity, string expected)
+        {
+            await tab.Page.GetByLabel("Quantity").FillAsync(quantity);
+            await tab.Page.GetByRole(AriaRole.Button).ClickAsync();
+            await Assertions.Expect(tab.Page.Locator("output")).ToHaveTextAsync(expected);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _browser.DisposeAsync();
+        _shop.Dispose();
+    }
+}
