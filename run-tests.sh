@@ -66,6 +66,7 @@ if ((setup)); then
   prepare hosts "the tests on real hosts"
   prepare lint "the check of new shell scripts"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
+  [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
   end_phase setup
 fi
 
