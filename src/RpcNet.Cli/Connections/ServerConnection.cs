@@ -105,7 +105,7 @@ internal sealed class ServerConnection : IAsyncDisposable
             // Without a folder, a host outside Development looks for one here, which the caller has decided about.
             ContentRootPath = settings.Certificates ?? Path.GetTempPath(),
         });
-        builder.Configuration.AddInMemoryCollection(isDevelopment ? [] : CertificateSettings(settings));
+        builder.Configuration.AddInMemoryCollection(isDevelopment ? DevelopmentSettings.Read() : CertificateSettings(settings));
         builder.Configuration.AddInMemoryCollection(TlsSettings.Read());
         builder.Services.AddRpcClients();
         if (settings.Insecure)
