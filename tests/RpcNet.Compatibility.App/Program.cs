@@ -11,7 +11,8 @@ await (args switch
     ["slow-start-worker"] => SlowStartProbe.ServeAsync(),
     ["optional-caller"] => OptionalParametersProbe.CallAsync(),
     ["optional-server"] => OptionalParametersProbe.ServeAsync(),
+    ["forwarding-caller"] => OptionalParametersProbe.ForwardAsync(),
     ["write-files"] => FilesProbe.WriteAsync(),
     ["open-files"] => FilesProbe.OpenAsync(),
-    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, write-files or open-files."),
+    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, forwarding-caller, write-files or open-files."),
 });

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Compatibility.App.Contracts;
 using RpcNet.Compatibility.App.Support;
@@ -40,6 +41,19 @@ internal static class OptionalParametersProbe
         // Two contracts of one project can't have the same name, so the call is redirected.
         ValueTask<string> SendAsync<T>(string service, RpcUnaryMethod<T, string> method, T request) =>
             channel.InvokeUnaryAsync(new RpcUnaryMethod<T, string>(service, method.Name, method.Request, method.Response), request, null, default);
+    }
+
+    /// <summary>Calls as a gateway does. This code is compiled with a release that doesn't have the option.</summary>
+    public static async Task ForwardAsync()
+    {
+        var channels = (await Node.StartAsync()).Get<IRpcChannelFactory>();
+        await WaitForFileAsync("server");
+        var (channel, options) = (channels.Create(await File.ReadAllTextAsync("server")), new RpcCallOptions());
+        typeof(RpcCallOptions).GetProperty("IsForwarded", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(options, true);
+        await ReportAsync("forwarded", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
+        await ReportAsync("forwarded", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
+        await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
+        await File.WriteAllTextAsync("done", "");
     }
 
     private static async Task ReportAsync(string kind, Func<Task<string>> call)

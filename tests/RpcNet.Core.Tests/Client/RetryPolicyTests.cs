@@ -32,10 +32,19 @@ public sealed class RetryPolicyTests
         [RetryCost.None, RetryCost.Attempt],
         Retries.Where(static r => r.Fault.InnerException is IOException).Select(static r => r.Decision.Cost).Distinct().Order());
 
+    [Fact]
+    public void ForwardedCall_LeavesAnOldServer_OnlyForAnother()
+    {
+        var retries = Retries.Where(static r => r.Fault.Message.Contains("forwarded", StringComparison.Ordinal)).ToList();
+        Assert.Equal(4, retries.Count);
+        Assert.All(retries, static r => Assert.True(r is { Call.HasOtherServer: true, Decision: { Action: RetryAction.OtherServer, Cost: RetryCost.None } }));
+    }
+
     private static IEnumerable<RpcFaultException> AllFaults() =>
     [
         Faults.Unreachable("refused", new IOException()),
         Faults.MetadataTooLarge(2, 1),
+        Faults.CannotForward("a server"),
         .. Both.Select(static ran => Faults.Unavailable("lost", ran, new IOException())),
         .. from status in Enum.GetValues<RpcStatusCode>()
            from flags in new[] { FrameFlags.None, FrameFlags.NotExecuted, FrameFlags.SendLater, FrameFlags.NotExecuted | FrameFlags.SendLater }
