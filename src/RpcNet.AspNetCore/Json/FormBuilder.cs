@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json;
@@ -56,7 +55,7 @@ internal sealed class FormBuilder
     /// <param name="isNotNull">Whether a reference type is declared without "?".</param>
     /// <param name="annotations">Says which elements can be null; null if that's unknown.</param>
     public JsonForm Build<T>(bool isNotNull, NullabilityInfo? annotations) =>
-        RpcAttributedTypes.Find<T>() is not null ? OrNull(new LibraryForm<T>(), !isNotNull && default(T) is null)
+        RpcAttributedTypes.Find<T>() is not null ? OrNull(new LibraryForm<T>(converter: null), !isNotNull && default(T) is null)
         : Build(MessageShapes.Find<T>() ?? throw new NotSupportedException($"only the application's own serializer knows {typeof(T).Name}"), isNotNull, annotations);
 
     private static IEnumerable<Type> Ancestors(Type type) =>
@@ -66,10 +65,32 @@ internal sealed class FormBuilder
 
     private static bool HasOwnConverter(IGenericCustomAttributeProvider attributes) => attributes.IsDefined<MessagePackConverterAttribute>(inherit: false);
 
-    private static bool HasIgnoredMembers(Type type) => Ancestors(type).SelectMany(static t => t.GetMembers(Declared)).Any(static m => m.IsDefined(typeof(JsonIgnoreAttribute)));
+    private static bool HasMemberWith<TAttribute>(Type type) => Ancestors(type).SelectMany(static t => t.GetMembers(Declared)).Any(static m => m.IsDefined(typeof(TAttribute)));
 
     /// <summary>Only a collection class of the application can contain itself.</summary>
     private static Type? OwnerOf(ITypeShape shape) => shape.Type.IsArray || shape.Type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true ? null : shape.Type;
+
+    /// <summary>Returns the types that a value can have, each with the tags before it. A derived type can have derived types itself.</summary>
+    private static IEnumerable<(ITypeShape Type, string? Name, byte[] Prefix)> ListCases(ITypeShape shape, string? name, byte[] prefix)
+    {
+        if (MessageShapes.Resolve(shape) is not IUnionTypeShape union)
+        {
+            return [(shape, name, prefix)];
+        }
+
+        var derived = union.UnionCases.SelectMany(c => c.UnionCaseType.Type == union.Type
+            ? [(union.BaseType, c.Name, Extend(c))]
+            : ListCases(c.UnionCaseType, c.Name, Extend(c)));
+        return union.Type.IsAbstract ? derived : derived.Append((union.BaseType, name, [.. prefix, UnionForm.Case.Header, .. Nil]));
+
+        byte[] Extend(IUnionCaseShape known) => [.. prefix, UnionForm.Case.Header, .. known.IsTagSpecified ? Serialize(known.Tag) : Serialize(known.Name)];
+    }
+
+    /// <summary>Returns the converter that a member names. That for enums only asks for what their form does anyway.</summary>
+    private static JsonConverter? FindConverter(MemberInfo? member, Type type) =>
+        member?.GetCustomAttribute<JsonConverterAttribute>() is { } attribute && attribute.ConverterType?.Name.StartsWith(nameof(JsonStringEnumConverter), StringComparison.Ordinal) != true
+            ? attribute.ConverterType is { } named ? (JsonConverter)Activator.CreateInstance(named)! : attribute.CreateConverter(type)
+            : null;
 
     private JsonForm Build(ITypeShape shape, bool isNotNull, NullabilityInfo? annotations) => OrNull(Build(shape, annotations), !isNotNull && !shape.Type.IsValueType);
 
@@ -88,7 +109,8 @@ internal sealed class FormBuilder
 
         var isOpaque = HasOwnConverter(shape.AttributeProvider);
         if ((shape.Type.IsDefined(typeof(JsonConverterAttribute), inherit: false) && !shape.Type.IsEnum)
-            || ((isOpaque || shape is ISurrogateTypeShape) && HasIgnoredMembers(shape.Type))
+            || ((isOpaque || shape is ISurrogateTypeShape) && HasMemberWith<JsonIgnoreAttribute>(shape.Type))
+            || HasMemberWith<JsonExtensionDataAttribute>(shape.Type)
             || shape.Invoke(new Typed(Typed.Question.IsAttributed)) is true)
         {
             return (JsonForm)shape.Invoke(new Typed(Typed.Question.LibraryForm))!;
@@ -157,17 +179,16 @@ internal sealed class FormBuilder
     {
         var union = Remember(shape, new UnionForm(shape.Type, shape.Type.GetCustomAttribute<JsonPolymorphicAttribute>()?.TypeDiscriminatorPropertyName ?? "$type"));
         var names = shape.Type.GetCustomAttributes<JsonDerivedTypeAttribute>().ToLookup(static a => a.DerivedType, static a => a.TypeDiscriminator);
-        var cases = shape.UnionCases.Select(derived => CreateCase(
-            names[derived.UnionCaseType.Type].FirstOrDefault() is { } own ? Convert.ToString(own, CultureInfo.InvariantCulture) : derived.Name,
-            derived.IsTagSpecified ? Serialize(derived.Tag) : Serialize(derived.Name),
-            derived.UnionCaseType));
-        union.Cases = [.. shape.BaseType.Type.IsAbstract ? cases : cases.Append(CreateCase(name: null, Nil, shape.BaseType))];
-        return union;
-
-        UnionForm.Case CreateCase(string? name, byte[] tag, ITypeShape type) => new(
-            name,
-            [UnionForm.Case.Header, .. tag],
-            Build(type, annotations: null) as ObjectForm ?? throw new NotSupportedException($"{type.Type.Name}, which derives from {shape.Type.Name}, isn't a plain object"));
+        union.Cases =
+        [
+            .. ListCases(shape, name: null, prefix: []).Select(found => new UnionForm.Case(
+                names[found.Type.Type].FirstOrDefault() ?? found.Name,
+                found.Prefix,
+                Build(found.Type, annotations: null) as ObjectForm ?? throw new NotSupportedException($"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own"))),
+        ];
+        return union.Cases.GroupBy(static c => c.Name).FirstOrDefault(static same => same.DistinctBy(static c => c.Form).Count() > 1) is { } twice
+            ? throw new NotSupportedException($"two types that derive from {shape.Type.Name} have the name \"{twice.Key}\"")
+            : union;
     }
 
     private ObjectForm BuildObject(IObjectTypeShape shape)
@@ -188,8 +209,10 @@ internal sealed class FormBuilder
             _ => null,
         };
         var form = ignore == JsonIgnoreCondition.Always ? null
+            : FindConverter(declaration, property.PropertyType.Type) is { } converter
+                ? OrNull((JsonForm)property.PropertyType.Invoke(new Typed(Typed.Question.LibraryForm), converter)!, property.PropertyType.Type.IsValueType ? property.PropertyType is IOptionalTypeShape : !isNotNull)
             : !HasOwnConverter(property.AttributeProvider) ? Build(property.PropertyType, isNotNull, annotations)
-            : HasIgnoredMembers(property.PropertyType.Type) ? throw new NotSupportedException($"the converter of {owner.Name}.{property.Name} would show members with [JsonIgnore]")
+            : HasMemberWith<JsonIgnoreAttribute>(property.PropertyType.Type) ? throw new NotSupportedException($"the converter of {owner.Name}.{property.Name} would show members with [JsonIgnore]")
             : OrNull(new AnyForm(isElement: false), !isNotNull);
         var isRead = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading);
         var key = property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false)?.Index;
@@ -197,7 +220,7 @@ internal sealed class FormBuilder
         var mayBeMissing = !isRead || form is NullableForm || ignore == JsonIgnoreCondition.WhenWritingDefault;
         return new JsonMember(name, declaration?.Name ?? property.Name, form)
         {
-            WireName = key is { } number ? Serialize(number) : Serialize(property.Name),
+            WireName = WireNameOf(property),
             Key = key,
             IsRequired = isRead && ((isRequired && !mayBeMissing) || declaration?.IsDefined(typeof(JsonRequiredAttribute)) == true),
             IsRead = isRead,
@@ -208,13 +231,25 @@ internal sealed class FormBuilder
         };
     }
 
+    private static byte[] WireNameOf(IPropertyShape property) =>
+        property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false) is { } key ? Serialize(key.Index) : Serialize(property.Name);
+
     /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one.</summary>
-    private static byte[] CreateEmpty(ITypeShape shape, bool isNotNull) =>
-        !isNotNull || shape.Type.IsValueType ? (byte[])shape.Invoke(new Typed(Typed.Question.Default))!
-        : shape.Type == typeof(string) ? Serialize("")
-        : shape.Type == typeof(byte[]) ? [MessagePackCode.Bin8, 0]
-        : shape is IEnumerableTypeShape ? [MessagePackCode.MinFixArray]
-        : [MessagePackCode.MinFixMap];
+    private static byte[] CreateEmpty(ITypeShape shape, bool isNotNull, int depth = 0) => MessageShapes.Resolve(shape) switch
+    {
+        _ when !isNotNull || shape.Type.IsValueType => (byte[])shape.Invoke(new Typed(Typed.Question.Default))!,
+        _ when shape.Type == typeof(string) || shape.Type == typeof(Uri) => Serialize(""),
+        _ when shape.Type == typeof(byte[]) => [MessagePackCode.Bin8, 0],
+        IEnumerableTypeShape => [MessagePackCode.MinFixArray],
+        IUnionTypeShape union when depth < MessagePath.MaxDepth && ListCases(union, name: null, prefix: []).LastOrDefault() is ({ } type, _, { } prefix) =>
+            [.. prefix, .. CreateEmpty(type, isNotNull: true, depth + 1)],
+        IObjectTypeShape members when depth < MessagePath.MaxDepth && SchemaBuilder.ListMembers(members).Where(static m => m.IsRequired).ToList() is var required =>
+        [
+            MessagePackCode.Map16, (byte)(required.Count >> 8), (byte)required.Count,
+            .. required.SelectMany(m => WireNameOf(m.Property).Concat(CreateEmpty(m.Property.PropertyType, m.IsNotNull, depth + 1))),
+        ],
+        _ => [MessagePackCode.MinFixMap],
+    };
 
     /// <summary>Answers what needs a shape's type as a type argument.</summary>
     private sealed class Typed(Typed.Question question) : ITypeShapeFunc
@@ -229,7 +264,7 @@ internal sealed class FormBuilder
         public object? Invoke<T>(ITypeShape<T> typeShape, object? state = null) => question switch
         {
             Question.IsAttributed => RpcAttributedTypes.Find<T>() is not null,
-            Question.LibraryForm => new LibraryForm<T>(),
+            Question.LibraryForm => new LibraryForm<T>((JsonConverter?)state),
             _ => Serialize(default(T)),
         };
     }

@@ -138,17 +138,13 @@ internal sealed class NullableForm(JsonForm inner) : JsonForm
     public override JsonObject Describe(SchemaSet schemas)
     {
         var schema = inner.Describe(schemas);
-        switch (schema["type"])
+        if (schema["type"] is JsonValue type)
         {
-            case JsonArray types:
-                types.Add((JsonNode)"null");
-                return schema;
-            case { } type:
-                schema["type"] = new JsonArray(type.DeepClone(), "null");
-                return schema;
-            default:
-                return schema.Count == 0 ? schema : new JsonObject { ["oneOf"] = new JsonArray(new JsonObject { ["type"] = "null" }, schema) };
+            schema["type"] = new JsonArray(type.DeepClone(), "null");
+            return schema;
         }
+
+        return schema.Count == 0 ? schema : new JsonObject { ["oneOf"] = new JsonArray(new JsonObject { ["type"] = "null" }, schema) };
     }
 
     protected override void WriteNotNull(ref MessageReader payload, Utf8JsonWriter json) => inner.Write(ref payload, json);

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text;
 using System.Text.Json;
 
@@ -5,7 +6,8 @@ namespace RpcNet.AspNetCore.Json;
 
 /// <summary>A caller's JSON isn't what the method takes. Exception filters record where.</summary>
 /// <param name="message">What's wrong, as a sentence.</param>
-internal sealed class JsonInputException(string message) : Exception(message)
+/// <param name="cause">What the application's code has thrown.</param>
+internal sealed class JsonInputException(string message, Exception? cause = null) : Exception(message, cause)
 {
     private const int MaxShownBytes = 40;
 
@@ -25,6 +27,10 @@ internal sealed class JsonInputException(string message) : Exception(message)
         };
         return new($"Expected {expected}, but found {found}.{(reason.Length == 0 ? "" : $" {reason}.")}");
     }
+
+    /// <summary>A constructor, setter or converter has thrown. Only the exceptions that are about a value are meant for its sender.</summary>
+    public static JsonInputException Refused(Exception error, string message) => new(
+        error is ArgumentException or FormatException or OverflowException or JsonException or InvalidDataException or ValidationException ? message : "The value isn't valid.", error);
 
     public static JsonInputException NotUnicode() => new(@"The text isn't valid Unicode. Use UTF-8, and write \uD800 to \uDFFF only in pairs.");
 

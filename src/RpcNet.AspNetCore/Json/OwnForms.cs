@@ -46,10 +46,11 @@ internal sealed class AnyForm(bool isElement) : JsonForm
     protected override void WriteNotNull(ref MessageReader payload, Utf8JsonWriter json) => JsonFormat.Read(ref payload, json);
 }
 
-/// <summary>A type that System.Text.Json converts: it has a [JsonConverter], or RpcNet doesn't know its members.</summary>
-internal sealed class LibraryForm<T> : JsonForm
+/// <summary>A type that System.Text.Json converts: it has a [JsonConverter] or extension data, or RpcNet doesn't know its members.</summary>
+/// <param name="converter">The converter that the member names; null for the type's own.</param>
+internal sealed class LibraryForm<T>(JsonConverter? converter) : JsonForm
 {
-    private readonly JsonTypeInfo<T> _info = (JsonTypeInfo<T>)LibraryOptions.Instance.GetTypeInfo(typeof(T));
+    private readonly JsonTypeInfo<T> _info = (JsonTypeInfo<T>)LibraryOptions.With(converter).GetTypeInfo(typeof(T));
 
     public override bool IsText => _info.Kind == JsonTypeInfoKind.None;
 
@@ -63,7 +64,7 @@ internal sealed class LibraryForm<T> : JsonForm
         catch (Exception e) when (e is not (OutOfMemoryException or JsonInputException))
         {
             // A converter or constructor can throw any exception for invalid input.
-            var refusal = new JsonInputException(e.Message.Split(" Path: ")[0]);
+            var refusal = JsonInputException.Refused(e, e.Message.Split(" Path: ")[0]);
             refusal.AddStep((e as JsonException)?.Path?.TrimStart('$') ?? "");
             throw refusal;
         }
@@ -86,7 +87,7 @@ internal static class LibraryOptions
 {
     private const string IgnoreMember = "MessagePack.IgnoreMemberAttribute";
 
-    public static JsonSerializerOptions Instance { get; } = new(JsonSerializerDefaults.Web)
+    private static JsonSerializerOptions Instance { get; } = new(JsonSerializerDefaults.Web)
     {
         IncludeFields = true,
         AllowDuplicateProperties = false,
@@ -104,6 +105,18 @@ internal static class LibraryOptions
                 ? (type == context.TypeInfo.Type ? scalar : new NullableForm(scalar)).Describe(new SchemaSet())
                 : schema is not JsonObject known || known.ContainsKey("$ref") ? new JsonObject() : schema,
     };
+
+    public static JsonSerializerOptions With(JsonConverter? converter)
+    {
+        if (converter is null)
+        {
+            return Instance;
+        }
+
+        var options = new JsonSerializerOptions(Instance);
+        options.Converters.Insert(0, converter);
+        return options;
+    }
 
     private static void FollowMembers(JsonTypeInfo type)
     {

@@ -33,7 +33,7 @@ internal static class ScalarForms
         [typeof(int)] = new Integer(int.MinValue, int.MaxValue, "int32"),
         [typeof(uint)] = new Integer(0, uint.MaxValue, "int64"),
         [typeof(long)] = new Integer(long.MinValue, long.MaxValue, "int64"),
-        [typeof(ulong)] = new Integer(0, ulong.MaxValue, format: null),
+        [typeof(ulong)] = new Integer(0, ulong.MaxValue, "uint64"),
         [typeof(double)] = new Real(),
         [typeof(float)] = new Other("single", "number", "float"),
         [typeof(Half)] = new Other("half", "number", "float"),
@@ -95,9 +95,7 @@ internal static class ScalarForms
         return json is { TokenType: JsonTokenType.String, ValueIsEscaped: false } && json.TryGetGuid(out value);
     }
 
-    private static JsonObject CreateSchema(JsonNode type, string? format) => format is null ? new() { ["type"] = type } : new() { ["type"] = type, ["format"] = format };
-
-    private static JsonObject Digits() => new() { ["type"] = "string", ["pattern"] = "^-?[0-9]+$" };
+    private static JsonObject CreateSchema(string type, string? format) => format is null ? new() { ["type"] = type } : new() { ["type"] = type, ["format"] = format };
 
     /// <summary>Writes a str32 or bin32 whose bytes are in place already.</summary>
     private static void EndBytes(PooledBufferWriter payload, Span<byte> span, byte code, int length)
@@ -170,7 +168,7 @@ internal static class ScalarForms
     }
 
     /// <summary>Types of 64 bits are written as texts, since JavaScript would round them.</summary>
-    private sealed class Integer(long least, ulong most, string? format) : JsonForm
+    private sealed class Integer(long least, ulong most, string format) : JsonForm
     {
         public override bool IsText => true;
 
@@ -187,8 +185,8 @@ internal static class ScalarForms
                 : throw JsonInputException.Unexpected(json, FormattableString.Invariant($"a whole number from {least} to {most}")));
         }
 
-        /// <remarks>Generators have no type for an unsigned one.</remarks>
-        public override JsonObject Describe(SchemaSet schemas) => format is null ? Digits() : CreateSchema(IsWide ? new JsonArray("integer", "string") : "integer", format);
+        /// <remarks>If the schema also allowed an integer, Kiota would expect one, and silently read the text as null.</remarks>
+        public override JsonObject Describe(SchemaSet schemas) => CreateSchema(IsWide ? "string" : "integer", format);
 
         protected override void WriteNotNull(ref MessageReader payload, Utf8JsonWriter json)
         {
@@ -288,7 +286,7 @@ internal static class ScalarForms
 
         public override void Read(ref Utf8JsonReader json, PooledBufferWriter payload) => _number.Read(ref json, payload);
 
-        public override JsonObject Describe(SchemaSet schemas) => Digits();
+        public override JsonObject Describe(SchemaSet schemas) => new() { ["type"] = "string", ["pattern"] = "^-?[0-9]+$" };
 
         protected override void WriteNotNull(ref MessageReader payload, Utf8JsonWriter json) => json.WriteStringValue(ToText(_number, ref payload));
     }

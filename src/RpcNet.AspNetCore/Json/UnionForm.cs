@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Nerdbank.MessagePack;
@@ -13,7 +14,7 @@ internal sealed class UnionForm(Type type, string discriminator) : JsonForm
 {
     public Case[] Cases { get; set; } = [];
 
-    private string Expected => string.Join(" or ", Cases.Where(static c => c.Name is not null).Select(static c => $"\"{c.Name}\""));
+    private string Expected => string.Join(" or ", Cases.Where(static c => c.Name is not null).Select(static c => $"\"{c.Name}\"").Distinct());
 
     public override void Read(ref Utf8JsonReader json, PooledBufferWriter payload)
     {
@@ -25,11 +26,12 @@ internal sealed class UnionForm(Type type, string discriminator) : JsonForm
 
     public override JsonObject Describe(SchemaSet schemas) => schemas.Refer(type, () =>
     {
-        var cases = Array.ConvertAll(Cases, c => schemas.Refer(type, () => DescribeCase(c, schemas), c.Form.Type));
+        var distinct = Cases.DistinctBy(static c => c.Form).ToArray();
+        var cases = Array.ConvertAll(distinct, c => schemas.Refer(type, () => DescribeCase(c, schemas), c.Form.Type));
         var schema = new JsonObject { [Array.Exists(Cases, static c => c.Name is null) ? "anyOf" : "oneOf"] = new JsonArray(cases) };
         if (schema.ContainsKey("oneOf"))
         {
-            var mapping = new JsonObject(Cases.Zip(cases, static (c, reference) => KeyValuePair.Create(c.Name!, reference["$ref"]!.DeepClone()))!);
+            var mapping = new JsonObject(distinct.Zip(cases, static (c, reference) => KeyValuePair.Create(c.Name!, reference["$ref"]!.DeepClone()))!);
             schema["discriminator"] = new JsonObject { ["propertyName"] = discriminator, ["mapping"] = mapping };
         }
 
@@ -40,13 +42,17 @@ internal sealed class UnionForm(Type type, string discriminator) : JsonForm
 
     protected override void WriteNotNull(ref MessageReader payload, Utf8JsonWriter json)
     {
-        foreach (var (name, prefix, form) in Cases)
+        foreach (var (mark, prefix, form) in Cases)
         {
             if (payload.Ahead.StartsWith(prefix))
             {
                 payload.Advance(prefix.Length);
                 json.WriteStartObject();
-                if (name is not null)
+                if (mark is int number)
+                {
+                    json.WriteNumber(discriminator, number);
+                }
+                else if (mark is string name)
                 {
                     json.WriteString(discriminator, name);
                 }
@@ -92,18 +98,21 @@ internal sealed class UnionForm(Type type, string discriminator) : JsonForm
         var schema = derived.Form.DescribeMembers(schemas);
         if (derived.Name is not null)
         {
-            schema["properties"]!.AsObject().Insert(0, discriminator, new JsonObject { ["type"] = "string", ["enum"] = new JsonArray(derived.Name) });
+            var (kind, value) = derived.Mark is int number ? ("integer", (JsonNode)number) : ("string", derived.Name);
+            schema["properties"]!.AsObject().Insert(0, discriminator, new JsonObject { ["type"] = kind, ["enum"] = new JsonArray(value), ["default"] = value.DeepClone() });
             (schema["required"] ??= new JsonArray()).AsArray().Insert(0, discriminator);
         }
 
         return schema;
     }
 
-    /// <param name="Name">Its name in JSON; null for the base type.</param>
-    /// <param name="Prefix">The MessagePack before its value: the header of an array of two, and its tag.</param>
+    /// <param name="Mark">The text or number that names it in JSON; null for the base type.</param>
+    /// <param name="Prefix">The MessagePack before its value: for each level, the header of an array of two and a tag.</param>
     /// <param name="Form">Its members.</param>
-    internal sealed record Case(string? Name, byte[] Prefix, ObjectForm Form)
+    internal sealed record Case(object? Mark, byte[] Prefix, ObjectForm Form)
     {
         public const byte Header = MessagePackCode.MinFixArray + 2;
+
+        public string? Name { get; } = Mark is null ? null : Convert.ToString(Mark, CultureInfo.InvariantCulture);
     }
 }

@@ -44,12 +44,15 @@ internal static partial class FaultProblems
         return Complete(problem);
     }
 
-    /// <summary>Creates the problem of a request that no call can be made for.</summary>
+    /// <summary>Creates the problem of a request that the endpoint itself refuses or ends.</summary>
     public static ProblemDetails Create(BadHttpRequestException refusal)
     {
-        var status = refusal.StatusCode is StatusCodes.Status413PayloadTooLarge or StatusCodes.Status431RequestHeaderFieldsTooLarge
-            ? RpcStatusCode.ResourceExhausted
-            : RpcStatusCode.InvalidArgument;
+        var status = refusal.StatusCode switch
+        {
+            StatusCodes.Status413PayloadTooLarge or StatusCodes.Status431RequestHeaderFieldsTooLarge => RpcStatusCode.ResourceExhausted,
+            StatusCodes.Status503ServiceUnavailable => RpcStatusCode.Unavailable,
+            _ => RpcStatusCode.InvalidArgument,
+        };
         return Complete(new ProblemDetails { Status = refusal.StatusCode, Detail = refusal.Message, Extensions = { ["code"] = status.ToString() } });
     }
 

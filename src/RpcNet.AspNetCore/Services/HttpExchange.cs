@@ -3,19 +3,27 @@ using Microsoft.AspNetCore.Http;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>One request to a method, and its response.</summary>
-internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, TimeProvider time) : IDisposable
+/// <param name="http">The request.</param>
+/// <param name="model">The method.</param>
+/// <param name="time">The clock.</param>
+/// <param name="stopped">Cancelled when the host has waited long enough for streams.</param>
+internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, TimeProvider time, CancellationToken stopped) : IDisposable
 {
+    private readonly CancellationTokenSource? _ofStream =
+        model.Method.Kind == RpcMethodKind.Unary ? null : CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopped);
+
     public HttpContext Http => http;
 
     public RequestSide Request { get; } = new(http, model);
 
     public ResponseSide Response { get; } = new(http, model, time);
 
-    /// <summary>Cancelled when the caller goes away.</summary>
-    public CancellationToken Aborted { get; } = http.RequestAborted;
+    /// <summary>Cancelled when the caller goes away, or when a stream must end because the host stops.</summary>
+    public CancellationToken Aborted => _ofStream?.Token ?? http.RequestAborted;
 
     public void Dispose()
     {
+        _ofStream?.Dispose();
         Request.Dispose();
         Response.Dispose();
     }

@@ -13,12 +13,16 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
 
     public async Task HandleAsync(HttpContext http)
     {
-        using var exchange = new HttpExchange(http, model, time);
+        using var exchange = new HttpExchange(http, model, time, backend.Drain.Passed);
         try
         {
             await exchange.Request.ReceiveAsync(backend.Settings.Options.Server.MaxMessageBytes, LimitSetting).ConfigureAwait(false);
             var fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
-            exchange.Aborted.ThrowIfCancellationRequested();
+            if (fault is not null)
+            {
+                exchange.Aborted.ThrowIfCancellationRequested();
+            }
+
             if ((exchange.Request.StreamFailure ?? FindLimit(fault)) is { } refusal)
             {
                 await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
@@ -36,7 +40,11 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         {
             await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (exchange.Aborted.IsCancellationRequested)
+        catch (OperationCanceledException e) when (exchange.Aborted.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
+        {
+            await exchange.Response.FailAsync(FaultProblems.Create(new BadHttpRequestException("The server is shutting down.", StatusCodes.Status503ServiceUnavailable)), e).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
         {
             if (!http.Response.HasStarted)
             {

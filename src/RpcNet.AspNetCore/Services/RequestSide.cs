@@ -13,9 +13,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
     private const string Json = "application/json";
 
     private readonly PooledBufferWriter _body = new();
-    private readonly Lock _gate = new();
-    private Task _reading = Task.CompletedTask;
-    private bool _isEnded;
+    private readonly OutsideReads _reads = new();
 
     /// <summary>Why the web server stopped reading a Stream argument. The caller gets that, whatever the handler makes of it.</summary>
     public BadHttpRequestException? StreamFailure { get; private set; }
@@ -94,7 +92,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
         }
         catch (RpcSerializationException e) when (!e.IsOutOfMemory())
         {
-            throw new JsonInputException(RpcSerializationException.Explain(e, "The arguments can't be read")).ToFault();
+            throw JsonInputException.Refused(e.GetBaseException(), RpcSerializationException.Explain(e, "The arguments can't be read")).ToFault();
         }
         finally
         {
@@ -106,20 +104,8 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
     /// <summary>Returns the body as the chunks of a Stream argument.</summary>
     public IAsyncEnumerable<T> ReadItems<T>() => (IAsyncEnumerable<T>)ReadChunksAsync();
 
-    /// <summary>Stops reading the body. A call can end while it still waits for more, and the web server then reuses the request.</summary>
-    public async ValueTask EndAsync()
-    {
-        lock (_gate)
-        {
-            _isEnded = true;
-        }
-
-        if (!_reading.IsCompleted)
-        {
-            http.Request.BodyReader.CancelPendingRead();
-            await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <summary>Stops reading the body.</summary>
+    public ValueTask EndAsync() => _reads.EndAsync(static http => http.Request.BodyReader.CancelPendingRead(), http);
 
     public void Dispose() => _body.Dispose();
 
@@ -141,13 +127,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
     {
         try
         {
-            Task<bool> moving;
-            lock (_gate)
-            {
-                _reading = moving = _isEnded ? throw new InvalidOperationException("The call has ended, so its Stream can't be read any more.") : chunks.MoveNextAsync().AsTask();
-            }
-
-            return await moving.ConfigureAwait(false);
+            return await _reads.StartAsync(() => chunks.MoveNextAsync().AsTask()).ConfigureAwait(false);
         }
         catch (IOException e)
         {
@@ -171,6 +151,13 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
         if (!model.TakesBytes && request.ContentType is not (null or Json) && !(request.HasJsonContentType() && IsUtf8(request.ContentType)))
         {
             throw CreateUnsupported($"The Content-Type {request.ContentType} isn't supported. Send {Json} in UTF-8.");
+        }
+
+        // A browser sends these from any site without asking for CORS first.
+        if (request.Headers.Cookie.Count > 0 && request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
+            && request.ContentType?.TrimStart().StartsWith("text/plain", StringComparison.OrdinalIgnoreCase) != false)
+        {
+            throw CreateUnsupported($"A request with cookies from another site needs the Content-Type {(model.TakesBytes ? "application/octet-stream" : Json)}.");
         }
 
         static bool IsUtf8(string type) => HeaderUtilities.RemoveQuotes(MediaTypeHeaderValue.Parse(type).Charset) is var charset

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Lifecycle;
 using RpcNet.Serialization;
 using RpcNet.Server;
 
@@ -12,6 +13,8 @@ namespace RpcNet.AspNetCore.Services;
 internal sealed class ServiceBackend(string? client, IServiceProvider services)
 {
     public RpcNetSettings Settings => field ??= services.GetRequiredService<RpcNetSettings>();
+
+    public DrainDeadline Drain => field ??= services.GetRequiredService<DrainDeadline>();
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
 

@@ -26,6 +26,7 @@ internal static class LifecycleRegistration
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton<LocalHost>();
+        services.AddSingleton<DrainDeadline>();
         services.AddTransient<Disposer>();
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
             p => Create(p, budget, services.Count(static d => d.ServiceType == typeof(IHostedService)) > 1)));

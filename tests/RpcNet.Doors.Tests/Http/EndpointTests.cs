@@ -28,6 +28,19 @@ public sealed class EndpointTests(StoreFixture store) : IClassFixture<StoreFixtu
         Assert.Equal(HttpStatusCode.MethodNotAllowed, (await store.Deployment.Front.Http.GetAsync("/doors.v1.Store/Ping")).StatusCode);
     }
 
+    [Theory]
+    [InlineData("Ping", null, "cross-site", 415)]
+    [InlineData("Save?name=a&sizes=1", "text/plain", "same-site", 415)]
+    [InlineData("Ping", null, "same-origin", 204)]
+    [InlineData("Ping", "application/json", "cross-site", 204)]
+    public async Task Cookies_FromAnotherSite_NeedARequestThatCorsHasAllowed(string method, string? type, string site, int status)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/doors.v1.Store/{method}") { Headers = { { "Cookie", "a=b" }, { "Sec-Fetch-Site", site } } };
+        request.Content = type is null ? null : new StringContent("{}", MediaTypeHeaderValue.Parse(type));
+
+        Assert.Equal(status, (int)(await store.Deployment.Worker.Http.SendAsync(request)).StatusCode);
+    }
+
     [Fact(Timeout = Limit)]
     public async Task LargeBody_NamesTheLimit_WithOrWithoutALength()
     {
@@ -142,6 +155,7 @@ public sealed class EndpointTests(StoreFixture store) : IClassFixture<StoreFixtu
         Assert.Equal(["200", "409", "default"], place.GetProperty("responses").EnumerateObject().Select(static r => r.Name));
         Assert.Equal("What to buy.", Property("doors.v1.StorePlaceRequest", "order", "description"));
         Assert.Equal(("int64", "The number on the invoice."), (Property("Doors.Tests.Http.Order", "id", "format"), Property("Doors.Tests.Http.Order", "id", "description")));
+        Assert.Equal("string", Property("Doors.Tests.Http.Order", "id", "type"));
         Assert.Equal("decimal", Property("Doors.Tests.Http.Line", "price", "format"));
         Assert.True(At("paths", "/doors.v1.Store/Count", "post", "responses", "200", "content").TryGetProperty("text/event-stream", out _));
         Assert.True(At("components", "schemas", "Order", "properties").TryGetProperty("id", out _));

@@ -25,6 +25,8 @@ public interface IStore
 
     Task<Legacy> KeepAsync(Legacy legacy);
 
+    Task<Extras> ShowAsync(Extras extras);
+
     Task PingAsync();
 
     IAsyncEnumerable<long> CountAsync(int count, bool fails = false, bool waits = false, CancellationToken cancellationToken = default);
@@ -132,7 +134,42 @@ public sealed class Account(string name, string passwordHash) : Entity
 [DerivedTypeShape(typeof(Invoice), Tag = 2)]
 public abstract record Payment(decimal Amount);
 
-public sealed record Card(decimal Amount, string Number) : Payment(Amount);
+[DerivedTypeShape(typeof(GiftCard))]
+public record Card(decimal Amount, string Number) : Payment(Amount);
+
+public sealed record GiftCard(decimal Amount, string Number, string From) : Card(Amount, Number);
+
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+[JsonDerivedType(typeof(Circle), 1)]
+public abstract record Figure;
+
+public sealed record Circle(int Radius) : Figure;
+
+public sealed record Extras(
+    [property: JsonIgnore, PropertyShape] Order Hidden,
+    [property: JsonIgnore, PropertyShape] Payment Paid,
+    [property: JsonConverter(typeof(MaskConverter))] string? Card,
+    Figure? Figure,
+    Open? Open,
+    Guarded? Guarded);
+
+public sealed class Open
+{
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? More { get; set; }
+}
+
+public sealed class Guarded(int age)
+{
+    public int Age { get; } = age < 0 ? throw new ArgumentException("Nobody is that young.") : age > 200 ? throw new InvalidOperationException("swordfish") : age;
+}
+
+public sealed class MaskConverter : JsonConverter<string>
+{
+    public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!;
+
+    public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue("****");
+}
 
 public sealed record Invoice(decimal Amount, DateOnly Due) : Payment(Amount);
 
@@ -171,6 +208,8 @@ public sealed class Store : IStore
     public Task<Payment> PayAsync(Payment payment) => Task.FromResult(payment);
 
     public Task<Legacy> KeepAsync(Legacy legacy) => Task.FromResult(new Legacy { Id = legacy.Id, Secret = "secret" });
+
+    public Task<Extras> ShowAsync(Extras extras) => Task.FromResult(extras);
 
     public Task PingAsync() => Task.CompletedTask;
 

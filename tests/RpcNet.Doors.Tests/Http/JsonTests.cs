@@ -104,6 +104,12 @@ public sealed class JsonTests(StoreFixture store) : IClassFixture<StoreFixture>
     [InlineData("Load", "", """{"name":"ann","balance":0}""")]
     [InlineData("Load", """{"account":{"name":"a","passwordHash":"x","isAdmin":true,"adm":true,"tenant":"x","nickname":"n","balance":5}}""", """{"name":"a","nickname":"n","balance":5}""")]
     [InlineData("Pay", """{"payment":{"amount":1,"due":"2026-01-31","$type":"Invoice"}}""", """{"$type":"Invoice","amount":1,"due":"2026-01-31"}""")]
+    [InlineData("Pay", """{"payment":{"$type":"Card","amount":1,"number":"4"}}""", """{"$type":"Card","amount":1,"number":"4"}""")]
+    [InlineData("Pay", """{"payment":{"$type":"GiftCard","amount":1,"number":"4","from":"a"}}""", """{"$type":"GiftCard","amount":1,"number":"4","from":"a"}""")]
+    [InlineData(
+        "Show",
+        """{"extras":{"card":"4111","figure":{"kind":1,"radius":2},"open":{"z":1}}}""",
+        """{"card":"****","figure":{"kind":1,"radius":2},"open":{"z":1},"guarded":null}""")]
     [InlineData("Keep", """{"legacy":{"id":9007199254740993}}""", """{"id":"9007199254740993"}""")]
     public async Task Message_HasItsMembersAndNoIgnoredOnes(string method, string json, string expected)
     {
@@ -117,6 +123,12 @@ public sealed class JsonTests(StoreFixture store) : IClassFixture<StoreFixture>
     [InlineData("""{"payment":{"$type":"Cash","amount":1}}""", "\"Card\" or \"Invoice\"")]
     public async Task DerivedType_MustBeNamed(string json, string reason) =>
         Assert.Contains(reason, (await store.CallAsync("Pay", json, 400)).GetProperty("errors").GetProperty("payment.$type")[0].GetString());
+
+    [Theory]
+    [InlineData(-1, "Nobody is that young")]
+    [InlineData(201, "The value isn't valid.")]
+    public async Task Constructor_ThatRefuses_ShowsOnlyWhatIsAboutTheValue(int age, string beginning) =>
+        Assert.StartsWith(beginning, (await store.CallAsync("Show", $$"""{"extras":{"guarded":{"age":{{age}} } } }""", 400)).GetProperty("detail").GetString());
 
     [Fact]
     public async Task DeclaredError_HasItsData()
