@@ -31,6 +31,7 @@ public static class RpcNetGrpcServiceExtensions
             FindEndpoints = KestrelEndpoints.Find,
         };
         registration.AddService(service.AddTo, service.MethodNames, served);
+        registration.Served.Add((_, services) => IgnoredLimits.Report<TService>(registration.Name, services));
         return builder;
     }
 }

@@ -50,6 +50,20 @@ public sealed class DoorMatrixTests
         }
     }
 
+    // Kestrel refuses a connection that has more than 200 requests whose bodies it still drains.
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(All))]
+    public async Task Call_ThatEndsBeforeItsInput_LeavesOtherCallsAlone(Door door)
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        deployment.Script.OnCall = static (_, _) => throw new RpcFaultException(RpcStatusCode.NotFound, "gone");
+        var calls = Enumerable.Repeat(CallsOf(door), 45).SelectMany(static calls => calls);
+
+        await Parallel.ForEachAsync(calls, new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (call, _) =>
+            Assert.Equal(RpcStatusCode.NotFound, (await deployment.CallAsync(door, call)).Status));
+        Assert.DoesNotContain(deployment.Front.Log.Exceptions, static e => e.Contains("Kestrel"));
+    }
+
     [Theory(Timeout = Limit)]
     [MemberData(nameof(All))]
     public async Task Fault_KeepsItsStatusAndTrailers_AndAnExceptionItsSecret(Door door)
@@ -152,6 +166,25 @@ public sealed class DoorMatrixTests
 
         Assert.False(await ServerOf(deployment.Worker).DrainAsync("a test", TimeSpan.FromMilliseconds(20)));
         Assert.Equal(RpcStatusCode.Cancelled, (await running).Status);
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.Gateway)]
+    [InlineData(Door.HttpLocal)]
+    [InlineData(Door.HttpForwarded)]
+    public async Task Stream_OfAnOutsider_EndsWhenTheWebServerHasDrained(Door door)
+    {
+        await using var deployment = await new Deployment { ConfigureWorker = DrainBriefly, ConfigureFront = DrainBriefly }.StartAsync();
+        deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);
+        var running = deployment.CallAsync(door, new Call(RpcMethodKind.ServerStreaming));
+        await Deployment.UntilAsync(() => deployment.Script.Running == 1);
+
+        (door == Door.HttpLocal ? deployment.Worker : deployment.Front).Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        Assert.Equal(RpcStatusCode.Unavailable, (await running).Status);
+        await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+
+        static void DrainBriefly(WebApplicationBuilder builder) => builder.Configuration["RpcNet:Server:DrainTimeout"] = "50ms";
     }
 
     [Theory(Timeout = Limit)]

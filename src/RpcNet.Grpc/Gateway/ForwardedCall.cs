@@ -8,18 +8,21 @@ namespace RpcNet.Grpc.Gateway;
 /// <summary>Passes the messages, headers, trailers and status of one call between an outside caller and a server, without reading the messages.</summary>
 internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallContext context, Forwarder forwarder)
 {
+    private readonly OutsideReads _reads = new();
+
+    // It has no timer and no link, so it needn't be disposed.
+    private readonly CancellationTokenSource _inputEnd = new();
+
     public Task<byte[]> UnaryAsync(byte[] request) => RespondAsync(call.UnaryAsync((RpcUnaryMethod<Payload, Payload>)method, request));
 
     public Task<byte[]> ClientStreamingAsync(IAsyncStreamReader<byte[]> input) =>
-        RespondAsync(call.ClientStreamingAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, Read(input)));
+        RespondAsync(call.ClientStreamingAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, ReadAsync(input)));
 
     public Task ServerStreamingAsync(byte[] request, IServerStreamWriter<byte[]> output) =>
         StreamAsync((RpcStreamingMethod<Payload, RpcEmpty, Payload>)method, request, input: null, output);
 
     public Task DuplexAsync(IAsyncStreamReader<byte[]> input, IServerStreamWriter<byte[]> output) =>
-        StreamAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, default, Read(input), output);
-
-    private static IAsyncEnumerable<Payload> Read(IAsyncStreamReader<byte[]> input) => input.ReadAllAsync().Select(static bytes => (Payload)bytes);
+        StreamAsync((RpcStreamingMethod<RpcEmpty, Payload, Payload>)method, default, ReadAsync(input), output);
 
     private static byte[] ToArray(Payload payload) =>
         MemoryMarshal.TryGetArray(payload, out var segment) && segment.Count == segment.Array!.Length ? segment.Array : payload.ToArray();
@@ -28,6 +31,15 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     [
         .. metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)).Select(static e => e.IsBinary ? e : new Metadata.Entry(e.Key, OutsideHeaders.ToHeaderValue(e.Value))),
     ];
+
+    private async IAsyncEnumerable<Payload> ReadAsync(IAsyncStreamReader<byte[]> input)
+    {
+        var read = () => input.MoveNext(_inputEnd.Token);
+        while (await _reads.StartAsync(read).ConfigureAwait(false))
+        {
+            yield return input.Current;
+        }
+    }
 
     private async Task<byte[]> RespondAsync(Task<Payload> response)
     {
@@ -61,7 +73,9 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     /// <exception cref="RpcException">The call has failed.</exception>
     private async Task FinishAsync(Task running, Task headers)
     {
+        using var onStopped = forwarder.Stopped.UnsafeRegister(static call => ((GrpcCall)call!).Cancel(), call);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _reads.EndAsync(static end => end.Cancel(), _inputEnd).ConfigureAwait(false);
         await headers.ConfigureAwait(false);
         context.CancellationToken.ThrowIfCancellationRequested();
         foreach (var trailer in ToOutside(call.GetTrailers()))

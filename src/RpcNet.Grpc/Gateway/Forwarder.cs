@@ -3,13 +3,17 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Diagnostics;
 using RpcNet.Grpc.Client;
+using RpcNet.Hosting.Lifecycle;
 
 namespace RpcNet.Grpc.Gateway;
 
 /// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
-internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger)
+internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, DrainDeadline drain)
 {
     private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(1));
+
+    /// <summary>Cancelled when the host has waited long enough for calls.</summary>
+    public CancellationToken Stopped => drain.Passed;
 
     public static RpcException CreateUnavailable() => new(new Status(StatusCode.Unavailable, "The service is unavailable."));
 
@@ -42,6 +46,8 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
     {
         switch (status.DebugException)
         {
+            case OperationCanceledException when Stopped.IsCancellationRequested:
+                return CreateUnavailable().Status;
             case null or OperationCanceledException:
             case RpcFaultException { Origin: FaultOrigin.Server, MayHaveExecuted: true }:
             case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:
@@ -55,6 +61,9 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, suppressed);
         }
 
-        return status.StatusCode == StatusCode.Unavailable ? CreateUnavailable().Status : new Status(status.StatusCode, "The call failed. See the gateway's log for the reason.");
+        // The gateway only forwards methods that a server has listed, so the servers that have it are down.
+        return status.StatusCode is StatusCode.Unavailable or StatusCode.Unimplemented
+            ? CreateUnavailable().Status
+            : new Status(status.StatusCode, "The call failed. See the gateway's log for the reason.");
     }
 }

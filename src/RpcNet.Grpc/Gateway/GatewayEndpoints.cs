@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Diagnostics;
+using RpcNet.Hosting.Lifecycle;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -20,11 +21,13 @@ internal sealed class GatewayEndpoints
     private readonly GrpcHandlers _handlers;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly DrainDeadline _drain;
 
     private GatewayEndpoints(IServiceProvider services)
     {
         _time = services.GetRequiredService<TimeProvider>();
         _logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.Grpc.Gateway");
+        _drain = services.GetRequiredService<DrainDeadline>();
         _handlers = new GrpcHandlers(services, _routes, _time);
     }
 
@@ -32,7 +35,7 @@ internal sealed class GatewayEndpoints
 
     public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, RpcChannel channel, string[] services)
     {
-        var route = new GatewayRoute(new TargetCatalog(channel, _time, _logger), new Forwarder(channel, _time, _logger), [.. services]);
+        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _drain), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder().UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
         pipeline.Run(http => _handlers.HandleAsync(http, (string)http.GetRouteValue("service")!, (string)http.GetRouteValue("method")!));

@@ -82,6 +82,6 @@ internal sealed class GatewayHealth(GatewayRoutes routes, TimeProvider time, Can
             }
         }
 
-        return service.Length == 0 || asked.Exists(route => route.Services.Length > 0 || route.Catalog.Knows(service)) ? ServingStatus.NotServing : ServingStatus.ServiceUnknown;
+        return service.Length == 0 || asked.Exists(route => route.Services.Length > 0 || route.Catalog.MayHave(service)) ? ServingStatus.NotServing : ServingStatus.ServiceUnknown;
     }
 }

@@ -9,4 +9,7 @@ internal static partial class GatewayLog
 
     [LoggerMessage(6101, LogLevel.Warning, "The gateway can't find out which gRPC services {Server} has: {Reason} ({Suppressed} similar messages suppressed)")]
     public static partial void NotListed(ILogger logger, string server, string reason, long suppressed);
+
+    [LoggerMessage(6102, LogLevel.Warning, "The gateway is to expose {Service}, but no server of {Target} has it. They have: {Services}")]
+    public static partial void NotServed(ILogger logger, string service, string target, string services);
 }

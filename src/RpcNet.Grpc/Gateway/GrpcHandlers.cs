@@ -62,6 +62,8 @@ internal sealed class GrpcHandlers
             }
             else if (handler is null)
             {
+                // If the application has misspelled the service's name, this makes the log say so.
+                await Task.WhenAll(_routes.All.Where(static r => r.Services.Length > 0).Select(r => r.Catalog.ListAsync(http.RequestAborted))).ConfigureAwait(false);
                 http.Features.Set(new RpcException(new Status(StatusCode.Unimplemented, "Method is unimplemented.")));
             }
         }

@@ -15,7 +15,8 @@ namespace RpcNet.Grpc.Gateway;
 /// The gRPC services of a target's servers, which can differ. It asks all of them when a method is unknown, and now and then while it's used.
 /// </summary>
 /// <remarks>All members can be called concurrently.</remarks>
-internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogger logger)
+/// <param name="expected">The services that the application has named.</param>
+internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeProvider time, ILogger logger)
 {
     private const int MaxParallelQuestions = 32;
 
@@ -35,6 +36,7 @@ internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogg
     private Task<bool> _refresh = Task.FromResult(false);
     private long _refreshedAt;
     private bool _hasAnswers;
+    private bool _hasCheckedNames;
 
     public RpcChannel Channel => channel;
 
@@ -69,8 +71,8 @@ internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogg
         return [.. _listings];
     }
 
-    /// <summary>Whether any server has ever listed a service.</summary>
-    public bool Knows(string service) => _methods.Any(m => m.Key.Service == service);
+    /// <summary>Whether a server has ever listed a service, or none has answered yet.</summary>
+    public bool MayHave(string service) => !_hasAnswers || _methods.Any(m => m.Key.Service == service);
 
     /// <summary>The task never fails. Its result says whether the servers have answered.</summary>
     private Task<bool> RefreshAsync()
@@ -84,7 +86,6 @@ internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogg
 
     private async Task<bool> AskAllAsync()
     {
-        _hasAnswers = false;
         Volatile.Write(ref _refreshedAt, time.GetTimestamp());
         try
         {
@@ -93,6 +94,7 @@ internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogg
         }
         catch (Exception e) when (e is RpcFaultException or OperationCanceledException or ObjectDisposedException)
         {
+            _hasAnswers = false;
             return Report(channel.Target.ToString(), e);
         }
 
@@ -110,6 +112,13 @@ internal sealed class TargetCatalog(RpcChannel channel, TimeProvider time, ILogg
         }
 
         _hasAnswers = answers > 0;
+        if (!_hasCheckedNames && !_methods.IsEmpty)
+        {
+            _hasCheckedNames = true;
+            var known = _methods.Keys.Select(static m => m.Service).Distinct().Order(StringComparer.Ordinal).ToList();
+            expected.Except(known).ToList().ForEach(missing => GatewayLog.NotServed(logger, missing, channel.Target.ToString(), string.Join(", ", known)));
+        }
+
         return _hasAnswers && failures == 0;
     }
 

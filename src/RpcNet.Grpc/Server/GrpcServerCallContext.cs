@@ -17,16 +17,18 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     private readonly RpcCallContext _call;
     private readonly RpcMethod _method;
     private readonly IHttpContextAccessor? _accessor;
-    private HttpContext? _http;
+    private readonly Endpoint _endpoint;
+    private StandInHttpContext? _standIn;
     private Metadata? _trailers;
     private DateTime? _deadline;
     private Task? _headersSent;
 
     /// <param name="call">The call.</param>
+    /// <param name="endpoint">The stand-in's endpoint.</param>
     /// <param name="accessor">The application's accessor, which then returns the stand-in; null if it has none.</param>
-    public GrpcServerCallContext(RpcCallContext call, IHttpContextAccessor? accessor)
+    public GrpcServerCallContext(RpcCallContext call, Endpoint endpoint, IHttpContextAccessor? accessor)
     {
-        (_call, _method, _accessor, CancellationTokenCore) = (call, call.Method, accessor, call.CancellationToken);
+        (_call, _method, _endpoint, _accessor, CancellationTokenCore) = (call, call.Method, endpoint, accessor, call.CancellationToken);
         accessor?.HttpContext = Http;
     }
 
@@ -53,7 +55,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
 
     protected override IDictionary<object, object> UserStateCore => Http.Items!;
 
-    private HttpContext Http => _http ??= StandInHttpContext.Create(_call, this);
+    private HttpContext Http => (_standIn ??= new StandInHttpContext(_call, this, _endpoint, Cancel)).Http;
 
     /// <summary>Returns the call of a context, which an interceptor may have replaced with its own.</summary>
     public static RpcCallContext Find(ServerCallContext context) => (context as GrpcServerCallContext)?._call ?? RpcContextAccessor.Current!;
@@ -61,11 +63,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     public static IncomingCall CallOf(RpcCallContext context) => ((RpcNet.Server.Internal.ServerCallContext)context).Call;
 
     /// <summary>Completes when a message can follow the headers.</summary>
-    public Task BeginMessagesAsync()
-    {
-        CollectHeaders();
-        return _headersSent ??= Task.CompletedTask;
-    }
+    public Task BeginMessagesAsync() => _headersSent ??= _standIn?.StartAsync(_call.ResponseMetadata) ?? Task.CompletedTask;
 
     public void Cancel() => CallOf(_call).RequestCancel();
 
@@ -81,18 +79,31 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     /// <summary>Passes the headers and trailers to the call, after the handler has returned or failed.</summary>
     public async ValueTask EndAsync()
     {
-        _accessor?.HttpContext = null;
-        CollectHeaders();
-        await (_headersSent ??= Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            // The handler has had the outcome of headers that it has sent itself.
+            await (_headersSent is { } sent ? sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing) : BeginMessagesAsync().ConfigureAwait(false));
+        }
+        finally
+        {
+            await (_standIn?.CompleteAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            _accessor?.HttpContext = null;
+        }
+
         if (_trailers is { Count: > 0 })
         {
             _call.Trailers.AddAll(_trailers);
         }
     }
 
-    /// <exception cref="RpcFaultException">The handler has set or thrown a status other than OK.</exception>
+    /// <exception cref="RpcFaultException">The handler has aborted the call, or has set or thrown a status other than OK.</exception>
     public void ThrowIfFailed()
     {
+        if (_standIn is { IsAborted: true })
+        {
+            throw new RpcFaultException(RpcStatusCode.Internal, "The server aborted the call.");
+        }
+
         if (StatusCore is { StatusCode: not StatusCode.OK } status)
         {
             throw new RpcFaultException((RpcStatusCode)status.StatusCode, status.Detail ?? "", innerException: status.DebugException);
@@ -107,21 +118,18 @@ internal sealed class GrpcServerCallContext : ServerCallContext
             throw new InvalidOperationException("Response headers can only be sent once per call.");
         }
 
-        CollectHeaders();
         _call.ResponseMetadata.AddAll(responseHeaders);
-        return _headersSent = CallOf(_call).SendMetadataAsync().AsTask();
+        return _headersSent = SendAsync();
+
+        async Task SendAsync()
+        {
+            await (_standIn?.StartAsync(_call.ResponseMetadata) ?? Task.CompletedTask).ConfigureAwait(false);
+            await CallOf(_call).SendMetadataAsync().ConfigureAwait(false);
+        }
     }
 
     protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
         throw new NotSupportedException("Calls that a handler makes get its deadline without a propagation token. To cancel them too, pass context.CancellationToken.");
-
-    private void CollectHeaders()
-    {
-        if (_headersSent is null && _http is not null)
-        {
-            StandInHttpContext.CopyResponseHeaders(_http, _call.ResponseMetadata);
-        }
-    }
 
     private AuthContext CreateAuthContext()
     {

@@ -1,8 +1,11 @@
 using System.Reflection;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using RpcNet.Grpc.Methods;
 using RpcNet.Server;
 using RpcNet.Server.Internal;
+using MethodAttributes = RpcNet.Hosting.Authorization.MethodAttributes;
 using ServerCallContext = Grpc.Core.ServerCallContext;
 
 namespace RpcNet.Grpc.Server;
@@ -11,7 +14,7 @@ namespace RpcNet.Grpc.Server;
 internal sealed class ServiceBinder<TService> : ServiceBinderBase
     where TService : class
 {
-    private readonly List<(string Name, Func<ServiceHandlers<TService>, ServerMethod> Create)> _methods = [];
+    private readonly List<(IMethod Method, Func<MethodHandler<TService>, ServerMethod> Create)> _methods = [];
 
     /// <exception cref="InvalidOperationException">TService isn't a gRPC service.</exception>
     public ServiceBinder()
@@ -33,12 +36,11 @@ internal sealed class ServiceBinder<TService> : ServiceBinderBase
     /// <summary>The generated class that the service derives from.</summary>
     public Type BaseClass { get; }
 
-    public IEnumerable<string> MethodNames => _methods.Select(static m => m.Name);
+    public IEnumerable<string> MethodNames => _methods.Select(static m => $"{m.Method.ServiceName}/{m.Method.Name}");
 
     public void AddTo(RpcServiceMap map, IServiceProvider services)
     {
-        var handlers = new ServiceHandlers<TService>(services);
-        _methods.ForEach(method => map.Add(method.Create(handlers)));
+        _methods.ForEach(m => map.Add(m.Create(new MethodHandler<TService>(services, CreateEndpoint(m.Method)))));
         if (!map.TryGet(ServiceListing.Method.FullName, out _))
         {
             var listing = new Lazy<string>(() => ServiceListing.Write([.. map.Methods.Select(static m => m.Descriptor).Where(static m => m.Serializer is GrpcCodec)]));
@@ -49,30 +51,41 @@ internal sealed class ServiceBinder<TService> : ServiceBinderBase
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, global::Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler)
     {
         var invoke = Open<Func<TService, TRequest, ServerCallContext, Task<TResponse>>>(method);
-        Add(method, handlers => handlers.Unary((RpcUnaryMethod<TRequest, TResponse>)GrpcMethods.Of(method), invoke));
+        Add(method, own => own.Unary((RpcUnaryMethod<TRequest, TResponse>)GrpcMethods.Of(method), invoke));
     }
 
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
     {
         var invoke = Open<Func<TService, TRequest, IServerStreamWriter<TResponse>, ServerCallContext, Task>>(method);
-        Add(method, handlers => handlers.ServerStreaming((RpcStreamingMethod<TRequest, RpcEmpty, TResponse>)GrpcMethods.Of(method), invoke));
+        Add(method, own => own.ServerStreaming((RpcStreamingMethod<TRequest, RpcEmpty, TResponse>)GrpcMethods.Of(method), invoke));
     }
 
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler)
     {
         var invoke = Open<Func<TService, IAsyncStreamReader<TRequest>, ServerCallContext, Task<TResponse>>>(method);
-        Add(method, handlers => handlers.ClientStreaming((RpcStreamingMethod<RpcEmpty, TRequest, TResponse>)GrpcMethods.Of(method), invoke));
+        Add(method, own => own.ClientStreaming((RpcStreamingMethod<RpcEmpty, TRequest, TResponse>)GrpcMethods.Of(method), invoke));
     }
 
     public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler)
     {
         var invoke = Open<Func<TService, IAsyncStreamReader<TRequest>, IServerStreamWriter<TResponse>, ServerCallContext, Task>>(method);
-        Add(method, handlers => handlers.Duplex((RpcStreamingMethod<RpcEmpty, TRequest, TResponse>)GrpcMethods.Of(method), invoke));
+        Add(method, own => own.Duplex((RpcStreamingMethod<RpcEmpty, TRequest, TResponse>)GrpcMethods.Of(method), invoke));
     }
 
-    private void Add(IMethod method, Func<ServiceHandlers<TService>, ServerMethod> create) => _methods.Add(method.ServiceName.StartsWith("rpcnet.", StringComparison.Ordinal)
+    private void Add(IMethod method, Func<MethodHandler<TService>, ServerMethod> create) => _methods.Add(method.ServiceName.StartsWith("rpcnet.", StringComparison.Ordinal)
         ? throw new InvalidOperationException($"{method.ServiceName} can't be served, because names that begin with \"rpcnet.\" belong to RpcNet. Change the package in the .proto file.")
-        : ($"{method.ServiceName}/{method.Name}", create));
+        : (method, create));
+
+    /// <summary>Interceptors read a method's attributes from its endpoint, in the order that grpc-dotnet gives them.</summary>
+    private Endpoint CreateEndpoint(IMethod method) => new(
+        requestDelegate: null,
+        new EndpointMetadataCollection(
+        [
+            new GrpcMethodMetadata(typeof(TService), method),
+            .. typeof(TService).GetCustomAttributes(inherit: true),
+            .. MethodAttributes.FindOverride(BaseClass, method.Name, typeof(TService)).GetCustomAttributes(inherit: true),
+        ]),
+        $"gRPC - {method.FullName}");
 
     /// <summary>Returns a delegate that calls the override of the object that it's given.</summary>
     private TDelegate Open<TDelegate>(IMethod method)

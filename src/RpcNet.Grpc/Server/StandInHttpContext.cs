@@ -1,20 +1,34 @@
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace RpcNet.Grpc.Server;
 
-/// <summary>Creates what GetHttpContext() returns in a call that didn't come over HTTP: the user, the services, the headers and the peer.</summary>
-internal static class StandInHttpContext
+/// <summary>What GetHttpContext() returns in a call that didn't come over HTTP, and the features behind it.</summary>
+internal sealed class StandInHttpContext : HttpResponseFeature, IServerCallContextFeature, IHttpRequestLifetimeFeature
 {
     /// <summary>Where grpc-dotnet looks for the HttpContext of a context that isn't its own.</summary>
     private const string UserStateKey = "__HttpContext";
 
-    public static HttpContext Create(RpcCallContext call, ServerCallContext context)
+    private readonly Stack<(Func<object, Task> Callback, object State)> _onStarting = new();
+    private readonly Stack<(Func<object, Task> Callback, object State)> _onCompleted = new();
+    private readonly Action _cancel;
+    private bool _hasStarted;
+
+    /// <param name="call">The call.</param>
+    /// <param name="context">Its context for gRPC code.</param>
+    /// <param name="endpoint">Has the attributes of the class and the method.</param>
+    /// <param name="cancel">Cancels the call.</param>
+    public StandInHttpContext(RpcCallContext call, ServerCallContext context, Endpoint endpoint, Action cancel)
     {
-        var http = new DefaultHttpContext { User = call.User, RequestServices = call.Services!, RequestAborted = call.CancellationToken };
+        (ServerCallContext, RequestAborted, _cancel) = (context, call.CancellationToken, cancel);
+        var http = Http = new DefaultHttpContext { User = call.User, RequestServices = call.Services! };
         http.Items[UserStateKey] = http;
-        http.Features.Set<IServerCallContextFeature>(new Feature(context));
+        http.Features.Set<IServerCallContextFeature>(this);
+        http.Features.Set<IHttpResponseFeature>(this);
+        http.Features.Set<IHttpRequestLifetimeFeature>(this);
+        http.SetEndpoint(endpoint);
         http.Connection.RemoteIpAddress = call.RemoteEndPoint?.Address;
         http.Connection.RemotePort = call.RemoteEndPoint?.Port ?? 0;
         http.Connection.ClientCertificate = call.PeerCertificate;
@@ -26,13 +40,38 @@ internal static class StandInHttpContext
         {
             http.Request.Headers.Append(key, value.ToString());
         }
-
-        return http;
     }
 
-    public static void CopyResponseHeaders(HttpContext http, RpcMetadata metadata)
+    public HttpContext Http { get; }
+
+    public ServerCallContext ServerCallContext { get; }
+
+    public CancellationToken RequestAborted { get; set; }
+
+    public bool IsAborted { get; private set; }
+
+    public override bool HasStarted => _hasStarted;
+
+    public override void OnStarting(Func<object, Task> callback, object state) => _onStarting.Push((callback, state));
+
+    public override void OnCompleted(Func<object, Task> callback, object state) => _onCompleted.Push((callback, state));
+
+    public void Abort()
     {
-        foreach (var (name, values) in http.Response.Headers)
+        IsAborted = true;
+        _cancel();
+    }
+
+    /// <summary>Runs the callbacks of OnStarting, and adds the response's headers to the metadata.</summary>
+    public async Task StartAsync(RpcMetadata metadata)
+    {
+        while (_onStarting.TryPop(out var next))
+        {
+            await next.Callback(next.State).ConfigureAwait(false);
+        }
+
+        _hasStarted = true;
+        foreach (var (name, values) in Headers)
         {
             foreach (var value in values)
             {
@@ -41,5 +80,19 @@ internal static class StandInHttpContext
         }
     }
 
-    private sealed record Feature(ServerCallContext ServerCallContext) : IServerCallContextFeature;
+    /// <summary>Runs all callbacks of OnCompleted and RegisterForDispose, also if one fails.</summary>
+    public async Task CompleteAsync()
+    {
+        try
+        {
+            while (_onCompleted.TryPop(out var next))
+            {
+                await next.Callback(next.State).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await (_onCompleted.Count > 0 ? CompleteAsync() : Task.CompletedTask).ConfigureAwait(false);
+        }
+    }
 }

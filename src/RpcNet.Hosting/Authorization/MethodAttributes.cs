@@ -31,7 +31,7 @@ internal static class MethodAttributes
     {
         if (!contract.IsInterface)
         {
-            return [.. Read([implementation, FindOverride(contract, method, implementation)], canOpen: true)];
+            return [.. Read([implementation, FindOverride(contract, method.Name, implementation)], canOpen: true)];
         }
 
         var declarations = FindDeclarations(contract, method);
@@ -94,12 +94,12 @@ internal static class MethodAttributes
     }
 
     /// <summary>Returns the method that runs for one of a base class. A method that only hides it doesn't.</summary>
-    private static MethodInfo FindOverride(Type contract, RpcMethod method, Type implementation)
+    public static MethodInfo FindOverride(Type contract, string name, Type implementation)
     {
         for (var type = implementation; type is not null; type = type.BaseType)
         {
             var own = type.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly);
-            if (Array.Find(own, m => m.Name == method.Name && m.IsVirtual && m.GetBaseDefinition().DeclaringType == contract) is { } found)
+            if (Array.Find(own, m => m.Name == name && m.IsVirtual && m.GetBaseDefinition().DeclaringType == contract) is { } found)
             {
                 return found;
             }

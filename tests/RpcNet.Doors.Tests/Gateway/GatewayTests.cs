@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Reflection.V1;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using static Doors.Tests.GrpcCode.InteropTests;
 using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
@@ -47,7 +48,7 @@ public sealed class GatewayTests
         var second = new Second.SecondClient(deployment.Front.Grpc);
         await FailsAsync(StatusCode.Unimplemented, second.AskAsync(new Note()).ResponseAsync);
 
-        await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<GrpcSecond>());
+        var newer = await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<GrpcSecond>());
 
         for (var i = 0; i < 10; i++)
         {
@@ -58,6 +59,10 @@ public sealed class GatewayTests
         Assert.Equal(["doors.v1.Probe", "doors.v1.Second"], await ListAsync(deployment));
         var files = await ReflectAsync(deployment, new ServerReflectionRequest { FileContainingSymbol = "doors.v1.Probe" });
         Assert.Contains("notes.proto", files.FileDescriptorResponse.FileDescriptorProto.Select(static f => Google.Protobuf.Reflection.FileDescriptorProto.Parser.ParseFrom(f).Name));
+
+        // Clients don't retry Unimplemented, which is what the remaining worker answers.
+        await newer.Services.GetRequiredService<IHost>().StopAsync();
+        await FailsAsync(StatusCode.Unavailable, second.AskAsync(new Note()).ResponseAsync);
     }
 
     [Fact(Timeout = Limit)]
@@ -135,6 +140,16 @@ public sealed class GatewayTests
 
         Assert.Equal((RpcStatusCode.Unavailable, "The service is unavailable."), (outcome.Status, outcome.Text));
         Assert.True(deployment.Front.Log.Has(6101));
+        Assert.Equal(ServingStatus.NotServing, (await new Health.HealthClient(deployment.Front.Grpc).CheckAsync(new HealthCheckRequest { Service = "doors.v1.Probe" })).Status);
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Service_WithAWrongName_IsLogged()
+    {
+        await using var deployment = await new Deployment { MapFront = static app => app.MapRpcGrpcGateway(Deployment.Target, "Probe") }.StartAsync();
+
+        Assert.Equal(RpcStatusCode.Unimplemented, (await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary))).Status);
+        Assert.EndsWith("They have: doors.v1.Probe", Assert.Single(deployment.Front.Log.Entries, static e => e.Id.Id == 6102).Text);
     }
 
     private static Task<byte[]> CallAsync(ChannelBase channel, string service, string name, byte[] request)

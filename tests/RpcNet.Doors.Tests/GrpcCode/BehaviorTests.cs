@@ -1,6 +1,8 @@
+using System.ComponentModel;
 using Doors.Protos;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.AspNetCore.Http;
@@ -104,8 +106,16 @@ public sealed class BehaviorTests
         using var upload = client.Upload();
         using var duplex = client.Converse();
 
-        await FailsAsync(StatusCode.NotFound, WriteForeverAsync(upload.RequestStream));
-        await FailsAsync(StatusCode.NotFound, WriteForeverAsync(duplex.RequestStream));
+        foreach (var input in new[] { upload.RequestStream, duplex.RequestStream })
+        {
+            var failure = await Assert.ThrowsAsync<RpcException>(() => WriteForeverAsync(input));
+
+            // grpc-dotnet's own client says Cancelled if the call ends in the middle of a write.
+            Assert.True(failure.StatusCode == StatusCode.NotFound || (way != Way.Direct && failure.StatusCode == StatusCode.Cancelled), failure.Message);
+        }
+
+        await FailsAsync(StatusCode.NotFound, upload.ResponseAsync);
+        await FailsAsync(StatusCode.NotFound, duplex.ResponseStream.MoveNext());
         Assert.Equal(StatusCode.NotFound, Assert.Throws<RpcException>(() => client.Ask(new Note())).StatusCode);
     }
 
@@ -192,6 +202,37 @@ public sealed class BehaviorTests
 
         Assert.EndsWith("InvalidOperationException: all is as expected", outcome.Text);
         Assert.Equal((RpcStatusCode.Unknown, "a"), (outcome.Status, outcome.Headers["served-by"]));
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Ways))]
+    public async Task HttpContext_HasItsEndpoint_RunsItsCallbacks_AndAborts(Way way)
+    {
+        var steps = new List<string>();
+        await using var deployment = await GrpcFixture.StartAsync(static builder => builder.Services.AddGrpc(static o => o.MaxReceiveMessageSize = 1000));
+        deployment.Script.OnGrpcCall = context =>
+        {
+            var http = context.GetHttpContext();
+            var metadata = http.GetEndpoint()!.Metadata;
+            http.Response.RegisterForDispose(new Recording($"{metadata.GetMetadata<GrpcMethodMetadata>()!.Method.Name} {metadata.GetMetadata<DescriptionAttribute>()!.Description}", steps));
+            http.Response.OnStarting(() => Task.FromResult(http.Response.Headers["late"] = "yes"));
+            if (context.RequestHeaders.Get("abort") is not null)
+            {
+                http.Abort();
+            }
+
+            return Task.CompletedTask;
+        };
+        var client = deployment.ClientOf(way);
+        foreach (var call in DoorMatrixTests.CallsOf(Door.Grpc))
+        {
+            Assert.Equal("yes", (await client.CallAsync(call)).Headers["late"]);
+            await Deployment.UntilAsync(() => steps.Count == (int)call.Kind + 1);
+        }
+
+        Assert.Equal(["Ask method disposed", "Download class disposed", "Upload class disposed", "Converse class disposed"], steps);
+        Assert.Equal(RpcStatusCode.Internal, (await client.CallAsync(new Call(RpcMethodKind.Unary) { Headers = { ["abort"] = "" } })).Status);
+        Assert.True(deployment.Worker.Log.Has(6110));
     }
 
     [Fact(Timeout = Limit)]

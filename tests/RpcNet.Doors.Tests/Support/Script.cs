@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using Doors.Protos;
 using Grpc.Core;
 
@@ -52,8 +54,10 @@ public sealed class Script
     }
 }
 
+[Description("class")]
 public class GrpcProbe(Script script) : Probe.ProbeBase
 {
+    [Description("method")]
     public override Task<Note> Ask(Note request, ServerCallContext context) => RunAsync(context, () => script.Ask(request, context));
 
     public override Task<Note> Read(Note request, ServerCallContext context) => RunAsync(context, () => script.Ask(request, context));
@@ -109,7 +113,7 @@ public class Contract(Script script) : IContract
 
     public Task<string> ReadAsync(string text, CancellationToken cancellationToken) => AskAsync(text, cancellationToken);
 
-    public async IAsyncEnumerable<string> DownloadAsync(string text, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<string> DownloadAsync(string text, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         yield return await AskAsync(text, cancellationToken);
     }

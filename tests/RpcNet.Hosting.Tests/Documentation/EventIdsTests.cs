@@ -27,6 +27,7 @@ public sealed class EventIdsTests
         | 4000 – 4999 | routing: balancing, retries, the registry of workers, directors |
         | 5000 – 5099 | models |
         | 6000 – 6099 | ASP.NET Core |
+        | 6100 – 6199 | gRPC |
         | 9000 – 9999 | testing |
 
         | Id | Level | Event | Message |
@@ -38,7 +39,7 @@ public sealed class EventIdsTests
     [
         typeof(RpcNet.Server.RpcServer).Assembly, typeof(RpcNet.Cluster.ClusterNode).Assembly, typeof(RpcNet.Transports.Ngtcp2.Ngtcp2Transport).Assembly,
         typeof(RpcNetOptions).Assembly, typeof(RpcNet.AI.ChatModelOptions).Assembly, typeof(RpcNet.Testing.RpcTestHost).Assembly,
-        typeof(Microsoft.AspNetCore.Builder.RpcProblemDetailsExtensions).Assembly,
+        typeof(Microsoft.AspNetCore.Builder.RpcProblemDetailsExtensions).Assembly, typeof(RpcNet.Grpc.GrpcChannelExtensions).Assembly,
     ];
 
     [Fact]
@@ -59,6 +60,7 @@ public sealed class EventIdsTests
             "RpcNet.Transports.Ngtcp2" => e.Id is >= 3200 and < 3300,
             "RpcNet.AI" => e.Id is >= 5000 and < 5100,
             "RpcNet.AspNetCore" => e.Id is >= 6000 and < 6100,
+            "RpcNet.Grpc" => e.Id is >= 6100 and < 6200,
             _ => e.Id is >= 9000 and < 10_000,
         },
         $"{e.Id} {e.Name} of {e.Library} is outside of its block"));

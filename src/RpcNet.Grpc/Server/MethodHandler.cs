@@ -10,17 +10,19 @@ using ServerCallContext = Grpc.Core.ServerCallContext;
 
 namespace RpcNet.Grpc.Server;
 
-/// <summary>Creates the handlers of a gRPC service's methods: its interceptors, and inside them the service, as in grpc-dotnet.</summary>
-internal sealed class ServiceHandlers<TService>
+/// <summary>Creates the handler of a gRPC method: its interceptors, and inside them the service, as in grpc-dotnet.</summary>
+internal sealed class MethodHandler<TService>
     where TService : class
 {
     private readonly Activation<TService> _service;
     private readonly InterceptorActivation[] _innermostFirst;
     private readonly IHttpContextAccessor? _accessor;
+    private readonly Endpoint _endpoint;
     private readonly bool _hasDetailedErrors;
 
-    public ServiceHandlers(IServiceProvider services)
+    public MethodHandler(IServiceProvider services, Endpoint endpoint)
     {
+        _endpoint = endpoint;
         var common = services.GetRequiredService<IOptions<GrpcServiceOptions>>().Value;
         var own = services.GetRequiredService<IOptions<GrpcServiceOptions<TService>>>().Value;
         _service = new Activation<TService>(services.GetRequiredService<IGrpcServiceActivator<TService>>());
@@ -99,7 +101,7 @@ internal sealed class ServiceHandlers<TService>
 
     private async ValueTask<TResponse> RespondAsync<TState, TResponse>(RpcCallContext call, TState state, Func<TState, GrpcServerCallContext, Task<TResponse>> run)
     {
-        var context = new GrpcServerCallContext(call, _accessor);
+        var context = new GrpcServerCallContext(call, _endpoint, _accessor);
         TResponse? response = default;
         try
         {
