@@ -12,7 +12,8 @@ public sealed class ForwardedCallsTests(Versions versions)
 
         var facts = await Task.WhenAll(versions.Rebuilt.RunAsync("forwarding-caller", folder), versions.Released.RunAsync("optional-server", folder));
 
-        Assert.Equal([true, true], facts[0]["forwarded"].Select(static outcome => outcome.EndsWith("Update its RpcNet to 0.3 or later.", StringComparison.Ordinal)));
+        Assert.EndsWith("Update its RpcNet to 0.3 or later.", Assert.Single(facts[0]["unary"]));
+        Assert.EndsWith("Update its RpcNet to 0.3 or later.", Assert.Single(facts[0]["stream"]));
         Assert.Equal(["a/b"], facts[0]["own"]);
         Assert.Equal(["1"], facts[1]["runs"]);
     }

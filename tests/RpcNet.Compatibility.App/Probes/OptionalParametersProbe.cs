@@ -50,8 +50,8 @@ internal static class OptionalParametersProbe
         await WaitForFileAsync("server");
         var (channel, options) = (channels.Create(await File.ReadAllTextAsync("server")), new RpcCallOptions());
         typeof(RpcCallOptions).GetProperty("IsForwarded", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(options, true);
-        await ReportAsync("forwarded", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
-        await ReportAsync("forwarded", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
+        await ReportAsync("unary", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
+        await ReportAsync("stream", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
         await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
         await File.WriteAllTextAsync("done", "");
     }
