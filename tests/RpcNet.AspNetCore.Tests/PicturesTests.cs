@@ -21,7 +21,7 @@ public sealed class PicturesTests(Browser browser)
     [InlineData("phone", 390, 780, ColorScheme.Light)]
     public async Task Page_OfACluster_FitsIntoItsWindow(string name, int width, int height, ColorScheme colors)
     {
-        Assert.SkipUnless(name != "dark" || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it has the size of the light one");
+        Assert.SkipUnless(name == "phone" || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: the phone has the least room");
         var (admin, shop) = (new FakeAdmin(), new Shop(DateTimeOffset.UtcNow));
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("worker-1")),

@@ -11,6 +11,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Worker_DrainedAndKilled_IsReplaced()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it starts an app host");
         await using var app = await RunningApp.StartTutorialAsync();
         await app.WaitUntilHealthyAsync("tutorial");
         await using var client = app.ReadLogAsync("client").GetAsyncEnumerator(TestContext.Current.CancellationToken);

@@ -8,12 +8,12 @@ public sealed class FailoverTests
     private static bool AllTests => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
 
     [Theory]
-    [InlineData("kills --workers 3 --rate 150 --seconds 9 --every 3 --writes 0.5 --work 100")]
     [InlineData("rolling --workers 2 --rate 100 --drain 2")]
     public Task Workers_DieOrAreReplacedUnderLoad_EveryPromiseIsKept(string arguments) => RunAsync(arguments);
 
     [Theory]
     [InlineData("kills")]
+    [InlineData("kills --workers 3 --rate 150 --seconds 9 --every 3 --writes 0.5 --work 100")]
     [InlineData("kills --writes 1")]
     [InlineData("kills --hedge 100")]
     [InlineData("kills --writes 0.5 --strategy PeakEwma")]

@@ -85,7 +85,7 @@ public sealed class MembershipStarvationTests
     [InlineData("tcp")]
     public async Task Starve_TheThreadPoolOfFiveMembers_AccusesNobody(string transport)
     {
-        Assert.SkipUnless(transport == "" || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the other transports");
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
         Engine.Require();
         using var folder = new TempFolder();
         var addresses = Members.Select(m => $"{m}=127.0.0.1:{Repository.FreePort()}").ToArray();

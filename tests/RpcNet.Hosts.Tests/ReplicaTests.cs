@@ -43,6 +43,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task StatefulSet_RestartedPodByPod_NoCallerSeesAnError()
     {
+        Requirements.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         foreach (var pod in bed.Pods.Reverse().ToList())

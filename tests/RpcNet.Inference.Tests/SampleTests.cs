@@ -10,6 +10,7 @@ public sealed class SampleTests(Sample sample)
     [Fact(Timeout = 120_000)]
     public async Task Answer_WhoseWorkerIsKilled_IsTheSame()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: the test of the page kills a worker too");
         var expected = await sample.AskAsync(Question).ToListAsync();
         List<(string Worker, string Text)> actual = [];
         await foreach (var part in sample.AskAsync(Question))
