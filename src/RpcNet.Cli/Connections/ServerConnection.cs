@@ -84,7 +84,8 @@ internal sealed class ServerConnection : IAsyncDisposable
     internal static IReadOnlyList<bool> GetEnvironments(string target, ConnectionSettings settings)
     {
         var mayBeDevelopment = settings is { IsDefaultFolder: true, Authority: null } && IsLocal(target);
-        return !mayBeDevelopment ? [false] : settings.Certificates is null ? [true] : [false, true];
+        var hasOwn = settings.Certificates is { } folder && (File.Exists(Path.Combine(folder, "tls.crt")) || File.Exists(Path.Combine(folder, "ca.crt")));
+        return !mayBeDevelopment ? [false] : hasOwn ? [false, true] : [true];
     }
 
     /// <summary>Creates the services of a process that only calls. The host is never started.</summary>

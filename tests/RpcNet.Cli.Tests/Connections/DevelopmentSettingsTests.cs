@@ -16,6 +16,21 @@ public sealed class DevelopmentSettingsTests
     [InlineData("")]
     public void Read_WithoutAFolder_LeavesTheDefault(string? folder) => Assert.Empty(Read(folder));
 
+    [Theory]
+    [InlineData("dev-ca.pem", new[] { true })]
+    [InlineData("ca.crt", new[] { false, true })]
+    [InlineData("tls.crt", new[] { false, true })]
+    public void FolderThatNobodyNamed_IsTriedOnlyIfItHasCertificates(string file, bool[] isDevelopment)
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        File.WriteAllText(Path.Combine(folder.FullName, file), "");
+
+        var tried = ServerConnection.GetEnvironments("127.0.0.1:1", new ConnectionSettings { Certificates = folder.FullName, IsDefaultFolder = true });
+
+        folder.Delete(recursive: true);
+        Assert.Equal(isDevelopment, tried);
+    }
+
     private static IEnumerable<KeyValuePair<string, string?>> Read(string? folder) =>
         DevelopmentSettings.Read(new ConfigurationBuilder().AddInMemoryCollection([new(Setting, folder)]).Build());
 }
