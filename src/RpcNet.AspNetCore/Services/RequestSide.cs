@@ -22,14 +22,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
     public RpcMetadata ReadMetadata()
     {
         var metadata = OutsideHeaders.CreateMetadata(http.Connection.RemoteIpAddress);
-        foreach (var (name, values) in http.Request.Headers)
-        {
-            foreach (var value in values)
-            {
-                OutsideHeaders.Add(metadata, name, value ?? "");
-            }
-        }
-
+        OutsideHeaders.AddAll(metadata, http.Request.Headers);
         return metadata;
     }
 

@@ -26,9 +26,27 @@ internal static class OutsideHeaders
     /// <summary>Creates metadata that says where the caller is.</summary>
     public static RpcMetadata CreateMetadata(IPAddress? caller) => caller is null ? [] : new RpcMetadata { { ForwardedFor, caller.ToString() } };
 
-    /// <summary>Adds a request's header, unless it isn't meant for the service.</summary>
+    /// <summary>Adds headers, except those that aren't meant for the service.</summary>
     /// <exception cref="RpcFaultException">InvalidArgument: a binary header isn't base64.</exception>
-    public static void Add(RpcMetadata metadata, string name, string value)
+    public static void AddAll<TValues>(RpcMetadata metadata, IEnumerable<KeyValuePair<string, TValues>> headers)
+        where TValues : IReadOnlyList<string?>
+    {
+        foreach (var (name, values) in headers)
+        {
+            for (var i = 0; i < values.Count; i++)
+            {
+                Add(metadata, name, values[i] ?? "");
+            }
+        }
+    }
+
+    /// <summary>Whether a name belongs to HTTP or gRPC, so that metadata mustn't use it.</summary>
+    public static bool IsReserved(string name) => OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && name != RichStatus);
+
+    /// <summary>HTTP allows only printable ASCII, so any other text is percent-encoded.</summary>
+    public static string ToHeaderValue(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Uri.EscapeDataString(text) : text;
+
+    private static void Add(RpcMetadata metadata, string name, string value)
     {
         if (IsReserved(name) || OfTheGateway.Contains(name) || name.AsSpan().ContainsAnyExcept(KeyCharacters))
         {
@@ -50,10 +68,4 @@ internal static class OutsideHeaders
                 : throw new RpcFaultException(RpcStatusCode.InvalidArgument, $"The header {name} isn't base64."));
         }
     }
-
-    /// <summary>Whether a name belongs to HTTP or gRPC, so that metadata mustn't use it.</summary>
-    public static bool IsReserved(string name) => OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && name != RichStatus);
-
-    /// <summary>HTTP allows only printable ASCII, so any other text is percent-encoded.</summary>
-    public static string ToHeaderValue(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Uri.EscapeDataString(text) : text;
 }

@@ -24,13 +24,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
         var metadata = OutsideHeaders.CreateMetadata(http.Connection.RemoteIpAddress);
         try
         {
-            foreach (var (name, values) in http.Request.Headers)
-            {
-                foreach (var value in values)
-                {
-                    OutsideHeaders.Add(metadata, name, value ?? "");
-                }
-            }
+            OutsideHeaders.AddAll(metadata, http.Request.Headers);
         }
         catch (RpcFaultException malformed)
         {

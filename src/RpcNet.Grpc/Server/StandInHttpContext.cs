@@ -71,13 +71,7 @@ internal sealed class StandInHttpContext : HttpResponseFeature, IServerCallConte
         }
 
         _hasStarted = true;
-        foreach (var (name, values) in Headers)
-        {
-            foreach (var value in values)
-            {
-                OutsideHeaders.Add(metadata, name, value ?? "");
-            }
-        }
+        OutsideHeaders.AddAll(metadata, Headers);
     }
 
     /// <summary>Runs all callbacks of OnCompleted and RegisterForDispose, also if one fails.</summary>

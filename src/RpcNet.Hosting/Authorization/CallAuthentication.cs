@@ -53,7 +53,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
         return new CallerIdentity(context.User, Failure: failure);
     }
 
-    /// <summary>Gives the call its user, or returns why the credentials no longer count.</summary>
+    /// <summary>Sets the call's user. If the credentials have expired, returns an error message instead.</summary>
     private string? Accept(ServerCallContext context, ClaimsPrincipal user, DateTimeOffset? validTo)
     {
         if (options.CloseOnAuthenticationExpiration && validTo is { } expires)
