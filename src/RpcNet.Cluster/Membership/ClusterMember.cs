@@ -40,6 +40,9 @@ public sealed record ClusterMember
     /// <summary>The name to display: the tag <see cref="LabelTag"/> if the node has one, otherwise its id.</summary>
     public string Name => Tags.TryGetValue(LabelTag, out var label) ? label : Id.Value;
 
+    /// <summary>Whether the node takes the streams of topics and leases. Those of 0.1 and 0.2 don't.</summary>
+    internal bool ServesLinks { get; init; }
+
     /// <summary>The value of a tag, or null when the node has no such tag.</summary>
     public string? GetTag(string key) => Tags.GetValueOrDefault(key);
 

@@ -39,6 +39,8 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     private readonly MembershipView _view;
     private readonly Lock _lifeLock = new();
     private FrozenDictionary<string, string> _tags;
+    private ImmutableSortedDictionary<string, bool> _singletons = ImmutableSortedDictionary.Create<string, bool>(StringComparer.Ordinal);
+    private TimeSpan _startedAt;
     private TimeSpan _nextIdleCheck;
     private Task? _disposal;
     private volatile bool _hasQuorum;
@@ -104,6 +106,13 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         _view = new MembershipView(local, _connections, _seeds, _hub, options.Profile, _time, _logger);
     }
 
+    /// <inheritdoc cref="MembershipView.MayHaveOverlooked"/>
+    internal event Action<string, string> MayHaveOverlooked
+    {
+        add => _view.MayHaveOverlooked += value;
+        remove => _view.MayHaveOverlooked -= value;
+    }
+
     /// <inheritdoc/>
     public ClusterMember Local => _view.Local;
 
@@ -160,6 +169,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             Address = e.Record?.Address ?? new IPEndPoint(IPAddress.None, 0),
             Tags = e.Record?.Tags ?? FrozenDictionary<string, string>.Empty,
             State = e.State,
+            ServesLinks = e.Record?.KnowsVotes == true,
         })
         .ToList()) ?? [];
 
@@ -169,7 +179,17 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     internal IReadOnlyDictionary<NodeId, TimeSpan> StateAges =>
         _loop.Read(static (machine, now) => machine.Table.Live.Concat(machine.Table.Dead).ToDictionary(static e => e.Id, e => now - e.StateSince)) ?? [];
 
-    private FrozenDictionary<string, string> PublishedTags => _isStarting ? StartingTag.AddTo(_tags, _settings.MaxTagBytes) : _tags;
+    /// <summary>The time since the start; zero before it.</summary>
+    internal TimeSpan Uptime => _loop.Read((_, now) => now - _startedAt);
+
+    /// <summary>How long a running cluster may need to find a restarted seed, which is a cluster of its own until then.</summary>
+    internal TimeSpan MeetingTime => 2 * _settings.SeedRetryInterval;
+
+    /// <summary>What dials members and what reads their connections, for the streams of topics and leases.</summary>
+    internal (GossipConnections Dialer, GossipReceiver Receiver) Connections => (_connections, _receiver);
+
+    private FrozenDictionary<string, string> PublishedTags =>
+        SingletonTag.AddTo(_isStarting ? StartingTag.AddTo(_tags, _settings.MaxTagBytes) : _tags, _singletons, _settings.MaxTagBytes);
 
     /// <summary>Starts the node. Returns at once; the node tries its seeds in the background until one answers.</summary>
     /// <param name="listening">
@@ -210,6 +230,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             var identity = new NodeIdentity(_id, generation ?? (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds());
             var machine = new SwimMachine(_settings, identity, address, PublishedTags, _random, _view);
             ClusterLog.Started(_logger, _id, identity.Generation, _settings.ClusterName, address);
+            _startedAt = _loop.Now;
             _view.Update(machine, isFirst: true);
             _view.Publish();
             _loop.Start(machine, AfterInput, _view.Publish);
@@ -407,6 +428,15 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     /// <summary>Tells the members whether this node's host is still starting.</summary>
     internal ValueTask SetStartingAsync(bool isStarting) =>
         Interlocked.Exchange(ref _isStarting, isStarting) == isStarting ? default : ChangeTags(static tags => tags, CancellationToken.None);
+
+    /// <summary>Tells the members whether this node runs a singleton.</summary>
+    internal ValueTask SetSingletonAsync(string name, bool isRunning) => ChangeTags(
+        tags =>
+        {
+            _singletons = _singletons.SetItem(name, isRunning);
+            return tags;
+        },
+        CancellationToken.None);
 
     /// <summary>Replaces the local node's tags by what <paramref name="change"/> makes of them.</summary>
     /// <exception cref="ArgumentException">As for <see cref="UpdateTagsAsync"/>.</exception>

@@ -25,6 +25,11 @@ internal interface ISwimEffects
     {
     }
 
+    /// <summary>Others say that a process has stopped answering or has left, and this node never knew it as a member. May be repeated.</summary>
+    void Overlooked(NodeIdentity process)
+    {
+    }
+
     /// <summary>Reports an event.</summary>
     void Notify(in SwimEvent e);
 

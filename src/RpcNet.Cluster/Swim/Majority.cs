@@ -18,6 +18,28 @@ internal sealed class Majority(
         return (all == 0 && node.IsAccepted) || (2 * count.AcceptedReached == all ? ReachesLowest(now) : 2 * count.AcceptedReached > all);
     }
 
+    /// <summary>Whether these live members would be a majority if they were one side of a partition.</summary>
+    public bool IsFormedBy(IReadOnlySet<NodeId> side)
+    {
+        var settings = node.Settings.Partition;
+        if (settings.Quorum != QuorumRule.Majority)
+        {
+            return settings.Quorum == QuorumRule.None || side.Count >= settings.StaticQuorum;
+        }
+
+        var counted = node.Members.LiveRecords().Select(static r => r.Id)
+            .Union([node.Id, .. node.Members.Dead.Where(static e => e.State == MemberState.Failed).Select(static e => e.Id)])
+            .Where(id => side.Contains(id)
+                ? (id == node.Id ? node.IsAccepted : acceptance.IsAccepted(id)) && votes[id].Counts(isReached: true)
+                : CountsWhenLost(id))
+            .ToList();
+        return counted.Count == 0 ? node.IsAccepted : IsMoreThanHalf(side, counted);
+    }
+
+    /// <summary>Of two equal halves, the one with the lowest id is more than half.</summary>
+    public static bool IsMoreThanHalf(IReadOnlySet<NodeId> side, IReadOnlyCollection<NodeId> all) =>
+        2 * all.Count(side.Contains) is var twice && (twice > all.Count || (twice == all.Count && twice > 0 && side.Contains(all.Min())));
+
     /// <summary>The failed members that count.</summary>
     public IEnumerable<MemberEntry> FindMissing() =>
         node.Members.Dead.Where(e => e is { State: MemberState.Failed, Record: not null } && CountsWhenLost(e.Id));

@@ -61,6 +61,11 @@ internal sealed class ReceivedUpdates(
                 continue;
             }
 
+            if (update.State != MemberState.Alive && update.Subject.Generation > (entry?.Generation ?? node.Record.Generation))
+            {
+                node.Effects.Overlooked(update.Subject);
+            }
+
             switch (update.State)
             {
                 case MemberState.Alive:

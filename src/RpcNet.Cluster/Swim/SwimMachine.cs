@@ -59,6 +59,8 @@ internal sealed class SwimMachine
     /// <summary>Whether this side may act for the cluster.</summary>
     public bool HasQuorum => _modules.Quorum.IsHeld;
 
+    public Majority Majority => _modules.Majority;
+
     /// <summary>Whether the local node is one of those that can make a quorum.</summary>
     public bool IsAccepted => _node.IsAccepted;
 

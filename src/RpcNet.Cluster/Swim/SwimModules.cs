@@ -24,9 +24,9 @@ internal sealed class SwimModules
         States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
-        var majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
-        Quorum = new Quorum(node, majority, Reachability, acceptance, watched, Heartbeats, rows, States, Dissemination);
-        Retirement = new Retirement(node, Votes, acceptance, watched, majority, Quorum, Interruptions);
+        Majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
+        Quorum = new Quorum(node, Majority, Reachability, acceptance, watched, Heartbeats, rows, States, Dissemination);
+        Retirement = new Retirement(node, Votes, acceptance, watched, Majority, Quorum, Interruptions);
         VoteExchange = new VoteExchange(node, Votes, rows, Reachability);
         var standing = new Standing(node);
         Conflict = new IdConflict(node, Dissemination, standing, Requests, Quorum);
@@ -69,6 +69,8 @@ internal sealed class SwimModules
     public MemberStates States { get; }
 
     public Quarantine Quarantine { get; }
+
+    public Majority Majority { get; }
 
     public Quorum Quorum { get; }
 

@@ -5,14 +5,17 @@ using RpcNet.Generators.Messages;
 
 namespace RpcNet.Generators.Contracts;
 
-/// <summary>Finds the messages of methods without a contract, which MapUnary serves and CallAsync calls.</summary>
+/// <summary>Finds the messages of methods without a contract, which MapUnary serves and CallAsync calls, and those of topics.</summary>
 internal static class UntypedCalls
 {
     private static readonly ConditionalWeakTable<SyntaxTree, SyntaxNode[]> Candidates = new();
 
     public static bool IsCandidate(SyntaxNode node) => node is InvocationExpressionSyntax
     {
-        Expression: MemberAccessExpressionSyntax { Name: { Identifier.Text: "MapUnary" } or GenericNameSyntax { Identifier.Text: "CallAsync", Arity: 2 } },
+        Expression: MemberAccessExpressionSyntax
+        {
+            Name: { Identifier.Text: "MapUnary" or "AddClusterTopic" } or GenericNameSyntax { Identifier.Text: "CallAsync", Arity: 2 },
+        },
     };
 
     public static IEnumerable<Payload> Payloads(Compilation compilation, CancellationToken cancellationToken) => compilation.SyntaxTrees.SelectMany(tree =>
@@ -29,5 +32,7 @@ internal static class UntypedCalls
             : [];
 
     private static SyntaxNode[] Find(SyntaxTree tree) =>
-        tree.GetText().ToString() is var text && (text.Contains("MapUnary") || text.Contains("CallAsync<")) ? [.. tree.GetRoot().DescendantNodes().Where(IsCandidate)] : [];
+        tree.GetText().ToString() is var text && (text.Contains("MapUnary") || text.Contains("CallAsync<") || text.Contains("AddClusterTopic"))
+            ? [.. tree.GetRoot().DescendantNodes().Where(IsCandidate)]
+            : [];
 }

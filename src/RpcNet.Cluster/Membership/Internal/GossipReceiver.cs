@@ -30,6 +30,9 @@ internal sealed class GossipReceiver(
     private long _overflowed;
     private int _waiting;
 
+    /// <summary>Serves and disposes a bidirectional stream, which isn't gossip. It must end with the stream's connection, and not throw.</summary>
+    public Func<ITransportStream, CancellationToken, Task> ServeLink { get; set; } = DeclineAsync;
+
     /// <summary>Messages received and understood.</summary>
     public long Received => Interlocked.Read(ref _received);
 
@@ -83,7 +86,9 @@ internal sealed class GossipReceiver(
             while (true)
             {
                 var stream = await connection.AcceptStreamAsync(cancellationToken).ConfigureAwait(true);
-                streams.Add(ReadMessageAsync(stream, connection, sender, peer, cancellationToken));
+                streams.Add(stream.CanWrite
+                    ? Task.Run(() => ServeLink(stream, cancellationToken), CancellationToken.None)
+                    : ReadMessageAsync(stream, connection, sender, peer, cancellationToken));
                 if (streams.FirstOrDefault(static t => t.IsFaulted) is { } failed)
                 {
                     await failed.ConfigureAwait(true);
@@ -108,6 +113,15 @@ internal sealed class GossipReceiver(
 
         await Task.WhenAll(streams).ConfigureAwait(true);
         return error;
+    }
+
+    /// <summary>An empty answer says that this node has no topics and no leases.</summary>
+    private static async Task DeclineAsync(ITransportStream stream, CancellationToken cancellationToken)
+    {
+        await using (stream.ConfigureAwait(false))
+        {
+            await stream.WriteAsync(default, endStream: true, cancellationToken).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private async Task RefuseAsync(ITransportConnection connection, IPEndPoint peer, string reason)

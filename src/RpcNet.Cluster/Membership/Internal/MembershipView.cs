@@ -13,7 +13,11 @@ namespace RpcNet.Cluster.Membership;
 /// <remarks>The <see cref="MembershipLoop"/> calls everything but <see cref="Local"/>, which may be read concurrently.</remarks>
 internal sealed class MembershipView : ISwimEffects
 {
+    /// <summary>How long the members may need to hear of a new one and to connect to it.</summary>
+    public static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(3);
+
     private const int MaxNamesLogged = 20;
+    private const int MaxOverlooked = 256;
 
     private readonly GossipConnections _connections;
     private readonly SeedList _seeds;
@@ -24,6 +28,7 @@ internal sealed class MembershipView : ISwimEffects
     private readonly LogLimiter _refusalLog;
     private readonly LogLimiter _profileLog;
     private readonly List<ClusterEvent> _events = [];
+    private readonly HashSet<NodeIdentity> _overlooked = [];
     private readonly Dictionary<NodeId, (MemberRecord Record, MemberState State, ClusterMember Member)> _known = [];
     private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterMember _local;
@@ -44,6 +49,9 @@ internal sealed class MembershipView : ISwimEffects
         _profileLog = new LogLimiter(time, TimeSpan.FromSeconds(30));
     }
 
+    /// <summary>Raised when a member may have come and gone without an event here, with its name and the reason. Handlers must not block.</summary>
+    public event Action<string, string>? MayHaveOverlooked;
+
     /// <summary>The local node. Set only before the start.</summary>
     public ClusterMember Local
     {
@@ -63,6 +71,19 @@ internal sealed class MembershipView : ISwimEffects
     void ISwimEffects.Changed(MemberEntry entry) => _isChanged = true;
 
     void ISwimEffects.ResolveSeeds() => _seeds.Resolve();
+
+    void ISwimEffects.Overlooked(NodeIdentity process)
+    {
+        if (_overlooked.Count >= MaxOverlooked)
+        {
+            _overlooked.Clear();
+        }
+
+        if (_overlooked.Add(process))
+        {
+            MayHaveOverlooked?.Invoke(process.Id.Value, "it was gone before this member heard of it");
+        }
+    }
 
     void ISwimEffects.Refused(IPEndPoint? peer, string reason)
     {
@@ -134,6 +155,11 @@ internal sealed class MembershipView : ISwimEffects
                 break;
             case SwimEventKind.Paused:
                 ClusterLog.Paused(_logger, e.Duration);
+                if (e.Duration >= DiscoveryTime)
+                {
+                    MayHaveOverlooked?.Invoke("any member", "this process stood still");
+                }
+
                 break;
             case SwimEventKind.PartitionDetected:
                 ClusterLog.Partitioned(_logger, e.Near.Length, e.Far.Length, e.Favourable ? "keeps the quorum" : "has no quorum");
@@ -200,6 +226,7 @@ internal sealed class MembershipView : ISwimEffects
         Address = record.Address,
         Tags = record.Tags,
         State = state,
+        ServesLinks = record.KnowsVotes,
     };
 
     private string NameOf(NodeId id) => id == _local.Id ? _local.Name : _known.TryGetValue(id, out var known) ? known.Member.Name : id.Value;

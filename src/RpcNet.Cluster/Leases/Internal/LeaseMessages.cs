@@ -1,0 +1,53 @@
+namespace RpcNet.Cluster.Leases;
+
+internal enum LeaseStep : byte
+{
+    Read = 0,
+    Take = 1,
+    Renew = 2,
+    Release = 3,
+}
+
+/// <summary>What a member asks each other member about a lease.</summary>
+internal readonly record struct LeaseRequest(LeaseStep Step, string Name, LeaseRecord Record)
+{
+    public static LeaseRequest Read(BinaryReader reader) => new((LeaseStep)reader.ReadByte(), reader.ReadString(), LeaseFields.Read(reader));
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write((byte)Step);
+        writer.Write(Name);
+        LeaseFields.Write(writer, Record);
+    }
+}
+
+/// <param name="IsGranted">Whether the member has done what it was asked.</param>
+/// <param name="IsInformed">Whether it can't have forgotten a promise that still lasts, as a member that has just restarted can.</param>
+/// <param name="IsSettled">Whether it has been running long enough to have met the other members.</param>
+/// <param name="Record">Its promise that still lasts, if any, with the highest fencing number that it has seen.</param>
+internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, bool IsSettled, LeaseRecord Record)
+{
+    public static LeaseAnswer Read(BinaryReader reader) => new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader));
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write(IsGranted);
+        writer.Write(IsInformed);
+        writer.Write(IsSettled);
+        LeaseFields.Write(writer, Record);
+    }
+}
+
+file static class LeaseFields
+{
+    public static LeaseRecord Read(BinaryReader reader) =>
+        new(reader.ReadString() is { Length: > 0 } holder ? holder : null, reader.ReadInt64(), reader.ReadInt64(), TimeSpan.FromTicks(reader.ReadInt64()));
+
+    public static void Write(BinaryWriter writer, LeaseRecord record)
+    {
+        writer.Write(record.Holder ?? "");
+        writer.Write(record.FencingNumber);
+        writer.Write(record.Version);
+        writer.Write(record.Duration.Ticks);
+    }
+}

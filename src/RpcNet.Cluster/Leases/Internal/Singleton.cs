@@ -1,0 +1,238 @@
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster.Membership;
+using RpcNet.Cluster.Swim;
+using RpcNet.Diagnostics;
+
+namespace RpcNet.Cluster.Leases;
+
+/// <summary>What to run on one member.</summary>
+/// <param name="Name">The name of the lease.</param>
+/// <param name="Duration">How long the lease lasts.</param>
+/// <param name="RunAsync">Runs the job once, until it throws or the token is cancelled.</param>
+/// <param name="IsDraining">Whether a member should hand its jobs over.</param>
+internal sealed record SingletonJob(string Name, TimeSpan Duration, Func<ClusterLease, CancellationToken, Task> RunAsync, Func<ClusterMember, bool> IsDraining);
+
+/// <summary>Competes for a lease, and runs a job while it has it. This is the only renewal loop, whatever the store.</summary>
+/// <remarks>
+/// Of the lease's duration, a renewal is due after 20 % and the job is stopped after 70 %. The rest is for the job to end, and for clocks that
+/// run at different speeds. The properties may be read concurrently.
+/// </remarks>
+internal sealed class Singleton
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EagerInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromMinutes(1);
+
+    private readonly SingletonJob _job;
+    private readonly ClusterNode _node;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly LeaseClient _client;
+    private readonly Random _random;
+    private volatile HeldLease? _lease;
+    private volatile string? _jobProblem;
+
+    public Singleton(SingletonJob job, ClusterNode node, ILeaseStore store, TimeProvider time, ILoggerFactory loggers)
+    {
+        (_job, _node, _time, _logger) = (job, node, time, SafeLogger.Create(loggers, LeaseLog.Category));
+        _client = new LeaseClient(job.Name, $"{node.Local.Id}/{Guid.NewGuid().ToString("N")[..12]}", job.Duration, store, time, _logger);
+        _random = new Random((int)StableHash.Of($"{node.Local.Id}/{job.Name}"));
+    }
+
+    public string Name => _job.Name;
+
+    /// <summary>Null unless this member holds the lease.</summary>
+    public long? FencingNumber => _lease is { IsHeld: true } lease ? lease.FencingNumber : null;
+
+    /// <summary>What is wrong with the job or the store; null if nothing is.</summary>
+    public string? Problem => _jobProblem ?? _client.Problem;
+
+    /// <summary>Why this member doesn't run the job, if it knows.</summary>
+    public string? Obstacle => FencingNumber is not null ? null : Problem ?? (_job.IsDraining(_node.Local) ? "it's draining" : _client.Obstacle);
+
+    /// <param name="stopping">Makes the member hand the job over.</param>
+    /// <param name="abandoning">Ends the wait for a job that doesn't stop. Its lease then expires.</param>
+    public async Task RunAsync(CancellationToken stopping, CancellationToken abandoning)
+    {
+        var backoff = FirstBackoff;
+        try
+        {
+            while (true)
+            {
+                var lease = await TakeAsync(stopping, abandoning).ConfigureAwait(false);
+                var started = _time.GetTimestamp();
+                if (await HoldAsync(lease, stopping, abandoning).ConfigureAwait(false) is { } failure)
+                {
+                    // Meanwhile another member gets its turn.
+                    _jobProblem = $"the job failed: {failure.Message.TrimEnd('.')}";
+                    backoff = _time.GetElapsedTime(started) > LongestBackoff ? FirstBackoff : backoff;
+                    await Task.Delay(backoff, _time, stopping).ConfigureAwait(false);
+                    backoff = 2 * backoff < LongestBackoff ? 2 * backoff : LongestBackoff;
+                }
+
+                _jobProblem = null;
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The host stops.
+        }
+    }
+
+    private async Task<HeldLease> TakeAsync(CancellationToken stopping, CancellationToken abandoning)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Task vacated = Task.CompletedTask;
+        long? lastTagged = null;
+        try
+        {
+            while (true)
+            {
+                stopping.ThrowIfCancellationRequested();
+                if (!_job.IsDraining(_node.Local) && await _client.TryTakeAsync(stopping, abandoning).ConfigureAwait(false) is var (fence, sent))
+                {
+                    return new HeldLease(Name, fence, sent, 0.7 * _job.Duration, _time, e => LeaseLog.JobFailed(_logger, Name, e));
+                }
+
+                // The holder drops its tag when it begins to hand over. The random delays keep the others from asking at the same moment.
+                if (_node.Members.Any(IsTagged))
+                {
+                    vacated = vacated.IsCompleted ? _node.WaitForAsync(members => !members.Any(IsTagged), waiting.Token).AsTask() : vacated;
+                    await Task.WhenAny(vacated, Task.Delay(PollInterval, _time, waiting.Token)).ConfigureAwait(false);
+                    await Task.Delay(EagerInterval * _random.NextDouble(), _time, stopping).ConfigureAwait(false);
+                    lastTagged = _time.GetTimestamp();
+                }
+                else
+                {
+                    var isEager = _client.Problem is null && (_client.LostRace || (lastTagged is { } at && _time.GetElapsedTime(at) < _job.Duration));
+                    await Task.Delay(isEager ? EagerInterval * (1 + _random.NextDouble()) : PollInterval / 2, _time, stopping).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            await waiting.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private bool IsTagged(ClusterMember member) => SingletonTag.Lists(member, Name);
+
+    /// <returns>What the job threw.</returns>
+    private async Task<Exception?> HoldAsync(HeldLease lease, CancellationToken stopping, CancellationToken abandoning)
+    {
+        if (!lease.IsHeld || stopping.IsCancellationRequested)
+        {
+            lease.Expire();
+            await _client.ReleaseAsync(lease.FencingNumber, abandoning).ConfigureAwait(false);
+            return null;
+        }
+
+        _lease = lease;
+        LeaseLog.Started(_logger, Name, lease.FencingNumber);
+        using var holding = CancellationTokenSource.CreateLinkedTokenSource(abandoning);
+        using var watching = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var renewing = RenewAsync(lease, holding.Token);
+        var running = Task.Run(() => RunJobAsync(lease), CancellationToken.None);
+        try
+        {
+            await SetTagAsync(isRunning: true).ConfigureAwait(false);
+            var unwanted = _node.WaitForAsync(_ => _job.IsDraining(_node.Local), watching.Token).AsTask();
+            await Task.WhenAny(running, unwanted, lease.Ended).ConfigureAwait(false);
+            var reason = unwanted.IsCompletedSuccessfully ? "draining" : unwanted.IsCompleted ? "stopping" : null;
+            await StopAsync(lease, running, abandoning).ConfigureAwait(false);
+            if (reason is not null)
+            {
+                LeaseLog.Stopped(_logger, Name, reason);
+            }
+        }
+        finally
+        {
+            lease.Expire();
+            await watching.CancelAsync().ConfigureAwait(false);
+            await holding.CancelAsync().ConfigureAwait(false);
+            await renewing.ConfigureAwait(false);
+        }
+
+        await _client.ReleaseAsync(lease.FencingNumber, abandoning).ConfigureAwait(false);
+        return await running.ConfigureAwait(false);
+    }
+
+    /// <summary>Cancels the job's token and waits for the job. The lease is renewed meanwhile, if it still lasts.</summary>
+    private async Task StopAsync(HeldLease lease, Task running, CancellationToken abandoning)
+    {
+        if (!lease.IsHeld)
+        {
+            LeaseLog.Lost(_logger, Name, _client.Obstacle ?? "this process stood still");
+        }
+
+        var stopped = Task.WhenAll(Task.Run(lease.StopJob, CancellationToken.None), running);
+        await SetTagAsync(isRunning: false).ConfigureAwait(false);
+        var patience = 0.3 * _job.Duration;
+        await stopped.WaitAsync(patience, _time, abandoning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopped.IsCompleted && lease.IsHeld)
+        {
+            _jobProblem = "the job still runs although its token is cancelled";
+            LeaseLog.SlowToStop(_logger, Name, patience);
+            await Task.WhenAny(stopped, lease.Ended).WaitAsync(abandoning).ConfigureAwait(false);
+        }
+
+        if (!stopped.IsCompleted)
+        {
+            _jobProblem = "the job ignores its token and runs without the lease";
+            LeaseLog.RunsWithoutLease(_logger, Name);
+        }
+
+        await stopped.WaitAsync(abandoning).ConfigureAwait(false);
+    }
+
+    private async Task<Exception?> RunJobAsync(HeldLease lease)
+    {
+        try
+        {
+            await _job.RunAsync(lease, lease.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (lease.Token.IsCancellationRequested)
+        {
+            // The job has stopped as it was asked to.
+        }
+        catch (Exception e)
+        {
+            LeaseLog.JobFailed(_logger, Name, e);
+            return e;
+        }
+
+        return null;
+    }
+
+    private async Task RenewAsync(HeldLease lease, CancellationToken cancellationToken)
+    {
+        var delay = 0.2 * _job.Duration;
+        while (true)
+        {
+            await Task.Delay(delay, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!lease.IsHeld || cancellationToken.IsCancellationRequested)
+            {
+                return;
+            }
+
+            delay = (await _client.TryRenewAsync(lease, cancellationToken).ConfigureAwait(false) ? 0.2 : 0.05) * _job.Duration;
+        }
+    }
+
+    private async Task SetTagAsync(bool isRunning)
+    {
+        try
+        {
+            await _node.SetSingletonAsync(Name, isRunning).ConfigureAwait(false);
+            if (isRunning && !IsTagged(_node.Local))
+            {
+                LeaseLog.NoRoomForTag(_logger, Name);
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            // The node has failed, and the host stops.
+        }
+    }
+}

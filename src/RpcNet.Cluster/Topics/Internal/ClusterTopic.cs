@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster.Links;
+using RpcNet.Diagnostics;
+using RpcNet.Serialization;
+
+namespace RpcNet.Cluster.Topics;
+
+/// <summary>Turns messages into bytes and back, and hands this member's own to its subscribers.</summary>
+internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServer server, ILoggerFactory loggers) : IClusterTopic<T>
+    where T : notnull
+{
+    private readonly TopicLog _log = server[name];
+    private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
+    private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
+    private readonly List<TopicInbox> _inboxes = [];
+    private readonly Lock _lock = new();
+
+    public ValueTask PublishAsync(T message, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        cancellationToken.ThrowIfCancellationRequested();
+        var buffer = new ArrayBufferWriter<byte>();
+        MessagePackRpcSerializer.Default.Serialize(buffer, message);
+        if (buffer.WrittenCount > TopicLog.MaxMessageBytes)
+        {
+            throw new ArgumentException(
+                $"The message for the topic {name} takes {buffer.WrittenCount} bytes, and the limit is {TopicLog.MaxMessageBytes}. Publish a key, and let subscribers fetch the data.",
+                nameof(message));
+        }
+
+        var payload = buffer.WrittenSpan.ToArray();
+
+        // Concurrent publishers get the same order here as at other members.
+        lock (_lock)
+        {
+            if (!_log.TryAdd(server.Now, payload))
+            {
+                throw new ObjectDisposedException(null, $"This member has left the cluster, so it can't publish on the topic {name}.");
+            }
+
+            foreach (var inbox in _inboxes)
+            {
+                inbox.Add(links.Node.Local.Id, payload);
+            }
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    public async IAsyncEnumerable<TopicItem<T>> SubscribeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var inbox = new TopicInbox();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.Ended);
+        lock (_lock)
+        {
+            _inboxes.Add(inbox);
+        }
+
+        var subscription = new TopicSubscription(links, name, inbox, _logger);
+        var following = Task.Run(() => subscription.RunAsync(stop.Token), CancellationToken.None);
+        try
+        {
+            while (await inbox.ReadAsync(cancellationToken).ConfigureAwait(false) is { } delivery)
+            {
+                yield return delivery.IsGap ? default : Read(delivery);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _inboxes.Remove(inbox);
+            }
+
+            await stop.CancelAsync().ConfigureAwait(false);
+            await following.ConfigureAwait(false);
+        }
+    }
+
+    private TopicItem<T> Read(TopicInbox.Delivery delivery)
+    {
+        try
+        {
+            var message = RpcMarshaller.Value<T>().Read(MessagePackRpcSerializer.Default, delivery.Payload);
+            return new TopicItem<T>(message ?? throw new RpcSerializationException("The message is null."), delivery.Sender);
+        }
+        catch (RpcSerializationException e)
+        {
+            if (_unreadableLog.ShouldLog(out var suppressed))
+            {
+                TopicEvents.Unreadable(_logger, delivery.Sender, name, e.Message, suppressed);
+            }
+
+            return default;
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Microsoft.Extensions.Logging;
+
+namespace RpcNet.Cluster.Topics;
+
+internal static partial class TopicEvents
+{
+    public const string Category = "RpcNet.Cluster.Topics";
+
+    [LoggerMessage(3100, LogLevel.Information, "A subscriber of the topic {Topic} may have missed messages of {Member}: {Reason}")]
+    public static partial void Gap(ILogger logger, string topic, string member, string reason);
+
+    [LoggerMessage(3101, LogLevel.Warning,
+        "A message of {Member} on the topic {Topic} can't be read, so the subscriber gets a gap: {Reason} ({Suppressed} similar messages suppressed)")]
+    public static partial void Unreadable(ILogger logger, NodeId member, string topic, string reason, long suppressed);
+}

@@ -1,0 +1,117 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using RpcNet.Cluster.Links;
+using RpcNet.Cluster.Membership;
+
+namespace RpcNet.Cluster.Topics;
+
+/// <summary>Sends the messages of this member's topics to the members that subscribe.</summary>
+/// <remarks>All members may be called concurrently.</remarks>
+internal sealed class TopicServer
+{
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly MemberLinks _links;
+    private readonly Dictionary<string, TopicLog> _logs;
+    private readonly HashSet<Task> _sending = [];
+    private readonly CancellationTokenSource _ended = new();
+    private readonly long _created;
+
+    /// <summary>Tells a subscriber whether its position belongs to this process. A node's generation can change while it runs.</summary>
+    private readonly int _process = RandomNumberGenerator.GetInt32(1, int.MaxValue);
+
+    public TopicServer(MemberLinks links, IEnumerable<string> topics)
+    {
+        _links = links;
+        _logs = topics.ToDictionary(static name => name, static _ => new TopicLog(), StringComparer.Ordinal);
+        _created = links.Time.GetTimestamp();
+        links.Serve(LinkKind.Topic, ServeAsync);
+    }
+
+    /// <summary>The clock of the logs.</summary>
+    public TimeSpan Now => _links.Time.GetElapsedTime(_created);
+
+    /// <summary>Cancelled when the member is about to leave. That ends its own subscriptions.</summary>
+    public CancellationToken Ended => _ended.Token;
+
+    public TopicLog this[string topic] => _logs[topic];
+
+    /// <summary>Ends the topics, and waits for a short time until the subscribers have all messages.</summary>
+    public async Task FlushAsync()
+    {
+        if (MembershipView.DiscoveryTime - _links.Node.Uptime is { Ticks: > 0 } rest && _logs.Values.Any(static log => !log.IsEmpty))
+        {
+            await Task.Delay(rest, _links.Time).ConfigureAwait(false);
+        }
+
+        foreach (var log in _logs.Values)
+        {
+            log.Complete();
+        }
+
+        await _ended.CancelAsync().ConfigureAwait(false);
+        Task sent;
+        lock (_sending)
+        {
+            sent = Task.WhenAll(_sending);
+        }
+
+        await sent.WaitAsync(FlushTimeout, _links.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task ServeAsync(Link link, BinaryReader request, CancellationToken cancellationToken)
+    {
+        if (!_logs.TryGetValue(request.ReadString(), out var log))
+        {
+            await link.EndAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        var sending = SendAsync(link, log, cancellationToken);
+        lock (_sending)
+        {
+            _sending.RemoveWhere(static t => t.IsCompleted);
+            _sending.Add(sending);
+        }
+
+        await sending.ConfigureAwait(false);
+    }
+
+    private async Task SendAsync(Link link, TopicLog log, CancellationToken cancellationToken)
+    {
+        await link.WriteFieldsAsync(WriteGreeting, isLast: false, cancellationToken).ConfigureAwait(false);
+        using var start = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
+        var (last, since) = (start.ReadInt64(), TimeSpan.FromTicks(start.ReadInt64()));
+        var position = last > 0 ? last + 1 : log.Find(since);
+
+        // The subscriber sends nothing more. It ends its side when it has read the end, or has gone.
+        Task ended = link.ReadAsync(cancellationToken).AsTask();
+        try
+        {
+            var frames = new ArrayBufferWriter<byte>();
+            while (!ended.IsCompleted)
+            {
+                frames.ResetWrittenCount();
+                var more = log.Read(ref position, frames);
+                await link.WriteAsync(frames.WrittenMemory, cancellationToken).ConfigureAwait(false);
+                if (more is null)
+                {
+                    await link.EndAsync(cancellationToken).ConfigureAwait(false);
+                    break;
+                }
+
+                await Task.WhenAny(more, ended).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void WriteGreeting(BinaryWriter writer)
+    {
+        writer.Write(_process);
+        writer.Write(Now.Ticks);
+    }
+}

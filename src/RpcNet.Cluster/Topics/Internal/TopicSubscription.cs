@@ -1,0 +1,111 @@
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster.Links;
+
+namespace RpcNet.Cluster.Topics;
+
+/// <summary>Keeps a <see cref="TopicFeed"/> running for each other member, and for those that have failed: one that the cluster keeps out for a while may still publish.</summary>
+internal sealed class TopicSubscription(MemberLinks links, string topic, TopicInbox inbox, ILogger logger)
+{
+    /// <summary>How many failed members' positions are kept for their return.</summary>
+    private const int MaxFailed = 1024;
+
+    private readonly long _subscribed = links.Time.GetTimestamp();
+    private readonly Dictionary<NodeId, Run> _runs = [];
+    private readonly OrderedDictionary<NodeId, bool> _failed = [];
+
+    /// <summary>Runs until the token is cancelled or the node is disposed, and then completes the inbox.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        links.Node.MayHaveOverlooked += AddGap;
+        try
+        {
+            await foreach (var change in links.Node.SubscribeAsync(cancellationToken).ConfigureAwait(false))
+            {
+                await ApplyAsync(change, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The subscriber has gone.
+        }
+        finally
+        {
+            links.Node.MayHaveOverlooked -= AddGap;
+            await EndAllAsync().ConfigureAwait(false);
+            inbox.Complete();
+        }
+    }
+
+    private void AddGap(string member, string reason)
+    {
+        TopicEvents.Gap(logger, topic, member, reason);
+        inbox.AddGap();
+    }
+
+    private async Task ApplyAsync(ClusterEvent change, CancellationToken cancellationToken)
+    {
+        switch (change)
+        {
+            case ClusterSnapshot snapshot:
+                foreach (var member in links.Node.FailedMembers.Concat(snapshot.Members))
+                {
+                    await FollowAsync(member, cancellationToken).ConfigureAwait(false);
+                }
+
+                // After dropped events, some may have left.
+                foreach (var id in _runs.Keys.Except(_failed.Keys).Except(snapshot.Members.Select(static m => m.Id)).ToList())
+                {
+                    await EndAsync(id).ConfigureAwait(false);
+                }
+
+                break;
+            case NodeJoined or NodeFailed:
+                await FollowAsync(((MemberEvent)change).Member, cancellationToken).ConfigureAwait(false);
+                break;
+            case NodeLeft left:
+                await EndAsync(left.Member.Id).ConfigureAwait(false);
+                break;
+        }
+    }
+
+    private async Task FollowAsync(ClusterMember member, CancellationToken cancellationToken)
+    {
+        var hasFailed = member.State == MemberState.Failed;
+        var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger) { WasApart = hasFailed };
+        if (member.IsLocal)
+        {
+            return;
+        }
+
+        var gone = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        _runs[member.Id] = new Run(feed, gone, member.ServesLinks ? feed.RunAsync(member, gone.Token, cancellationToken) : Task.CompletedTask);
+        if (hasFailed && _failed.TryAdd(member.Id, true) && _failed.Count > MaxFailed)
+        {
+            await EndAsync(_failed.GetAt(0).Key).ConfigureAwait(false);
+        }
+    }
+
+    private async Task EndAllAsync()
+    {
+        foreach (var id in _runs.Keys.ToList())
+        {
+            await EndAsync(id).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<TopicFeed?> EndAsync(NodeId id)
+    {
+        _failed.Remove(id);
+        if (!_runs.Remove(id, out var run))
+        {
+            return null;
+        }
+
+        await run.Gone.CancelAsync().ConfigureAwait(false);
+        await run.Task.ConfigureAwait(false);
+        run.Gone.Dispose();
+        return run.Feed;
+    }
+
+    private sealed record Run(TopicFeed Feed, CancellationTokenSource Gone, Task Task);
+}

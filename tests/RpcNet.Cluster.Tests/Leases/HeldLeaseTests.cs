@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Time.Testing;
+using RpcNet.Cluster.Leases;
+
+namespace RpcNet.Cluster.Tests.Leases;
+
+public sealed class HeldLeaseTests
+{
+    [Fact]
+    public void Deadline_CountsFromTheSending_AndALateAnswerDoesNotRevive()
+    {
+        var time = new FakeTimeProvider();
+        var lease = new HeldLease("job", 1, time.GetTimestamp(), TimeSpan.FromSeconds(7), time, static _ => { });
+        time.Advance(TimeSpan.FromSeconds(2));
+        var sent = time.GetTimestamp();
+        time.Advance(TimeSpan.FromSeconds(3));
+        lease.Extend(sent);
+
+        time.Advance(TimeSpan.FromSeconds(3.9));
+        Assert.True(lease is { IsHeld: true, Token.IsCancellationRequested: false });
+        sent = time.GetTimestamp();
+        time.Advance(TimeSpan.FromSeconds(0.1));
+        lease.Extend(sent);
+        Assert.True(lease is { IsHeld: false, Token.IsCancellationRequested: true });
+    }
+
+    [Fact]
+    public async Task Token_IsCancelledWithoutTheThreadPool_AndACallbackMayThrow()
+    {
+        var failed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var lease = new HeldLease(
+            "job", 1, TimeProvider.System.GetTimestamp(), TimeSpan.FromHours(1), TimeProvider.System, _ => failed.SetResult(Thread.CurrentThread.IsThreadPoolThread));
+        lease.Token.Register(static () => throw new InvalidOperationException());
+
+        lease.Expire();
+
+        Assert.False(await failed.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
+    }
+}
