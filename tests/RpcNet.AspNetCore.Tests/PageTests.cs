@@ -80,6 +80,23 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
+    public async Task Singleton_ShowsItsHolder_AndNeedsActionWithoutOne()
+    {
+        var admin = new FakeAdmin();
+        var holder = FakeAdmin.Member("a") with { Singletons = [new() { Name = "Nightly", FencingNumber = 7 }] };
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", admin));
+        admin.Send(FakeAdmin.Update(holder, FakeAdmin.Member("b") with { Singletons = [new() { Name = "Nightly", Obstacle = "it's draining" }] }));
+        await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
+        await Expect(tab.Page.Locator("#singletons")).ToHaveTextAsync("Singletons: Nightly on a.");
+        await Expect(tab.Page.Locator("#problems li")).ToHaveCountAsync(0);
+
+        admin.Send(FakeAdmin.Update(holder with { State = RpcNet.Cluster.MemberState.Failed }));
+
+        await Expect(tab.Page.Locator("#problems")).ToHaveTextAsync("No member runs the singleton Nightly. b: it's draining.");
+        tab.AssertNoErrors();
+    }
+
+    [Fact(Timeout = 120_000)]
     public async Task Timeline_Dragged_ShowsTheMembersAsTheyWere()
     {
         var (admin, now) = (new FakeAdmin(), DateTimeOffset.UtcNow);

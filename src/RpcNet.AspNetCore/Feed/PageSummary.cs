@@ -15,6 +15,8 @@ internal sealed record PageSummary
 
     public string? Roles { get; init; }
 
+    public string? Singletons { get; init; }
+
     public string? Unmeasured { get; init; }
 
     /// <summary>What to tell a user before a member is drained or evicted, by its id.</summary>
@@ -30,6 +32,7 @@ internal sealed record PageSummary
             Text = summary.Calls is { } calls ? $"{calls}. {summary.Members}" : summary.Members,
             Problems = summary.Problems,
             Roles = summary.RoleCounts,
+            Singletons = summary.Holders,
             Unmeasured = summary.Unmeasured,
             Warnings = summary.Roles.Where(static r => r.FindLast() is not null)
                 .ToDictionary(static r => r.FindLast()!.Id, static r => r.WarnOfLoss(r.FindLast()!), StringComparer.Ordinal),

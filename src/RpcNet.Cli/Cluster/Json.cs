@@ -57,6 +57,7 @@ internal static class Json
             view.Last.Environment,
             Roles = RolesOf(summary),
             summary.Problems,
+            Singletons = SingletonsOf(summary),
         };
     }
 
@@ -75,6 +76,7 @@ internal static class Json
             view.Last.Environment,
             Roles = RolesOf(summary),
             summary.Problems,
+            Singletons = SingletonsOf(summary),
         };
     }
 
@@ -88,6 +90,9 @@ internal static class Json
         P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
         P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
     };
+
+    private static IEnumerable<object> SingletonsOf(ClusterSummary summary) =>
+        summary.Singletons.Select(static s => new { s.Name, Holders = s.Holders.Select(static m => m.Id), s.FencingNumber });
 
     private static IEnumerable<object> RolesOf(ClusterSummary summary) =>
         summary.Roles.Where(static r => r.Name is not null).Select(static r => new { r.Name, Members = r.Members.Count, r.TakingCalls });

@@ -65,7 +65,7 @@ internal static class MembersCommand
             .Select(m => $"{m.Name} gets fewer or no calls: ejected {m.Ejected}{(m.EjectedUntil > now ? $"; back in {Words.For(m.EjectedUntil.Value - now)}" : "")}")
             .Concat(members.Where(static m => m.Problem is not null).Select(static m => $"{m.Name} tells only a part: {m.Problem}"));
         var summary = new ClusterSummary(view);
-        string?[] lines = [$"{Words.Title(view)}: {summary.Members}", summary.RoleCounts, .. Words.Problems(summary), .. notes];
+        string?[] lines = [$"{Words.Title(view)}: {summary.Members}", summary.RoleCounts, summary.Holders, .. Words.Problems(summary), .. notes];
         return [.. table.ToLines(), "", .. lines.OfType<string>()];
     }
 

@@ -56,6 +56,7 @@ internal static class TopCommand
                 .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})"),
             $"{summary.Calls}. {summary.Members}",
             summary.RoleCounts,
+            summary.Holders,
             .. summary.Unmeasured?.Split(". ") ?? [],
             .. traffic.Callers is [_, ..] callers ? ByMethod(callers).ToLines().Prepend("") : [],
             .. ByMember(view, traffic).ToLines().Prepend(""),

@@ -140,8 +140,27 @@ internal sealed record MemberInfo
     [Key(17)]
     public DateTimeOffset? EjectedSince { get; init; }
 
+    /// <summary>The singletons that the member can run; null if there are none, or it hasn't answered.</summary>
+    [Key(18)]
+    public List<SingletonInfo>? Singletons { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
+}
+
+/// <summary>What a member says about a job that runs on one member.</summary>
+internal sealed record SingletonInfo
+{
+    [Key(0)]
+    public required string Name { get; init; }
+
+    /// <summary>Null unless the member holds the lease.</summary>
+    [Key(1)]
+    public long? FencingNumber { get; init; }
+
+    /// <summary>Why the member doesn't run the job, if it knows.</summary>
+    [Key(2)]
+    public string? Obstacle { get; init; }
 }
 
 /// <summary>The calls that ended in an interval.</summary>

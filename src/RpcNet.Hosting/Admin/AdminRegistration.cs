@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
@@ -20,7 +21,10 @@ internal static class AdminRegistration
             p.GetRequiredService<Journal>(),
             p.GetRequiredService<IHostApplicationLifetime>(),
             p.GetRequiredService<ILoggerFactory>(),
-            p.GetRequiredService<TimeProvider>()));
+            p.GetRequiredService<TimeProvider>())
+        {
+            Singletons = p.GetRequiredService<HostedSingletons>().All,
+        });
         services.AddSingleton(static p => new ClusterObserver(
             p.GetRequiredService<ClusterNode>(),
             Registry(p),

@@ -7,12 +7,15 @@ internal sealed class ClusterSummary(ClusterView view)
 
     public IReadOnlyList<ClusterRole> Roles { get; } = ClusterRole.FindAll(view);
 
+    public IReadOnlyList<SingletonSummary> Singletons { get; } = SingletonSummary.FindAll(view);
+
     /// <summary>What needs action. What callers see comes first.</summary>
     public IEnumerable<string> Problems =>
     [
         .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxFailingTargets),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
+        .. Singletons.Where(static s => s.Obstacle is not null).Select(static s => $"No member runs the singleton {s.Name}. {s.Obstacle}"),
     ];
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
@@ -26,6 +29,9 @@ internal sealed class ClusterSummary(ClusterView view)
     public string? RoleCounts => Roles is [{ Name: not null }, ..]
         ? $"Members that take calls, by role: {string.Join(", ", Roles.Select(static r => $"{r.Name} {r.TakingCalls} of {r.Members.Count}"))}"
         : null;
+
+    /// <summary>Such as "Singletons: Cleanup on worker-b, NightlyJob on no member"; null in a cluster without any.</summary>
+    public string? Holders => Singletons.Count == 0 ? null : $"Singletons: {string.Join(", ", Singletons.Select(static s => s.Describe()))}";
 
     /// <summary>Says whose calls the numbers of callers leave out; null until calls have been measured.</summary>
     public string? Unmeasured => view.Traffic switch

@@ -85,6 +85,10 @@ internal sealed record MemberReport
     /// <summary>The last tags of failed members, by their ids. Only if the request asks for the history.</summary>
     [Key(13)]
     public Dictionary<string, Dictionary<string, string>>? FailedTags { get; init; }
+
+    /// <summary>The singletons that the member can run; null if there are none.</summary>
+    [Key(14)]
+    public List<SingletonInfo>? Singletons { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Leases;
 using RpcNet.Diagnostics;
 using RpcNet.Input;
 
@@ -19,6 +20,8 @@ internal sealed class MemberService(
 
     private readonly ILogger _logger = SafeLogger.Create(loggers, AdminLog.Category);
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
+
+    public IReadOnlyList<Singleton> Singletons { get; init; } = [];
 
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
     {
@@ -51,6 +54,7 @@ internal sealed class MemberService(
                 Incarnation = local.Incarnation,
             },
             FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
+            Singletons = Singletons.Count == 0 ? null : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle })],
         });
     }
 

@@ -69,6 +69,7 @@ internal sealed class ObservedMember(ClusterMember member)
             Version = report?.Version,
             RpcNetVersion = report?.RpcNetVersion,
             Problem = Problem,
+            Singletons = (Info.Singletons ?? []).SequenceEqual(report?.Singletons ?? []) ? Info.Singletons : report?.Singletons,
         };
         Info = info == Info ? Info : info;
     }

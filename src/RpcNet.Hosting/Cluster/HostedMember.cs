@@ -2,14 +2,17 @@ using System.Net;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Links;
+using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Singletons;
 using RpcNet.Input;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Cluster;
 
-/// <summary>A host's part in its cluster: the node, and the registry and journal that follow it.</summary>
+/// <summary>A host's part in its cluster: the node, the registry and journal that follow it, and its singletons and topics.</summary>
 internal sealed class HostedMember(
     ClusterOptions options,
     ClusterNode node,
@@ -23,9 +26,18 @@ internal sealed class HostedMember(
     /// <summary>How long the registry waits for a seed. Shorter than a call waits for its first list, so that a lone member can call itself.</summary>
     private static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(4);
 
+    private static readonly TimeSpan DisposalWait = TimeSpan.FromSeconds(3);
+
     private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
+    private Task _competing = Task.CompletedTask;
+
+    public required HostedSingletons Singletons { get; init; }
+
+    public required TopicServer Topics { get; init; }
+
+    public required MemberLinks Links { get; init; }
 
     /// <summary>Starts the node, which joins in the background. The port is open.</summary>
     public async Task StartAsync(bool isStarting, CancellationToken cancellationToken)
@@ -72,6 +84,7 @@ internal sealed class HostedMember(
 
     public async Task AnnounceReadyAsync()
     {
+        _competing = WatchAsync(Singletons.RunAsync());
         try
         {
             await node.SetStartingAsync(false).ConfigureAwait(false);
@@ -90,11 +103,17 @@ internal sealed class HostedMember(
         await _stop.CancelAsync().ConfigureAwait(false);
         try
         {
+            // A host that's disposed without a stop hasn't stopped its singletons yet.
+            using var patience = new CancellationTokenSource(DisposalWait, registry.Time);
+            await Singletons.StopAsync(patience.Token).ConfigureAwait(false);
+            await _competing.ConfigureAwait(false);
+            await Topics.FlushAsync().ConfigureAwait(false);
             await node.LeaveAsync().ConfigureAwait(false);
         }
         finally
         {
             await node.DisposeAsync().ConfigureAwait(false);
+            await Links.DisposeAsync().ConfigureAwait(false);
             await _running.ConfigureAwait(false);
             status.Joined = false;
             _stop.Dispose();

@@ -65,6 +65,7 @@ public static class RpcNetClusterExtensions
         {
             Host = p.GetRequiredService<LocalHost>(),
         });
+        RpcNetCoordinationExtensions.AddParts(builder.Services);
         AdminRegistration.Add(builder.Services, registration.Server);
         return builder;
     }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Health;
+using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -15,7 +16,8 @@ public static class RpcNetHealthChecksBuilderExtensions
     /// <summary>
     /// Adds what is worth checking in this process: "rpcnet-listener" (the server takes calls), for each further server
     /// "rpcnet-listener-&lt;name&gt;", and in a member "rpcnet-cluster" (a seed
-    /// has answered; degraded without a quorum) and "rpcnet-workers" (the registry has a worker that takes calls).
+    /// has answered; degraded without a quorum) and "rpcnet-workers" (the registry has a worker that takes calls). With
+    /// singletons, "rpcnet-singletons" is degraded while a job or the store of its lease fails.
     /// </summary>
     /// <remarks>All carry the tag "rpcnet"; for a readiness probe select by it.</remarks>
     /// <param name="builder">The builder that AddHealthChecks returned.</param>
@@ -31,6 +33,10 @@ public static class RpcNetHealthChecksBuilderExtensions
             if (services.GetService<RpcNetRegistration>() is { } registration)
             {
                 AddChecks(options.Registrations, registration, requireWorkers);
+                if (services.GetServices<SingletonRegistration>().Any())
+                {
+                    options.Registrations.Add(new HealthCheckRegistration("rpcnet-singletons", ActivatorUtilities.GetServiceOrCreateInstance<SingletonsHealthCheck>, null, [Tag]));
+                }
             }
         });
         return builder;

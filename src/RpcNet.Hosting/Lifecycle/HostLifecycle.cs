@@ -119,8 +119,11 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
 
-    private Task DrainAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken)));
+    private Task DrainAsync(CancellationToken cancellationToken) => Task.WhenAll(
+    [
+        parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask,
+        .. parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken)),
+    ]);
 
     private async Task CloseAsync(TimeSpan drainTimeout, CancellationToken cancellationToken)
     {

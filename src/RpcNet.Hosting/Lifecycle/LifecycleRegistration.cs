@@ -3,6 +3,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Links;
+using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Authorization;
@@ -11,6 +13,7 @@ using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Reload;
 using RpcNet.Hosting.Server;
+using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
 using RpcNet.Server;
 using RpcNet.Transports;
@@ -94,7 +97,12 @@ internal static class LifecycleRegistration
         p.GetRequiredService<RpcNetEndpoint>(),
         p.GetRequiredService<ClusterStatus>(),
         p.GetRequiredService<IHostApplicationLifetime>(),
-        p.GetRequiredService<ILoggerFactory>());
+        p.GetRequiredService<ILoggerFactory>())
+    {
+        Singletons = p.GetRequiredService<HostedSingletons>(),
+        Topics = p.GetRequiredService<TopicServer>(),
+        Links = p.GetRequiredService<MemberLinks>(),
+    };
 
     private sealed class Disposer : IAsyncDisposable
     {

@@ -54,6 +54,7 @@ function showSummary() {
   fillList($("problems"), summary.problems.map(text => `${text}.`));
   setText($("summary"), `${summary.text}.`);
   setText($("roles"), summary.roles ? `${summary.roles}.` : "");
+  setText($("singletons"), summary.singletons ? `${summary.singletons}.` : "");
   const alarm = summary.problems.length > 0 ? "(needs action) " : failed ? `(${failed} failed) ` : "";
   document.title = `${alarm}${name}${summary.environment ? `, ${summary.environment}` : ""}`;
 }

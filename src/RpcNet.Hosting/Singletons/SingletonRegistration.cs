@@ -1,0 +1,47 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RpcNet.Cluster;
+
+namespace RpcNet.Hosting.Singletons;
+
+/// <summary>One AddClusterSingleton.</summary>
+internal sealed record SingletonRegistration(Type Type, string Name, TimeSpan Duration)
+{
+    /// <summary>Runs a new instance in a scope of its own, since most hosted services can't be started twice.</summary>
+    public async Task RunAsync(IServiceProvider services, ClusterLease lease, CancellationToken token, CancellationToken abandoning)
+    {
+        var scope = services.CreateAsyncScope();
+        await using var disposing = scope.ConfigureAwait(false);
+        scope.ServiceProvider.GetRequiredService<LeaseOfScope>().Lease = lease;
+        var job = (IHostedService)scope.ServiceProvider.GetRequiredService(Type);
+
+        // BackgroundService links its own token to this one.
+        await job.StartAsync(token).ConfigureAwait(false);
+        try
+        {
+            var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var registration = token.Register(cancelled.SetResult);
+            await (await Task.WhenAny((job as BackgroundService)?.ExecuteTask ?? cancelled.Task, cancelled.Task).ConfigureAwait(false)).ConfigureAwait(false);
+
+            // A job that is done keeps its lease, or the next member would run it again.
+            await cancelled.Task.ConfigureAwait(false);
+        }
+        finally
+        {
+            await job.StopAsync(abandoning).ConfigureAwait(false);
+        }
+
+        await ((job as BackgroundService)?.ExecuteTask ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+}
+
+/// <summary>Makes the lease a scoped service.</summary>
+internal sealed class LeaseOfScope
+{
+    public ClusterLease Lease
+    {
+        get => field ?? throw new InvalidOperationException(
+            "A ClusterLease exists only in the scope of a job that AddClusterSingleton runs. Inject it into the job, and pass it on from there.");
+        set;
+    }
+}
