@@ -64,6 +64,7 @@ if ((setup)); then
   prepare native "the tests that need a QUIC library"
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
+  ! wanted RpcNet.Coordination.Tests || prepare stores "the tests with PostgreSQL or Kubernetes"
   prepare lint "the check of new shell scripts"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"

@@ -22,12 +22,13 @@ public sealed class EventIdsTests
         | 1200 – 1299 | the engine System.Net.Quic |
         | 1300 – 1399 | the engine for TCP |
         | 2000 – 2999 | hosting |
-        | 3000 – 3199 | cluster membership |
+        | 3000 – 3199 | cluster membership, topics and singletons |
         | 3200 – 3299 | the engine ngtcp2 |
         | 4000 – 4999 | routing: balancing, retries, the registry of workers, directors |
         | 5000 – 5099 | models |
         | 6000 – 6099 | ASP.NET Core |
         | 6100 – 6199 | gRPC |
+        | 6200 – 6299 | caches |
         | 9000 – 9999 | testing |
 
         | Id | Level | Event | Message |
@@ -40,6 +41,7 @@ public sealed class EventIdsTests
         typeof(RpcNet.Server.RpcServer).Assembly, typeof(RpcNet.Cluster.ClusterNode).Assembly, typeof(RpcNet.Transports.Ngtcp2.Ngtcp2Transport).Assembly,
         typeof(RpcNetOptions).Assembly, typeof(RpcNet.AI.ChatModelOptions).Assembly, typeof(RpcNet.Testing.RpcTestHost).Assembly,
         typeof(Microsoft.AspNetCore.Builder.RpcProblemDetailsExtensions).Assembly, typeof(RpcNet.Grpc.GrpcChannelExtensions).Assembly,
+        typeof(Microsoft.Extensions.DependencyInjection.RpcNetFusionCacheExtensions).Assembly,
     ];
 
     [Fact]
@@ -61,6 +63,7 @@ public sealed class EventIdsTests
             "RpcNet.AI" => e.Id is >= 5000 and < 5100,
             "RpcNet.AspNetCore" => e.Id is >= 6000 and < 6100,
             "RpcNet.Grpc" => e.Id is >= 6100 and < 6200,
+            "RpcNet.FusionCache" => e.Id is >= 6200 and < 6300,
             _ => e.Id is >= 9000 and < 10_000,
         },
         $"{e.Id} {e.Name} of {e.Library} is outside of its block"));

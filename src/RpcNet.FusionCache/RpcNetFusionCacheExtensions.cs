@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.Logging;
+using RpcNet.Caching;
+using RpcNet.Cluster;
+using RpcNet.Diagnostics;
+using ZiggyCreatures.Caching.Fusion;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Connects the caches of a cluster's members.</summary>
+public static class RpcNetFusionCacheExtensions
+{
+    /// <summary>
+    /// Makes what this cache removes, expires or sets invalid in the caches with the same name at all members. A member that may have missed
+    /// something drops its local entries. This adds the host to the cluster, as AddCluster does.
+    /// </summary>
+    /// <remarks>The backplane brings its own memory locker, and wraps the memory cache. See docs/run-a-cluster/caches.md.</remarks>
+    /// <param name="builder">The builder that AddFusionCache returned.</param>
+    /// <returns>The builder.</returns>
+    public static IFusionCacheBuilder WithRpcNetBackplane(this IFusionCacheBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddRpcNet().AddClusterTopic<CacheNotice>("rpcnet.cache");
+
+        // Publishing never waits, so the background would only delay it.
+        builder.WithDefaultEntryOptions(static entry => entry.AllowBackgroundBackplaneOperations = false);
+
+        // The builder runs this before it creates the parts, and after the application's own calls, in whatever order they came.
+        return builder.WithOptions(options =>
+        {
+            if (builder.BackplaneFactory?.Target is not Parts)
+            {
+                new Parts(builder, options).Install();
+            }
+        });
+    }
+
+    private sealed class Parts(IFusionCacheBuilder builder, FusionCacheOptions options)
+    {
+        private readonly FillLocks _locks = new();
+        private LocalEntries? _entries;
+        private ClusterBackplane? _backplane;
+
+        public void Install()
+        {
+            options.WaitForInitialBackplaneSubscribe = true;
+
+            // Without a second level, the advisor warns that fills evict the entries of other members. Here they don't.
+            options.EnableBestPracticesAdvisor &= builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
+            var findMemory = FindMemory();
+            builder
+                .WithMemoryLocker(_locks)
+                .WithMemoryCache(services => _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions())))
+                .WithBackplane(CreateBackplane);
+            builder.PostSetupAction = Start + builder.PostSetupAction;
+        }
+
+        private void Start(IServiceProvider services, IFusionCache cache) => _backplane!.Start(cache);
+
+        /// <summary>Finds the memory cache that the application has chosen, as the builder would.</summary>
+        private Func<IServiceProvider, IMemoryCache?> FindMemory()
+        {
+            var (isRegistered, isRequired, key) = (builder.UseRegisteredMemoryCache, builder.ThrowIfMissingMemoryCache, builder.MemoryCacheServiceKey);
+            var (create, given) = (builder.MemoryCacheFactory, builder.MemoryCache);
+            return services => !isRegistered ? create?.Invoke(services) ?? given
+                : isRequired ? services.GetRequiredKeyedService<IMemoryCache>(key)
+                : services.GetKeyedService<IMemoryCache>(key);
+        }
+
+        private ClusterBackplane CreateBackplane(IServiceProvider services) => _backplane = new ClusterBackplane(
+            services.GetRequiredService<IClusterTopic<CacheNotice>>(),
+            _entries!,
+            _locks,
+            options,
+            SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.FusionCache"));
+    }
+}

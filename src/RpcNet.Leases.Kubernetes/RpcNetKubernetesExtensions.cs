@@ -1,0 +1,43 @@
+using k8s;
+using k8s.Exceptions;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RpcNet.Cluster;
+using RpcNet.Hosting;
+using RpcNet.Leases.Kubernetes;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Keeps the leases of singletons in Kubernetes.</summary>
+public static class RpcNetKubernetesExtensions
+{
+    /// <summary>Keeps the leases of this host's singletons in Lease objects. The pod needs the verbs get, create and update for them.</summary>
+    /// <remarks>
+    /// It uses the container's <see cref="IKubernetes"/> if there's one, otherwise the pod's service account, and outside a pod the kubeconfig file.
+    /// See docs/run-a-cluster/singletons.md.
+    /// </remarks>
+    /// <param name="builder">The builder that AddRpcNet returned.</param>
+    /// <param name="namespaceName">The namespace of the objects. Null takes that of the pod or of the kubeconfig's context, or else "default".</param>
+    /// <returns>The builder.</returns>
+    public static IRpcNetBuilder AddKubernetesLeases(this IRpcNetBuilder builder, string? namespaceName = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(services => Create(services.GetService<IKubernetes>(), namespaceName)));
+        return builder;
+    }
+
+    private static KubernetesLeaseStore Create(IKubernetes? given, string? namespaceName)
+    {
+        try
+        {
+            var configuration = given is not null && !string.IsNullOrEmpty(namespaceName) ? null
+                : KubernetesClientConfiguration.IsInCluster() ? KubernetesClientConfiguration.InClusterConfig()
+                : KubernetesClientConfiguration.BuildDefaultConfig();
+            var space = new[] { namespaceName, configuration?.Namespace?.Trim(), "default" }.First(static n => !string.IsNullOrEmpty(n))!;
+            return new KubernetesLeaseStore(given ?? new Kubernetes(configuration), space, ownsClient: given is null);
+        }
+        catch (KubeConfigException e)
+        {
+            throw new RpcNetStartupException($"AddKubernetesLeases can't read the configuration of Kubernetes: {e.Message}", e);
+        }
+    }
+}

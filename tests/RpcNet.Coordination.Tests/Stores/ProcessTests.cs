@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using RpcNet.Coordination.Tests.Support;
+using RpcNet.Testing.FaultProxy;
+
+namespace RpcNet.Coordination.Tests.Stores;
+
+/// <summary>Three real processes, whose job writes to a table that refuses old fencing numbers. Each reaches its leases through a proxy.</summary>
+public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
+{
+    private static readonly bool IsSlowTier = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+
+    [Theory]
+    [InlineData("PostgreSQL", "Auto")]
+    [InlineData("quorum", "Auto")]
+    [InlineData("quorum", "Tcp")]
+    public async Task Job_UnderKillsPausesAndPartitions_HasOneWriterAtATime(string store, string engine)
+    {
+        Assert.SkipUnless(IsSlowTier || store == "PostgreSQL", "It runs in the slow tier: ./run-tests.sh --all");
+        var database = await server.CreateDatabaseAsync();
+        await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");
+        var certificates = Directory.CreateTempSubdirectory("rpcnet-certs-");
+        var proxies = Enumerable.Range(0, 3).Select(_ => new TcpFaultProxy(server.Address)).ToArray();
+        var ports = Array.ConvertAll(proxies, static _ => Child.FindPort());
+        var members = Enumerable.Range(0, 3).Select(Start).ToArray();
+        try
+        {
+            string[] accidents = store == "PostgreSQL" ? ["kill", "pause", "partition", "stop"] : ["kill", "pause", "stop"];
+            await WaitAsync(() => Task.FromResult(Array.TrueForAll(members, HasStarted)));
+            var (holder, fence) = await WaitForWriterAsync(0);
+            foreach (var accident in Enumerable.Repeat(accidents, IsSlowTier ? 3 : 1).SelectMany(static a => a))
+            {
+                // The quorum needs all three to count again.
+                await Task.Delay(TimeSpan.FromSeconds(store == "quorum" ? 15 : 0), TestContext.Current.CancellationToken);
+                var (victim, watch) = (holder, Stopwatch.StartNew());
+                if (accident == "partition")
+                {
+                    proxies[victim].Cut();
+                }
+                else
+                {
+                    members[victim].Signal(accident switch { "kill" => Child.Kill, "pause" => Child.Stop, _ => Child.Term });
+                }
+
+                (holder, fence) = await WaitForWriterAsync(fence);
+                output.WriteLine($"{accident}: handed over after {watch.Elapsed.TotalSeconds:0.00} s");
+                await WaitAsync(() => Task.FromResult(members.Where((_, i) => i != victim).All(m => m.Lines.Contains($"heard {fence}"))));
+                await RecoverAsync(accident, victim);
+            }
+
+            // A write that was on its way when its process was paused may come late. The fence refuses it, and the job makes no other.
+            Assert.Equal(0, await CountAsync("accepted AND fence < (SELECT max(fence) FROM writes e WHERE e.id < w.id AND e.accepted)"));
+            Assert.InRange(await CountAsync("NOT accepted"), 0, IsSlowTier ? 3 : 1);
+            Assert.Equal(0, await CountAsync("process <> (SELECT process FROM writes e WHERE e.fence = w.fence LIMIT 1)"));
+        }
+        finally
+        {
+            Array.ForEach(members, static m => m.Dispose());
+            await Task.WhenAll(proxies.Select(static p => p.DisposeAsync().AsTask()));
+            certificates.Delete(recursive: true);
+        }
+
+        static bool HasStarted(Child member) => member.Lines.Contains("listening");
+
+        Child Start(int i) => new(
+            Path.Combine(AppContext.BaseDirectory, "RpcNet.Coordination.Node"),
+            [
+                "--environment=Development",
+                $"--contentRoot={certificates.FullName}",
+                $"--RpcNet:Certificates:DevelopmentDirectory={certificates.FullName}",
+                $"--RpcNet:Transport:Engine={engine}",
+                $"--RpcNet:Listen:Address=127.0.0.1:{ports[i]}",
+                $"--RpcNet:Cluster:Seeds={string.Join(',', ports.Select(static p => $"127.0.0.1:{p}"))}",
+                $"--Data={PostgreSqlServer.ConnectTo(server.Address, database)}",
+                .. store == "quorum" ? [] : new[] { $"--Leases={PostgreSqlServer.ConnectTo(proxies[i].EndPoint, database)}" },
+            ]);
+
+        Task WaitAsync(Func<Task<bool>> condition) => Child.WaitAsync(condition, () => string.Join("\n\n", members.AsEnumerable()));
+
+        Task<long> CountAsync(string condition) => server.QueryAsync<long>(database, $"SELECT count(*) FROM writes w WHERE {condition}");
+
+        async Task<(int Member, long Fence)> WaitForWriterAsync(long above)
+        {
+            await WaitAsync(async () => await CountAsync($"fence > {above}") > 0);
+            var newest = await server.QueryAsync<long[]>(database, "SELECT ARRAY[process, fence] FROM writes ORDER BY fence DESC LIMIT 1");
+            return (Array.FindIndex(members, m => m.Id == newest![0]), newest![1]);
+        }
+
+        async Task RecoverAsync(string accident, int victim)
+        {
+            var losses = members[victim].Lines.Count(static l => l.Contains("couldn't renew the lease", StringComparison.Ordinal));
+            if (accident == "partition")
+            {
+                Assert.NotEqual(0, losses);
+                proxies[victim].Restore();
+            }
+            else if (accident == "pause")
+            {
+                members[victim].Signal(Child.Continue);
+                await WaitAsync(() => Task.FromResult(members[victim].Lines.Count(static l => l.Contains("couldn't renew the lease", StringComparison.Ordinal)) > losses));
+            }
+            else
+            {
+                Assert.Equal(accident == "stop", await members[victim].ExitAsync() == 0);
+                members[victim].Dispose();
+                members[victim] = Start(victim);
+                await WaitAsync(() => Task.FromResult(HasStarted(members[victim])));
+            }
+        }
+    }
+}

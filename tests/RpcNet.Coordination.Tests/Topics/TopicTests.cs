@@ -1,0 +1,367 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster;
+using RpcNet.Coordination.Tests.Support;
+using RpcNet.Hosting;
+using RpcNet.Testing;
+using RpcNet.Transports;
+
+namespace RpcNet.Coordination.Tests.Topics;
+
+public sealed record PriceChanged(int Number, byte[]? Padding = null);
+
+public sealed class TopicTests : IAsyncDisposable
+{
+    private const string Gap = "gap";
+
+    private readonly Members _members = new();
+    private readonly ConcurrentDictionary<string, Subscriber> _subscribers = new();
+
+    [Fact]
+    public async Task Messages_OfAllMembers_ReachAll_InEachSendersOrder()
+    {
+        await StartAsync(3);
+        await _members.DrainAsync("c");
+
+        await _members.RunAsync(() => new(Task.WhenAll(_members.Running.Select(m => Task.Run(() => Publish(m, 1, 5000))))));
+        await _members.AdvanceAsync(2);
+
+        foreach (var subscriber in _subscribers.Values)
+        {
+            Assert.Equal(15_000, subscriber.Items.Count);
+            Assert.All(_members.Running, sender => Assert.Equal(Expect(sender, 1, 5000), subscriber.Items.Where(i => i.StartsWith(sender, StringComparison.Ordinal))));
+        }
+    }
+
+    [Fact]
+    public async Task Messages_BeforeTheMembersHaveMet_Arrive_ButNotThoseBeforeTheSubscription()
+    {
+        await StartAsync(1);
+        await PublishAsync("a", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        await _members.AddAsync(Configure);
+        await PublishAsync("a", 2, 2);
+        await PublishAsync("b", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal(["a1", "a2", "b1"], Seen("a"));
+        Assert.Equal(["a2", "b1"], Seen("b").Order());
+    }
+
+    [Fact]
+    public async Task Member_ThatJoinsPublishesAndStopsAtOnce_IsHeard()
+    {
+        await StartAsync(2);
+
+        await _members.AddAsync(static (_, rpc) => rpc.AddClusterTopic<PriceChanged>());
+        await PublishAsync("c", 1, 2);
+        await _members.Cluster.StopAsync("c");
+        await _members.AdvanceAsync(1);
+
+        Assert.All(_subscribers.Values, static s => Assert.Equal(["c1", "c2"], s.Items));
+    }
+
+    [Fact]
+    public async Task RollingRestart_LosesNothing_AndIsNoGap()
+    {
+        await StartAsync(3);
+        await _members.AdvanceAsync(20);
+
+        foreach (var member in new[] { "b", "c" })
+        {
+            await PublishAsync(member, 1, 1000);
+            await _members.Cluster.StopAsync(member);
+            await _members.Cluster.StartAsync(member);
+            await PublishAsync(member, 1001, 1002);
+            await _members.AdvanceAsync(1);
+        }
+
+        Assert.Equal([.. Expect("b", 1, 1002), .. Expect("c", 1, 1002)], Seen("a"));
+    }
+
+    [Fact]
+    public async Task StoppingMember_StillSendsAndReceives()
+    {
+        await StartAsync(1);
+        await _members.AddAsync((builder, rpc) =>
+        {
+            Configure(builder, rpc);
+            builder.Services.AddHostedService(services => new SlowStop(async () =>
+            {
+                await Task.Delay(TimeSpan.FromSeconds(5), services.GetRequiredService<TimeProvider>());
+                Publish("a", 1, 1);
+                await Task.Delay(TimeSpan.FromSeconds(1), services.GetRequiredService<TimeProvider>());
+                Publish("b", 1, 1);
+            }));
+        });
+        var topic = _members.Get<IClusterTopic<PriceChanged>>("b");
+
+        await _members.Cluster.StopAsync("b");
+
+        Assert.Equal(["a1", "b1"], Seen("a"));
+        Assert.Equal("a1", Seen("b")[0]);
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await topic.PublishAsync(new PriceChanged(2), TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public async Task Sender_ThatDiesHalfway_IsAGapForThoseWhoMissedIt()
+    {
+        await StartAsync(3);
+
+        await _members.Cluster.PartitionAsync(["b"], ["c"]);
+        await PublishAsync("b", 1, 1);
+        await _members.AdvanceAsync(0.1);
+        await _members.Cluster.KillAsync("b");
+        await _members.AdvanceUntilAsync(() => Seen("c") is [Gap], 8);
+
+        Assert.Equal("b1", Seen("a")[0]);
+    }
+
+    [Fact]
+    public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap()
+    {
+        await StartAsync(4);
+        await _members.AddAsync(Configure);
+        await PublishAsync("e", 1, 1);
+
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length == 5, 1);
+        await _members.Cluster.KillAsync("e");
+
+        await _members.AdvanceUntilAsync(() => _members.Running.All(m => Seen(m).Count > 0), 15);
+    }
+
+    [Fact]
+    public async Task Sender_ThatTheClusterKeepsOut_IsStillHeard()
+    {
+        await StartAsync(5);
+        await _members.AdvanceAsync(15);
+        for (var pauses = 0; pauses < 8 && _members.Get<IClusterMembership>("a").Members.Length == 5; pauses++)
+        {
+            await _members.Cluster.PauseAsync("c");
+            await _members.AdvanceAsync(7);
+            await _members.Cluster.ResumeAsync("c");
+            await _members.AdvanceAsync(4);
+        }
+
+        await PublishAsync("c", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal((4, "c1"), (_members.Get<IClusterMembership>("a").Members.Length, Seen("a")[^1]));
+    }
+
+    [Fact]
+    public async Task Crash_OfAMemberWithoutTheTopic_IsNoGap()
+    {
+        await StartAsync(2);
+        await _members.AddAsync(static (_, _) => { });
+        await _members.AdvanceAsync(1);
+
+        await _members.Cluster.KillAsync("c");
+        await _members.AdvanceAsync(15);
+        await PublishAsync("b", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal(["b1"], Seen("a"));
+    }
+
+    [Theory]
+    [InlineData(false, 0.5)]
+    [InlineData(false, 12)]
+    [InlineData(false, 90)]
+    [InlineData(true, 2)]
+    [InlineData(true, 12)]
+    [InlineData(true, 90)]
+    public async Task Subscriber_AwayForAWhile_GetsEachMessageOnceOrAGapAfterwards(bool isPaused, double seconds)
+    {
+        await StartAsync(3);
+        await PublishAsync("b", 1, 1);
+        await _members.AdvanceAsync(15);
+
+        await (isPaused ? _members.Cluster.PauseAsync("c") : _members.CutOffAsync("c"));
+        await PublishAsync("b", 2, 2);
+        await _members.AdvanceAsync(seconds);
+        await PublishAsync("b", 3, 3);
+        var away = Seen("c").Count;
+        await (isPaused ? _members.Cluster.ResumeAsync("c") : _members.Cluster.HealAsync());
+        await _members.AdvanceUntilAsync(() => Seen("c").Contains("b3"), 40);
+
+        Assert.Equal(seconds < 60 ? ["b1", "b2", "b3"] : ["b1", "b3"], Seen("c").Where(static i => i != Gap));
+        Assert.True(seconds > 5 ? Seen("c").Skip(away).Contains(Gap) : !Seen("c").Contains(Gap), string.Join(' ', Seen("c")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Member_ThatCameAndWentWhileTheSubscriberWasAway_IsAGap(bool isPaused)
+    {
+        await StartAsync(3);
+        await _members.AdvanceAsync(15);
+
+        await (isPaused ? _members.Cluster.PauseAsync("c") : Task.CompletedTask);
+        _members.Cluster.Add("d", static builder => builder.Services.AddRpcNet().AddClusterTopic<PriceChanged>());
+        await (isPaused ? Task.CompletedTask : _members.CutOffAsync("c"));
+        await _members.AdvanceAsync(8);
+        await _members.Cluster.StartAsync("d");
+        await PublishAsync("d", 1, 1);
+        await _members.Cluster.StopAsync("d");
+        _subscribers["c"].Items.Clear();
+        await (isPaused ? _members.Cluster.ResumeAsync("c") : _members.Cluster.HealAsync());
+
+        await _members.AdvanceUntilAsync(() => Seen("c").Contains(Gap), 40);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task SlowSubscriber_HoldsUpNobody_AndGetsAGapThenTheNewestMessages(bool isPaused)
+    {
+        await StartAsync(3);
+        var gate = new TaskCompletionSource();
+        _subscribers["c"].Gate = gate.Task;
+        await (isPaused ? _members.Cluster.PauseAsync("c") : Task.CompletedTask);
+
+        for (var first = 1; first <= 100; first += 10)
+        {
+            await PublishAsync("b", first, first + 9, bytes: 500_000);
+            await _members.AdvanceUntilAsync(() => Seen("a").Count == first + 9, 0.5);
+        }
+
+        await (isPaused ? _members.Cluster.ResumeAsync("c") : Task.CompletedTask);
+        await _members.AdvanceAsync(1);
+        await _members.RunAsync(async () => gate.SetResult());
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal(Expect("b", 1, 100), Seen("a"));
+        Assert.Equal([Gap, .. Expect("b", 68, 100)], Seen("c").TakeLast(34));
+        Assert.InRange(Seen("c").Count, 34, 36);
+    }
+
+    [Fact]
+    public async Task Message_TooLargeOrNull_IsTheSendersError_AndNobodyNotices()
+    {
+        await StartAsync(2);
+        var topic = _members.Get<IClusterTopic<PriceChanged>>("b");
+
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => PublishAsync("b", 1, 1, bytes: 1024 * 1024));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => _members.RunAsync(() => topic.PublishAsync(null!)));
+        await PublishAsync("b", 2, 2, bytes: (1024 * 1024) - 30);
+        await _members.AdvanceAsync(1);
+
+        Assert.Contains("the limit is 1048576", e.Message);
+        Assert.Equal(["b2"], Seen("a"));
+    }
+
+    [Fact]
+    public async Task Message_OfAnotherType_IsAGapAndAWarning()
+    {
+        await StartAsync(1);
+        await _members.AddAsync(static (_, rpc) => rpc.AddClusterTopic<string>(nameof(PriceChanged)));
+
+        await _members.RunAsync(() => _members.Get<IClusterTopic<string>>("b").PublishAsync("42"));
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal([Gap], Seen("a"));
+        Assert.Single(_members.Log, static l => l.Id == 3101);
+    }
+
+    [Fact]
+    public async Task Streams_WithMalformedFrames_AreEnded_AndHarmNobody()
+    {
+        await StartAsync(2);
+        var random = new Random(33);
+        byte[][] starts = [[], [1, 1, (byte)'a'], [2, 1, (byte)'a'], [9, 1, (byte)'a'], [1, 1, (byte)'a', 12, .. "PriceChanged"u8]];
+
+        await _members.RunAsync(async () =>
+        {
+            await using var connection = await _members.Cluster.Network.CreateTransport("stranger").ConnectAsync(new TransportConnectOptions
+            {
+                EndPoint = _members.Cluster["a"].Address,
+                ApplicationProtocols = [ClusterProtocol.Alpn],
+                Tls = new TlsClientOptions { SelectIdentity = static () => TestCertificates.Shared.Client, ValidateServer = static _ => null },
+            });
+            for (var i = 0; i < 300; i++)
+            {
+                byte[] frame = [.. starts[i % starts.Length], .. random.GetItems<byte>([0, 1, 127, 255], random.Next(40))];
+                await using var stream = await connection.OpenStreamAsync(TransportStreamDirection.Bidirectional);
+                await Record.ExceptionAsync(async () =>
+                {
+                    await stream.WriteAsync((byte[])[.. BitConverter.GetBytes(i % 7 == 0 ? random.Next(-9, int.MaxValue) : frame.Length), .. frame], endStream: true);
+                    while (await stream.ReadAsync(new byte[256]) > 0)
+                    {
+                    }
+                });
+            }
+
+            Assert.False(connection.Closed.IsCompleted);
+        });
+        await PublishAsync("a", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal(["a1"], Seen("b"));
+        Assert.DoesNotContain(_members.Log, static l => l.Level >= LogLevel.Warning);
+    }
+
+    [Fact]
+    public void Gap_HasNoMessage() => Assert.Throws<InvalidOperationException>(static () => default(TopicItem<int>).Message);
+
+    [Fact]
+    public void Topics_WithTheSameNameOrType_AreRefused()
+    {
+        var rpc = new ServiceCollection().AddRpcNet().AddClusterTopic<PriceChanged>().AddClusterTopic<PriceChanged>();
+
+        Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<PriceChanged>("prices"));
+        Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<int>(nameof(PriceChanged)));
+        Assert.Contains("Set such a name", Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<List<int>>()).Message);
+    }
+
+    public ValueTask DisposeAsync() => _members.DisposeAsync();
+
+    private static List<string> Expect(string sender, int first, int last) => [.. Enumerable.Range(first, last - first + 1).Select(n => $"{sender}{n}")];
+
+    private async Task StartAsync(int count)
+    {
+        await _members.AddAsync(count, Configure);
+        await _members.AdvanceAsync(1);
+    }
+
+    private void Configure(HostApplicationBuilder builder, IRpcNetBuilder rpc) => rpc.AddClusterTopic<PriceChanged>().Services.AddHostedService(services =>
+        _subscribers[builder.Environment.ApplicationName] = new Subscriber(services.GetRequiredService<IClusterTopic<PriceChanged>>()));
+
+    private List<string> Seen(string member) => [.. _subscribers[member].Items];
+
+    private Task PublishAsync(string member, int first, int last, int bytes = 0) => _members.RunAsync(async () => Publish(member, first, last, bytes));
+
+    private void Publish(string member, int first, int last, int bytes = 0)
+    {
+        for (var number = first; number <= last; number++)
+        {
+            Assert.True(_members.Get<IClusterTopic<PriceChanged>>(member).PublishAsync(new PriceChanged(number, new byte[bytes])).AsTask().IsCompletedSuccessfully);
+        }
+    }
+
+    private sealed class Subscriber(IClusterTopic<PriceChanged> topic) : BackgroundService
+    {
+        public ConcurrentQueue<string> Items { get; } = new();
+
+        public Task Gate { get; set; } = Task.CompletedTask;
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await foreach (var item in topic.SubscribeAsync(stoppingToken))
+            {
+                Items.Enqueue(item.IsGap ? Gap : $"{item.Sender}{item.Message.Number}");
+                await Gate;
+            }
+        }
+    }
+
+    private sealed class SlowStop(Func<Task> stop) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => stop();
+    }
+}
