@@ -1,13 +1,27 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Caching.Hybrid;
 using RpcNet;
 using Shop.Contracts;
 
 namespace Shop.Inventory;
 
-internal sealed class InventoryService(InventoryDatabase database, ILogger<InventoryService> logger) : IInventory
+internal sealed class InventoryService(InventoryDatabase database, HybridCache cache, ILogger<InventoryService> logger) : IInventory
 {
-    public IAsyncEnumerable<Product> ListAsync(CancellationToken cancellationToken) =>
-        database.Products.AsNoTracking().OrderBy(product => product.Name).AsAsyncEnumerable();
+    /// <summary>Each worker caches the list. Removing it at one worker removes it at all.</summary>
+    public const string ProductsKey = "products";
+
+    public async IAsyncEnumerable<Product> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var products = await cache.GetOrCreateAsync(
+            ProductsKey,
+            async token => await database.Products.AsNoTracking().OrderBy(product => product.Name).ToArrayAsync(token),
+            cancellationToken: cancellationToken);
+        foreach (var product in products)
+        {
+            yield return product;
+        }
+    }
 
     public async Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken)
     {
@@ -31,6 +45,7 @@ internal sealed class InventoryService(InventoryDatabase database, ILogger<Inven
         database.Reservations.Add(reservation);
         await database.SaveChangesAsync(cancellationToken);
         await transaction.CommitAsync(cancellationToken);
+        await cache.RemoveAsync(ProductsKey, CancellationToken.None);
         logger.LogInformation("Reserved {Quantity} x {Product}", quantity, name);
     }
 }

@@ -1,4 +1,5 @@
 using Shop.Contracts;
+using ZiggyCreatures.Caching.Fusion;
 
 namespace Shop.Inventory;
 
@@ -9,6 +10,8 @@ public static class InventoryWorker
     public static void Configure(IHostApplicationBuilder builder)
     {
         builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddValidation().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddRpcNet().AddClusterSingleton<Restocking>();
+        builder.Services.AddFusionCache().WithRpcNetBackplane().AsHybridCache();
         builder.Services.AddSqlite<InventoryDatabase>(builder.Configuration.GetConnectionString("Inventory"));
         builder.Services.AddHostedService<DatabaseMigration<InventoryDatabase>>();
     }
