@@ -43,11 +43,16 @@ internal sealed class Application
         LoadBalancingStrategy[] strategies = [default, default, .. Enum.GetValues<LoadBalancingStrategy>()];
         Tiers = [.. new[] { Deployment.Role, "stock", "store" }.Take(Draw(1, 1, 2, 2, 2, 3)).Select(role => new Tier(
             role, Draw([TargetKind.Cluster, .. Enum.GetValues<TargetKind>()]), Draw(2, 2, 3), Draw(strategies), Draw(1, 1, 2), Draw(false, false, true), Draw(false, true)))];
+        (Singleton, Prices) = (new SingletonRuns(deployment, story), new CachedPrices(deployment, story));
         deployment.AfterJob = CallNextAsync;
         deployment.Front.After = builder => builder.Logging.AddProvider(story.LogOf(deployment.Front));
     }
 
     public List<Tier> Tiers { get; }
+
+    public SingletonRuns Singleton { get; }
+
+    public CachedPrices Prices { get; }
 
     public T Draw<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 
@@ -79,6 +84,8 @@ internal sealed class Application
             await Task.Delay(isStarting ? migration : migration / 10, services.GetRequiredService<TimeProvider>());
             _hasDatabase[worker] = isStarting;
         })));
+        Register(Singleton.AddTo);
+        Register(Prices.AddTo);
         if (NextOf(worker) is { } next)
         {
             Register(builder => builder.Services.AddRpcClient<IJobs>(_deployment.Target(next.Target, next.Role), "next").Configure(next.Configure));

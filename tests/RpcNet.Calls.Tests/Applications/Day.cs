@@ -39,6 +39,8 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
         await deployment.Cluster.AdvanceUntilAsync(load, TimeSpan.FromMinutes(2));
         await CheckSharesAsync(entry, channel);
+        await application.Prices.CheckAsync(application.Tiers.SelectMany(t => deployment.Of(t.Role)));
+        await application.Singleton.CheckAsync();
         await StopAsync(channel);
         story.CheckCalls();
     }
