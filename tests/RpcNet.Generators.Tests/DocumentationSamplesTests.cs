@@ -28,6 +28,7 @@ public sealed partial class DocumentationSamplesTests
         global using System.Threading.Channels;
         global using System.Threading.Tasks;
         global using Microsoft.Extensions.AI;
+        global using Microsoft.Extensions.Caching.Hybrid;
         global using Microsoft.Extensions.Configuration;
         global using Microsoft.Extensions.DependencyInjection;
         global using Microsoft.Extensions.Hosting;
@@ -42,6 +43,7 @@ public sealed partial class DocumentationSamplesTests
         global using RpcNet.Filters;
         global using RpcNet.Hosting;
         global using RpcNet.Transports;
+        global using ZiggyCreatures.Caching.Fusion;
         """;
 
     // A sample may leave a variable unused, await nothing, or have public members without documentation.
