@@ -12,18 +12,22 @@ internal sealed partial class ClusterBackplane(
     /// <summary>FusionCache ignores messages with its own id.</summary>
     private const string LocalSource = "rpcnet";
 
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly string _tagPrefix = options.CacheKeyPrefix + options.InternalStrings.TagCacheKeyPrefix;
     private readonly CancellationTokenSource _stop = new();
     private BackplaneSubscriptionOptions _subscription = null!;
     private IFusionCache _cache = null!;
     private Task _receiving = Task.CompletedTask;
+
+    private string? Prefix => options.CacheKeyPrefix;
 
     /// <summary>Begins to receive. The cache has subscribed, and nobody has used it yet.</summary>
     public void Start(IFusionCache cache)
     {
         _cache = cache;
 
-        // With a second level, the next read finds the new value there.
-        locks.Repeat = (key, action) => ApplyLocally(key, cache.HasDistributedCache ? BackplaneMessageAction.EntryRemove : action, FillLocks.Now + 1);
+        locks.Repeat = (key, action) => _subscription.IncomingMessageHandler!(Translate(LocalSource, key, action, timestamp: 0));
 
         // The first user of the cache may be a request, whose ambient data must not live on here.
         using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
@@ -54,23 +58,26 @@ internal sealed partial class ClusterBackplane(
 
     public async ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
     {
-        var (key, isFill) = (message.CacheKey!, locks.IsFromFill(message));
-
-        // The others couldn't fetch this value. They would drop theirs and fill again, which would drop this one, and so on.
-        if (isFill && (!_cache.HasDistributedCache || options.SkipDistributedCacheWrite))
+        var (key, (isFill, isOutdated)) = (message.CacheKey!, locks.Classify(message));
+        if (isFill)
         {
+            // A fill changes nothing for the others. Told of it, they would drop their entries and fill again, which would drop this one.
+            if (isOutdated && !IsTag(key))
+            {
+                await _cache.RemoveAsync(key[(Prefix?.Length ?? 0)..], options.Duplicate().SetSkipBackplaneNotifications(!_cache.HasDistributedCache), CancellationToken.None)
+                    .ConfigureAwait(false);
+            }
+
             return;
         }
+
+        // A fill of this member may have stored its older value a moment ago, or be about to. Newer entries stay.
+        Outdate(key, message.Action);
+        ApplyLocally(key, IsTag(key) ? message.Action : BackplaneMessageAction.EntryExpire, message.Timestamp);
 
         // The change has happened, so the others must learn of it even if the caller has given up.
         await topic.PublishAsync(new CacheNotice(_subscription.ChannelName!, message.SourceId!, message.Action, key, message.Timestamp), CancellationToken.None)
             .ConfigureAwait(false);
-        if (!isFill)
-        {
-            // A fill of this member may have stored its older value a moment ago, or be about to. Newer entries stay.
-            locks.Outdate(key, message.Action);
-            ApplyLocally(key, message.Action == BackplaneMessageAction.EntrySet ? message.Action : BackplaneMessageAction.EntryExpire, message.Timestamp);
-        }
     }
 
     private static BackplaneMessage Create(string source, string key, BackplaneMessageAction action, long timestamp) =>
@@ -108,10 +115,33 @@ internal sealed partial class ClusterBackplane(
             return;
         }
 
-        // Without a second level, every entry has a time of this machine. So the time of arrival makes the sender's clock irrelevant.
-        locks.Outdate(notice.Key, notice.Action);
-        var timestamp = _cache.HasDistributedCache ? notice.Timestamp : FillLocks.Now + 1;
-        await _subscription.IncomingMessageHandlerAsync!(Create(notice.Source, notice.Key, notice.Action, timestamp)).ConfigureAwait(false);
+        Outdate(notice.Key, notice.Action);
+        await _subscription.IncomingMessageHandlerAsync!(Translate(notice.Source, notice.Key, notice.Action, notice.Timestamp)).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a message apply to all that this member has now, whatever the sender's clock says and in whatever order messages come.</summary>
+    private BackplaneMessage Translate(string source, string key, BackplaneMessageAction action, long timestamp)
+    {
+        if (!_cache.HasDistributedCache)
+        {
+            return Create(source, key, action, FillLocks.Now + 1);
+        }
+
+        // For a new value, FusionCache would read the second level at once, and all later messages would wait for that.
+        var isNewValue = action == BackplaneMessageAction.EntrySet && !IsTag(key);
+        return Create(source, key, isNewValue ? BackplaneMessageAction.EntryRemove : action, Math.Max(timestamp, FillLocks.Now + 1));
+    }
+
+    /// <summary>RemoveByTag and Clear set an entry with such a key to their time.</summary>
+    private bool IsTag(string key) => key.StartsWith(_tagPrefix, StringComparison.Ordinal);
+
+    private void Outdate(string key, BackplaneMessageAction action)
+    {
+        locks.Outdate(key, action);
+        if (IsTag(key))
+        {
+            locks.NoteRemovedTag();
+        }
     }
 
     private async Task RecoverAsync()
@@ -124,12 +154,12 @@ internal sealed partial class ClusterBackplane(
         }
 
         // FusionCache reads the times of tags from the second level again, but keeps those of Clear in fields.
-        var names = options.InternalStrings;
+        var (names, reading) = (options.InternalStrings, options.TagsDefaultEntryOptions.Duplicate().SetDistributedCacheTimeouts(hardTimeout: ReadTimeout));
         foreach (var key in new[] { names.TagCacheKeyPrefix + names.ClearRemoveTag, names.TagCacheKeyPrefix + names.ClearExpireTag })
         {
-            if (await _cache.GetOrDefaultAsync(key, 0L, options.TagsDefaultEntryOptions, _stop.Token).ConfigureAwait(false) is > 0 and var cleared)
+            if (await _cache.GetOrDefaultAsync(key, 0L, reading, _stop.Token).ConfigureAwait(false) is > 0 and var cleared)
             {
-                ApplyLocally(options.CacheKeyPrefix + key, BackplaneMessageAction.EntrySet, cleared);
+                ApplyLocally(Prefix + key, BackplaneMessageAction.EntrySet, cleared);
             }
         }
     }

@@ -14,7 +14,7 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
     private readonly Dictionary<string, Fill> _fills = new(StringComparer.Ordinal);
 
     /// <summary>FusionCache publishes a fill right after it has released the lock, in the same flow.</summary>
-    private readonly AsyncLocal<(string Key, long At)?> _lastRelease = new();
+    private readonly AsyncLocal<Release?> _lastRelease = new();
 
     /// <summary>Repeats an invalidation that came during a fill, before the next reader gets the lock.</summary>
     public Action<string, BackplaneMessageAction>? Repeat { get; set; }
@@ -22,8 +22,23 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
     /// <summary>FusionCache's timestamps come from the system's clock.</summary>
     public static long Now => TimeProvider.System.GetUtcNow().UtcTicks;
 
-    public bool IsFromFill(BackplaneMessage message) =>
-        message.Action == BackplaneMessageAction.EntrySet && _lastRelease.Value is var (key, at) && key == message.CacheKey && message.Timestamp < at;
+    /// <summary>Tells whether a message comes from a fill, and whether that fill's value may be too old already.</summary>
+    public (bool IsFill, bool IsOutdated) Classify(BackplaneMessage message) =>
+        message.Action == BackplaneMessageAction.EntrySet && _lastRelease.Value is { } last && last.Key == message.CacheKey && message.Timestamp < last.At
+            // An entry's time decides whether a removed tag applies. That's the factory's start, but its end if it ran in the background.
+            ? (true, last.IsOutdated || last.TagRemovedAt <= message.Timestamp)
+            : default;
+
+    public void NoteRemovedTag()
+    {
+        lock (_fills)
+        {
+            foreach (var fill in _fills.Values)
+            {
+                fill.TagRemovedAt ??= Now;
+            }
+        }
+    }
 
     /// <summary>Notes an invalidation, before it's applied.</summary>
     public void Outdate(string key, BackplaneMessageAction action)
@@ -82,9 +97,10 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
         }
 
         BackplaneMessageAction? outdatedBy;
+        long? tagRemovedAt;
         lock (_fills)
         {
-            (outdatedBy, fill.OutdatedBy) = (fill.OutdatedBy, null);
+            (outdatedBy, tagRemovedAt, fill.OutdatedBy, fill.TagRemovedAt) = (fill.OutdatedBy, fill.TagRemovedAt, null, null);
         }
 
         try
@@ -96,7 +112,7 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
         }
         finally
         {
-            _lastRelease.Value = (key, Now);
+            _lastRelease.Value = new Release(key, Now, outdatedBy is not null, tagRemovedAt);
             fill.Lock.Release();
             LeaveUnless(false, key, fill);
         }
@@ -130,6 +146,8 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
         }
     }
 
+    private sealed record Release(string Key, long At, bool IsOutdated, long? TagRemovedAt);
+
     private sealed class Fill
     {
         public SemaphoreSlim Lock { get; } = new(1, 1);
@@ -137,5 +155,7 @@ internal sealed class FillLocks : IFusionCacheMemoryLocker
         public int Users { get; set; }
 
         public BackplaneMessageAction? OutdatedBy { get; set; }
+
+        public long? TagRemovedAt { get; set; }
     }
 }

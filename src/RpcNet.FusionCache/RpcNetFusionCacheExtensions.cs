@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Logging;
 using RpcNet.Caching;
@@ -44,18 +45,24 @@ public static class RpcNetFusionCacheExtensions
         public void Install()
         {
             options.WaitForInitialBackplaneSubscribe = true;
-
-            // Without a second level, the advisor warns that fills evict the entries of other members. Here they don't.
-            options.EnableBestPracticesAdvisor &= builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
             var findMemory = FindMemory();
             builder
                 .WithMemoryLocker(_locks)
-                .WithMemoryCache(services => _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions())))
+                .WithMemoryCache(services =>
+                {
+                    // Without a second level, the advisor warns that fills evict the entries of other members. Here they don't.
+                    options.EnableBestPracticesAdvisor &= HasSecondLevel(services);
+                    return _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions()));
+                })
                 .WithBackplane(CreateBackplane);
             builder.PostSetupAction = Start + builder.PostSetupAction;
         }
 
         private void Start(IServiceProvider services, IFusionCache cache) => _backplane!.Start(cache);
+
+        private bool HasSecondLevel(IServiceProvider services) => builder.UseRegisteredDistributedCache
+            ? services.GetKeyedService<IDistributedCache>(builder.DistributedCacheServiceKey) is not (null or MemoryDistributedCache)
+            : builder is not { DistributedCache: null, DistributedCacheFactory: null };
 
         /// <summary>Finds the memory cache that the application has chosen, as the builder would.</summary>
         private Func<IServiceProvider, IMemoryCache?> FindMemory()

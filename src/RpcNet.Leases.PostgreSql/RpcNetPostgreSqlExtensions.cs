@@ -17,7 +17,11 @@ public static class RpcNetPostgreSqlExtensions
     /// <exception cref="ArgumentException">The connection string is missing or malformed.</exception>
     public static IRpcNetBuilder AddPostgreSqlLeases(this IRpcNetBuilder builder, string? connectionString)
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
+        if (string.IsNullOrWhiteSpace(connectionString))
+        {
+            throw new ArgumentException("AddPostgreSqlLeases has no connection string. Check that the configuration has it, under ConnectionStrings.", nameof(connectionString));
+        }
+
         var source = new NpgsqlDataSourceBuilder(connectionString);
         return Use(builder, _ => new PostgreSqlLeaseStore(source.Build(), ownsSource: true));
     }

@@ -90,6 +90,9 @@ public sealed class PageTests(Browser browser)
         await Expect(tab.Page.Locator("#singletons")).ToHaveTextAsync("Singletons: Nightly on a.");
         await Expect(tab.Page.Locator("#problems li")).ToHaveCountAsync(0);
 
+        admin.Send(FakeAdmin.Update(FakeAdmin.Member("c") with { Singletons = [new() { Name = "Nightly", Problem = "the job ignores its token" }] }));
+        await Expect(tab.Page.Locator("#problems")).ToHaveTextAsync("The singleton Nightly has a problem. c: the job ignores its token.");
+
         admin.Send(FakeAdmin.Update(holder with { State = RpcNet.Cluster.MemberState.Failed }));
 
         await Expect(tab.Page.Locator("#problems")).ToHaveTextAsync("No member runs the singleton Nightly. b: it's draining.");

@@ -13,6 +13,7 @@ public sealed class DrainProgressTests
     [InlineData("2 0 1 0 0", true, "a has finished its calls")]
     [InlineData("alive alive 0 0", true, "a has finished its calls")]
     [InlineData("0 silent silent 0 0", true, "a has finished its calls")]
+    [InlineData("job job job 0 0", true, "a has finished its calls")]
     [InlineData("1 gone", true, "a has left the cluster")]
     [InlineData("1 failed", false, "a failed while it was draining")]
     [InlineData("1 alive", false, "a gets calls again: it was resumed or restarted")]
@@ -33,6 +34,7 @@ public sealed class DrainProgressTests
                     IsDraining = reading != "alive",
                     InFlight = int.TryParse(reading, out var calls) ? calls : 0,
                     Problem = reading == "silent" ? "it doesn't answer in time" : null,
+                    Singletons = [new() { Name = "Nightly", FencingNumber = reading == "job" ? 7 : null }],
                 },
             ],
         }))).ToList();

@@ -3,7 +3,7 @@ using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Cluster;
 
-/// <summary>Decides when the calls of a drained member have ended.</summary>
+/// <summary>Decides when the calls and singletons of a drained member have ended.</summary>
 /// <param name="id">The member's id.</param>
 internal sealed class DrainProgress(string id)
 {
@@ -19,6 +19,7 @@ internal sealed class DrainProgress(string id)
     {
         { Problem: { } problem } => $"{Name} doesn't report its calls: {problem}",
         { InFlight: > 0 and { } calls } => $"{Name} still has {Wording.Count(calls, "call")}",
+        { } member when FindJob(member) is { } job => $"{Name} still runs the singleton {job}",
         _ => $"It isn't known yet that the calls of {Name} have ended",
     };
 
@@ -41,7 +42,9 @@ internal sealed class DrainProgress(string id)
             return (false, member.State == MemberState.Failed ? $"{Name} failed while it was draining" : $"{Name} gets calls again: it was resumed or restarted");
         }
 
-        _idle = member is { IsDraining: true, InFlight: 0, Problem: null } ? _idle + (isReading ? 1 : 0) : 0;
+        _idle = member is { IsDraining: true, InFlight: 0, Problem: null } && FindJob(member) is null ? _idle + (isReading ? 1 : 0) : 0;
         return _idle >= IdleReadings ? (true, $"{Name} has finished its calls") : null;
     }
+
+    private static string? FindJob(MemberInfo member) => member.Singletons?.Find(static s => s.FencingNumber is not null)?.Name;
 }

@@ -4,13 +4,14 @@ namespace RpcNet.Cluster.Links;
 
 /// <summary>Opens streams to other members, and serves theirs.</summary>
 /// <remarks>
-/// They use the gossip's application protocol, on connections of their own. So only members can open them, and they work for as long as a
-/// node is a member, also while its server drains. All members may be called concurrently; <see cref="Serve"/> only before the node starts.
+/// They use the gossip's application protocol, on a connection for each kind, so that subscriptions can't use up the streams of leases.
+/// Only members can open them, and they work for as long as a node is a member, also while its server drains. All members may be
+/// called concurrently; <see cref="Serve"/> only before the node starts.
 /// </remarks>
 internal sealed class MemberLinks : IAsyncDisposable
 {
     private readonly Dictionary<LinkKind, Func<Link, BinaryReader, CancellationToken, Task>> _handlers = [];
-    private readonly Dictionary<NodeIdentity, LinkConnection> _connections = [];
+    private readonly Dictionary<(NodeIdentity, LinkKind), LinkConnection> _connections = [];
     private readonly List<Task> _running = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -33,7 +34,7 @@ internal sealed class MemberLinks : IAsyncDisposable
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public async Task<Link> OpenAsync(ClusterMember member, LinkKind kind, Action<BinaryWriter> request, bool isLast, CancellationToken cancellationToken)
     {
-        var connection = Enter(member);
+        var connection = Enter(member, kind);
         Link? link = null;
         try
         {
@@ -106,31 +107,31 @@ internal sealed class MemberLinks : IAsyncDisposable
         _running.Add(work);
     }
 
-    private LinkConnection Enter(ClusterMember member)
+    private LinkConnection Enter(ClusterMember member, LinkKind kind)
     {
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_disposal is not null, this);
-            if (!_connections.TryGetValue(member.Identity, out var connection) || !connection.TryEnter())
+            if (!_connections.TryGetValue((member.Identity, kind), out var connection) || !connection.TryEnter())
             {
-                _connections[member.Identity] = connection = new LinkConnection(Time);
+                _connections[(member.Identity, kind)] = connection = new LinkConnection(Time);
                 connection.TryEnter();
                 var stop = _stop.Token;
-                Add(Task.Run(() => RunAsync(member, connection, stop), CancellationToken.None));
+                Add(Task.Run(() => RunAsync(member, kind, connection, stop), CancellationToken.None));
             }
 
             return connection;
         }
     }
 
-    private async Task RunAsync(ClusterMember member, LinkConnection connection, CancellationToken stop)
+    private async Task RunAsync(ClusterMember member, LinkKind kind, LinkConnection connection, CancellationToken stop)
     {
         await connection.RunAsync(Node, member.Address, stop).ConfigureAwait(false);
         lock (_lock)
         {
-            if (_connections.GetValueOrDefault(member.Identity) == connection)
+            if (_connections.GetValueOrDefault((member.Identity, kind)) == connection)
             {
-                _connections.Remove(member.Identity);
+                _connections.Remove((member.Identity, kind));
             }
         }
     }

@@ -429,6 +429,9 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     internal ValueTask SetStartingAsync(bool isStarting) =>
         Interlocked.Exchange(ref _isStarting, isStarting) == isStarting ? default : ChangeTags(static tags => tags, CancellationToken.None);
 
+    /// <inheritdoc cref="MembershipView.CountLeaves"/>
+    internal int CountLeaves(TimeSpan within) => _view.CountLeaves(within);
+
     /// <summary>Tells the members whether this node runs a singleton.</summary>
     internal ValueTask SetSingletonAsync(string name, bool isRunning) => ChangeTags(
         tags =>

@@ -9,6 +9,9 @@ namespace RpcNet.Cluster.Swim;
 internal sealed class Majority(
     LocalNode node, Acceptance acceptance, Votes votes, Suspicions suspicions, ReachabilityCheck reachability, Interruptions interruptions)
 {
+    /// <summary>Whether a majority is what gives the quorum.</summary>
+    public bool IsTheRule => node.Settings.Partition.Quorum == QuorumRule.Majority;
+
     public bool IsReached(TimeSpan now)
     {
         var count = Count(now);
@@ -19,10 +22,12 @@ internal sealed class Majority(
     }
 
     /// <summary>Whether these live members would be a majority if they were one side of a partition.</summary>
-    public bool IsFormedBy(IReadOnlySet<NodeId> side)
+    /// <param name="side">The members.</param>
+    /// <param name="further">How many count against them besides the present members.</param>
+    public bool IsFormedBy(IReadOnlySet<NodeId> side, int further)
     {
         var settings = node.Settings.Partition;
-        if (settings.Quorum != QuorumRule.Majority)
+        if (!IsTheRule)
         {
             return settings.Quorum == QuorumRule.None || side.Count >= settings.StaticQuorum;
         }
@@ -33,12 +38,12 @@ internal sealed class Majority(
                 ? (id == node.Id ? node.IsAccepted : acceptance.IsAccepted(id)) && votes[id].Counts(isReached: true)
                 : CountsWhenLost(id))
             .ToList();
-        return counted.Count == 0 ? node.IsAccepted : IsMoreThanHalf(side, counted);
+        return counted.Count + further == 0 ? node.IsAccepted : IsMoreThanHalf(side, counted, further);
     }
 
     /// <summary>Of two equal halves, the one with the lowest id is more than half.</summary>
-    public static bool IsMoreThanHalf(IReadOnlySet<NodeId> side, IReadOnlyCollection<NodeId> all) =>
-        2 * all.Count(side.Contains) is var twice && (twice > all.Count || (twice == all.Count && twice > 0 && side.Contains(all.Min())));
+    public static bool IsMoreThanHalf(IReadOnlySet<NodeId> side, IReadOnlyCollection<NodeId> all, int further) =>
+        2 * all.Count(side.Contains) is var twice && (twice > all.Count + further || (further == 0 && twice == all.Count && twice > 0 && side.Contains(all.Min())));
 
     /// <summary>The failed members that count.</summary>
     public IEnumerable<MemberEntry> FindMissing() =>

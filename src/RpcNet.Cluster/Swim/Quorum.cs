@@ -201,12 +201,14 @@ internal sealed class Quorum(
     /// <summary>Whether nobody known was ever accepted, and the nodes that start together have found each other.</summary>
     private bool MayBeginCluster(TimeSpan now)
     {
+        var settle = node.Settings.Partition.SettleTime;
         if (node.Members.Live.Count == 0)
         {
-            return _isFirst && node.Members.Dead.Count == 0;
+            // A node that replaces the only member is left alone before anybody has accepted it.
+            return node.Members.Dead.Count == 0 ? _isFirst
+                : _isInformed && now - _membersChanged >= settle && node.Members.Dead.All(static e => e.State == MemberState.Left);
         }
 
-        var settle = node.Settings.Partition.SettleTime;
         return (now - _membersChanged >= settle || now - _started >= 10 * settle) && majority.Count(now).Accepted == 0;
     }
 

@@ -161,6 +161,10 @@ internal sealed record SingletonInfo
     /// <summary>Why the member doesn't run the job, if it knows.</summary>
     [Key(2)]
     public string? Obstacle { get; init; }
+
+    /// <summary>What is wrong with the job at this member, even if somebody holds the lease.</summary>
+    [Key(3)]
+    public string? Problem { get; init; }
 }
 
 /// <summary>The calls that ended in an interval.</summary>

@@ -15,7 +15,7 @@ internal sealed class ClusterSummary(ClusterView view)
         .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxFailingTargets),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
-        .. Singletons.Where(static s => s.Obstacle is not null).Select(static s => $"No member runs the singleton {s.Name}. {s.Obstacle}"),
+        .. Singletons.Select(static s => s.Problem).OfType<string>(),
     ];
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>

@@ -54,7 +54,8 @@ internal sealed class MemberService(
                 Incarnation = local.Incarnation,
             },
             FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
-            Singletons = Singletons.Count == 0 ? null : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle })],
+            Singletons = Singletons.Count == 0 ? null
+                : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],
         });
     }
 

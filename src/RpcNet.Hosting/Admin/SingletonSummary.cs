@@ -6,8 +6,8 @@ namespace RpcNet.Hosting.Admin;
 /// <param name="Name">The singleton's name.</param>
 /// <param name="Holders">The members that run it. More than one is a fault, or a report from before a handover.</param>
 /// <param name="FencingNumber">The highest of the holders; null if there's none.</param>
-/// <param name="Obstacle">Why nobody runs it; null if somebody does.</param>
-internal sealed record SingletonSummary(string Name, IReadOnlyList<MemberInfo> Holders, long? FencingNumber, string? Obstacle)
+/// <param name="Problem">Why nobody runs it, or what else needs action; null if nothing does.</param>
+internal sealed record SingletonSummary(string Name, IReadOnlyList<MemberInfo> Holders, long? FencingNumber, string? Problem)
 {
     /// <summary>The singletons in the order of their names.</summary>
     public static List<SingletonSummary> FindAll(ClusterView view) =>
@@ -27,13 +27,15 @@ internal sealed record SingletonSummary(string Name, IReadOnlyList<MemberInfo> H
         var holders = candidates.FindAll(static c => c.Job.FencingNumber is not null);
         var fence = holders.Max(static c => c.Job.FencingNumber);
         holders.RemoveAll(c => c.Member.Problem is not null && c.Job.FencingNumber < fence);
-        var reasons = candidates.Where(static c => c.Job.Obstacle is not null).DistinctBy(static c => c.Job.Obstacle).Take(3);
-        return new SingletonSummary(
-            name,
-            holders.ConvertAll(static c => c.Member),
-            fence,
-            holders.Count > 0 ? null
-                : candidates.Count == 0 ? "All members that can run it have failed"
-                : string.Join("; ", reasons.Select(static c => $"{c.Member.Name}: {c.Job.Obstacle}").DefaultIfEmpty("No member has taken the lease yet")));
+        var reasons = candidates.Select(c => (c.Member.Name, Text: holders.Count == 0 ? c.Job.Obstacle : c.Job.Problem)).Where(static r => r.Text is not null)
+            .DistinctBy(static r => r.Text).Take(3).Select(static r => $"{r.Name}: {r.Text}").ToList();
+        var problem = (holders.Count, reasons.Count) switch
+        {
+            (0, 0) => $"No member runs the singleton {name}. {(candidates.Count == 0 ? "All members that have it have failed" : "None has taken the lease yet")}",
+            (0, _) => $"No member runs the singleton {name}. {string.Join("; ", reasons)}",
+            (_, 0) => null,
+            _ => $"The singleton {name} has a problem. {string.Join("; ", reasons)}",
+        };
+        return new SingletonSummary(name, holders.ConvertAll(static c => c.Member), fence, problem);
     }
 }

@@ -12,6 +12,7 @@ using RpcNet.Hosting;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Singletons;
+using RpcNet.Messages;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -67,7 +68,7 @@ public static class RpcNetCoordinationExtensions
     /// </param>
     /// <returns>The builder.</returns>
     /// <exception cref="ArgumentException">The name is invalid or that of another type, or the type has another name already.</exception>
-    /// <exception cref="InvalidOperationException">The builder is that of a named server.</exception>
+    /// <exception cref="InvalidOperationException">The builder is that of a named server, or no code was generated for the type.</exception>
     public static IRpcNetBuilder AddClusterTopic<T>(this IRpcNetBuilder builder, string? name = null)
         where T : notnull
     {
@@ -77,6 +78,13 @@ public static class RpcNetCoordinationExtensions
         {
             return other == topic ? builder
                 : throw new ArgumentException($"The topic {other.Name} was added before, for {other.Type}. Each topic needs its own name and type.", nameof(name));
+        }
+
+        if (MessageRegistry.Find<T>() is null && RpcAttributedTypes.Find<T>() is null && MessageShapes.Find<T>() is null)
+        {
+            throw new InvalidOperationException(
+                $"The topic {topic.Name} has no code to write and read {typeof(T)}. RpcNet generates it where C# calls AddClusterTopic with the type itself, "
+                + "and not with a type parameter. Make that call, and follow the build's warnings.");
         }
 
         builder.Services.AddSingleton(topic);

@@ -11,6 +11,6 @@ public sealed class ClusterSingletonOptions
     /// How long the lease lasts, which is about how long the job stands still after a crash. The job survives an outage of the store for half of this
     /// time, and has 30 % of it to end after its token is cancelled.
     /// </summary>
-    /// <value>Whole seconds, 5 s … 1 h; default 10 s.</value>
+    /// <value>Whole seconds, 5 s … 30 s with the quorum, and up to 1 h with another store; default 10 s.</value>
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
 }

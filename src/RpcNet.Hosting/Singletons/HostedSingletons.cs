@@ -19,9 +19,16 @@ internal sealed class HostedSingletons
     {
         // Every member answers the others, also one without singletons.
         var quorum = services.GetRequiredService<QuorumLeaseStore>();
+        var jobs = services.GetServices<SingletonRegistration>().ToList();
+        if (jobs.Find(static job => job.Duration > QuorumLeaseStore.MaxDuration) is { } slow && services.GetService<ILeaseStore>() is null)
+        {
+            throw new RpcNetStartupException(
+                $"The LeaseDuration of the singleton {slow.Name} is {slow.Duration}, and the quorum grants at most {QuorumLeaseStore.MaxDuration}. Shorten it, or use another store.");
+        }
+
         All =
         [
-            .. services.GetServices<SingletonRegistration>().Select(job => new Singleton(
+            .. jobs.Select(job => new Singleton(
                 new SingletonJob(job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining),
                 services.GetRequiredService<ClusterNode>(),
                 services.GetService<ILeaseStore>() ?? quorum,

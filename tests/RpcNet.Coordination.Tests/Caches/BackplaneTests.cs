@@ -33,6 +33,16 @@ public sealed class BackplaneTests : IAsyncDisposable
 
     public static MatrixTheoryData<Change, bool> Changes => new(Enum.GetValues<Change>(), [false, true]);
 
+    /// <summary>Null stands for a crash, after which nobody knows what has changed.</summary>
+    public static TheoryData<string, Change?, bool> Overlaps =>
+    [
+        .. from change in Enum.GetValues<Change>().Cast<Change?>().Append(null)
+           from member in new[] { "a", "b" }
+           from hasSecondLevel in new[] { false, true }
+           where member == "b" || change is Change.Remove or Change.Set or Change.RemoveByTag
+           select (member, change, hasSecondLevel),
+    ];
+
     [Theory]
     [MemberData(nameof(Changes))]
     public async Task Change_AtOneMember_ReachesAll(Change change, bool hasSecondLevel)
@@ -64,18 +74,10 @@ public sealed class BackplaneTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("a", Change.Remove)]
-    [InlineData("a", Change.Set)]
-    [InlineData("a", Change.RemoveByTag)]
-    [InlineData("b", Change.Remove)]
-    [InlineData("b", Change.Set)]
-    [InlineData("b", Change.Expire)]
-    [InlineData("b", Change.RemoveByTag)]
-    [InlineData("b", Change.Clear)]
-    [InlineData("b", null)]
-    public async Task Change_WhileAFillHoldsTheOldValue_IsNotUndoneByIt(string member, Change? change)
+    [MemberData(nameof(Overlaps))]
+    public async Task Change_WhileAFillHoldsTheOldValue_IsNotUndoneByIt(string member, Change? change, bool hasSecondLevel)
     {
-        await StartAsync();
+        await StartAsync(hasSecondLevel, static cache => cache.WithCacheKeyPrefix("shop:"));
         var loaded = new TaskCompletionSource<int>();
         var filling = _members.Cluster.RunAsync(() => Hybrid("a").GetOrCreateAsync("tea", _ => new ValueTask<int>(loaded.Task), tags: ["prices"]).AsTask());
         await _members.AdvanceAsync(0.1);
@@ -93,7 +95,41 @@ public sealed class BackplaneTests : IAsyncDisposable
 
         await _members.RunAsync(async () => loaded.SetResult(1));
 
-        Assert.Equal((1, 2), (await filling, await ReadAsync("a")));
+        await _members.AdvanceAsync(0.1);
+        Assert.Equal((1, 2, 2), (await filling, await ReadAsync("c"), await ReadAsync("a")));
+    }
+
+    [Theory]
+    [MemberData(nameof(Changes))]
+    public async Task Change_WhileARefreshInTheBackgroundHoldsTheOldValue_IsNotUndoneByIt(Change change, bool hasSecondLevel)
+    {
+        await StartAsync(hasSecondLevel);
+        var (loaded, stored) = (new TaskCompletionSource<int>(), false);
+        var eager = new FusionCacheEntryOptions(TimeSpan.FromHours(1)) { EagerRefreshThreshold = 1e-9f };
+        Fusion("a").Events.BackgroundFactorySuccess += (_, _) => stored = true;
+        await _members.RunAsync(() => Fusion("a").GetOrSetAsync("tea", _ => Task.FromResult(1), eager, tags: ["prices"]));
+        await _members.RunAsync(() => Fusion("a").GetOrSetAsync("tea", _ => loaded.Task, eager, tags: ["prices"]));
+        await _members.AdvanceAsync(0.1);
+
+        await ChangeAsync("b", change);
+        await _members.RunAsync(async () => loaded.SetResult(1));
+        await _members.AdvanceAsync(0.1);
+
+        Assert.Equal((true, 2), (stored, await ReadAsync("a")));
+    }
+
+    [Fact]
+    public async Task Tags_RemovedByTwoMembersAndRepeatedInAnyOrder_ApplyTheLaterTime()
+    {
+        await StartAsync(hasSecondLevel: true);
+        var earlier = new BackplaneMessage { SourceId = Fusion("a").InstanceId, Action = BackplaneMessageAction.EntrySet, CacheKey = "__fc:t:prices" };
+        await ReadAllAsync();
+        await ChangeAsync("b", Change.RemoveByTag);
+
+        await _members.RunAsync(() => Fusion("a").Backplane!.PublishAsync(earlier, new FusionCacheEntryOptions()));
+        await _members.AdvanceAsync(0.1);
+
+        Assert.Equal(2, await ReadAsync("c"));
     }
 
     [Theory]

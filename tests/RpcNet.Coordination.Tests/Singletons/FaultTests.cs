@@ -169,6 +169,29 @@ public sealed class FaultTests
         Assert.Contains("would also run it on every member", e.Message);
     }
 
+    [Fact]
+    public async Task Members_WithDifferentStores_SayThatBothRunTheJob()
+    {
+        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(1);
+        jobs.Configure = builder => builder.Services.AddSingleton(p => jobs.Outside.Connect("b", p.GetRequiredService<TimeProvider>()));
+
+        await jobs.AddAsync();
+        await jobs.Members.AdvanceAsync(2);
+
+        Assert.Equal("NightlyJob: b says that it runs the job too; all members need the same store", (await jobs.Members.HealthAsync("a")).Description);
+    }
+
+    [Fact]
+    public async Task Lease_LongerThanTheQuorumCanKeep_StopsTheStart()
+    {
+        await using var members = new Members();
+
+        var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => members.AddAsync(static (_, rpc) =>
+            rpc.AddClusterSingleton<NightlyJob>(static o => o.LeaseDuration = TimeSpan.FromMinutes(1))));
+
+        Assert.Contains("the quorum grants at most 00:00:30", e.Message);
+    }
+
     [Theory]
     [InlineData("a,b", 10, "must have 1 to 63")]
     [InlineData("", 10, "must have 1 to 63")]

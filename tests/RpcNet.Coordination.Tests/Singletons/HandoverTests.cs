@@ -1,7 +1,13 @@
+using System.Net;
+using System.Net.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Coordination.Tests.Support;
 using RpcNet.Hosting;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Singletons;
 
@@ -127,22 +133,74 @@ public sealed class HandoverTests
         AssertOneHandover(jobs);
     }
 
+    [Fact]
+    public async Task Member_ThatLeavesWithItsPromise_DoesNotMakeRoomForASecondHolder()
+    {
+        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(5, holder: "e");
+
+        // Only c still connects the two sides. Without it, a and b are the half with the lowest id.
+        await jobs.Members.Cluster.PartitionAsync(["a", "b"], ["d", "e"]);
+        await jobs.Members.AdvanceAsync(14);
+        await jobs.Members.Cluster.StopAsync("c");
+        await jobs.MovesAwayAsync("e", 30);
+
+        AssertOneHandover(jobs);
+    }
+
+    [Fact]
+    public async Task Member_WithoutAHost_DoesNotVoteForBothSides()
+    {
+        await using var jobs = await new JobCluster(Store.Quorum).StartAsync(2, holder: "a");
+        var transport = jobs.Members.Cluster.Network.CreateTransport("bare");
+        await using var bare = new ClusterNode(
+            new ClusterOptions { NodeId = "bare", Seeds = [jobs.Members.Cluster["a"].Address.ToString()] },
+            transport,
+            static peer => new() { EndPoint = peer, ApplicationProtocols = [ClusterProtocol.Alpn], Tls = Members.Tls, MaxInboundUnidirectionalStreams = 100 },
+            jobs.Members.Cluster.Time);
+        await using var listener = await RpcListener.StartAsync(
+            transport,
+            new IPEndPoint(IPAddress.Any, 0),
+            new() { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.Requested, ValidateClient = static _ => null },
+            [new Gossip(bare)],
+            cancellationToken: TestContext.Current.CancellationToken);
+        await jobs.Members.RunAsync(() => bare.StartAsync(new IPEndPoint(transport.Address, listener.LocalEndPoint.Port)));
+        await jobs.Members.AdvanceAsync(15);
+
+        await jobs.Members.Cluster.PartitionAsync(["a"], ["b"]);
+        await jobs.Members.AdvanceAsync(40);
+
+        Assert.Equal(3, bare.Members.Length);
+        Assert.True(jobs.Runs.ToList() is [{ To: null }], jobs.Members.Story);
+    }
+
+    /// <summary>A new member counts for the quorum only after 10 s, so in the end none of them does.</summary>
     [Theory]
-    [MemberData(nameof(Stores))]
-    public async Task RollingReplacement_Quick_KeepsEachHandoverWithinASecond(Store store)
+    [InlineData(1, true, Store.Quorum)]
+    [InlineData(2, true, Store.Quorum)]
+    [InlineData(2, false, Store.Quorum)]
+    [InlineData(3, true, Store.Quorum)]
+    [InlineData(3, false, Store.Quorum)]
+    [InlineData(3, true, Store.Outside)]
+    public async Task Deployment_Quick_KeepsEachHandoverWithinASecond(int count, bool startsNewFirst, Store store)
     {
         await using var jobs = new JobCluster(store);
-        await jobs.Members.AddAsync(static (_, _) => { });
-        await jobs.StartAsync(holder: "b");
-        foreach (var old in new[] { "b", "c", "d", "e", "f", "g" })
+        var members = jobs.Members;
+        jobs.Configure = builder => builder.Configuration["RpcNet:Cluster:Seeds:0"] = members.Cluster[members.Running.LastOrDefault() ?? "a"].Address.ToString();
+        await jobs.StartAsync(count, holder: ((char)('a' + count - 1)).ToString());
+
+        foreach (var old in members.Running.ToList())
         {
-            await jobs.AddAsync();
-            await jobs.Members.AdvanceAsync(2);
-            await jobs.Members.Cluster.StopAsync(old);
-            await jobs.MovesAwayAsync(old, 1);
+            await (startsNewFirst ? jobs.AddAsync() : members.Cluster.StopAsync(old));
+            await (startsNewFirst ? Task.CompletedTask : members.Cluster.StartAsync(old));
+            await members.AdvanceAsync(2);
+            await (startsNewFirst ? members.Cluster.StopAsync(old) : Task.CompletedTask);
         }
 
+        await members.AdvanceAsync(30);
+
         jobs.AssertNoOverlap();
+        Assert.True(jobs.Runs.Count > 1 && jobs.Holder is not null && jobs.Runs.Zip(jobs.Runs.Skip(1)).All(static r => r.Second.From - r.First.To < 1), members.Story);
+        Assert.All(members.Running, member => Assert.True(members.Get<IClusterMembership>(member).HasQuorum, members.Story));
     }
 
     [Theory]
@@ -209,5 +267,12 @@ public sealed class HandoverTests
     {
         jobs.AssertNoOverlap();
         Assert.True(jobs.Runs.ToList() is [{ To: not null }, { To: null }], jobs.Members.Story);
+    }
+
+    private sealed class Gossip(ClusterNode node) : IConnectionHandler
+    {
+        public SslApplicationProtocol ApplicationProtocol => ClusterProtocol.Alpn;
+
+        public Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken) => node.HandleConnectionAsync(connection, cancellationToken);
     }
 }

@@ -13,7 +13,7 @@ public sealed class SeededLeaseTests
     public async Task Job_ThroughAccidents_NeverOverlaps_AndRunsInTheEnd(int seed)
     {
         var (random, store) = (new Random(unchecked(seed * 1_000_003)), seed % 4 == 0 ? Store.Outside : Store.Quorum);
-        await using var jobs = await new JobCluster(store, seed).StartAsync(random.Next(2, 6));
+        await using var jobs = await new JobCluster(store, seed).StartAsync(random.Next(2, 7));
         var (members, isSplit) = (jobs.Members, false);
         for (var step = 0; step < 8; step++)
         {
@@ -21,7 +21,7 @@ public sealed class SeededLeaseTests
             var seconds = random.GetItems([0, 0.3, 2, 6, 9, 14], 1)[0];
 
             // A seed that restarts behind a partition begins a second cluster, which the quorum's guarantee leaves out.
-            var accident = random.Next(isSplit && victim == "a" && store == Store.Quorum ? 2 : 0, 8);
+            var accident = random.Next(isSplit && victim == "a" && store == Store.Quorum ? 2 : 0, 9);
             members.Tell($"accident {accident} at {victim}, for {seconds} s");
             await (accident switch
             {
@@ -31,6 +31,7 @@ public sealed class SeededLeaseTests
                 3 or 4 => SplitAsync([victim, .. members.Running.Where(m => m != victim && random.Next(3) == 0).Skip(members.Running.Count() > 3 ? 0 : 9).Take(1)]),
                 5 => jobs.AddAsync(),
                 6 => members.DrainAsync(victim, random.Next(2) == 0),
+                7 when victim != "a" && members.Running.Count() > 2 => members.Cluster.StopAsync(victim),
                 _ => HealAsync(),
             });
             await members.AdvanceAsync(random.GetItems([0.1, 1, 5, 12], 1)[0]);

@@ -7,6 +7,7 @@ using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
+using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Support;
 
@@ -20,6 +21,9 @@ internal sealed class Members : IAsyncDisposable
         Cluster = new RpcTestCluster(new RpcTestClusterOptions { Seed = seed, Links = new LinkConditions { Latency = TimeSpan.FromMilliseconds(2) } });
         _started = Cluster.Time.GetTimestamp();
     }
+
+    /// <summary>For a connection that a test opens itself.</summary>
+    public static TlsClientOptions Tls => new() { SelectIdentity = static () => TestCertificates.Shared.Client, ValidateServer = static _ => null };
 
     public RpcTestCluster Cluster { get; }
 

@@ -5,12 +5,13 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Coordination.Tests.Support;
 using RpcNet.Hosting;
-using RpcNet.Testing;
 using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Topics;
 
 public sealed record PriceChanged(int Number, byte[]? Padding = null);
+
+public sealed record Unseen(int Number);
 
 public sealed class TopicTests : IAsyncDisposable
 {
@@ -153,6 +154,22 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Sender_ThatLeavesWhileTheSubscriberLooksForTheCluster_IsAGap()
+    {
+        await StartAsync(2);
+        _members.Cluster.Add("c", builder => Configure(builder, builder.Services.AddRpcNet()));
+        await _members.CutOffAsync("c");
+        await _members.Cluster.StartAsync("c");
+
+        await PublishAsync("b", 1, 1);
+        await _members.Cluster.StopAsync("b");
+        await _members.AdvanceAsync(2);
+        await _members.Cluster.HealAsync();
+
+        await _members.AdvanceUntilAsync(() => Seen("c") is [Gap], 10);
+    }
+
+    [Fact]
     public async Task Crash_OfAMemberWithoutTheTopic_IsNoGap()
     {
         await StartAsync(2);
@@ -280,7 +297,7 @@ public sealed class TopicTests : IAsyncDisposable
             {
                 EndPoint = _members.Cluster["a"].Address,
                 ApplicationProtocols = [ClusterProtocol.Alpn],
-                Tls = new TlsClientOptions { SelectIdentity = static () => TestCertificates.Shared.Client, ValidateServer = static _ => null },
+                Tls = Members.Tls,
             });
             for (var i = 0; i < 300; i++)
             {
@@ -315,6 +332,15 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<PriceChanged>("prices"));
         Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<int>(nameof(PriceChanged)));
         Assert.Contains("Set such a name", Assert.Throws<ArgumentException>(() => rpc.AddClusterTopic<List<int>>()).Message);
+    }
+
+    [Fact]
+    public void Topic_AddedByAGenericMethod_IsRefusedAtOnce()
+    {
+        static void Add<T>()
+            where T : notnull => new ServiceCollection().AddRpcNet().AddClusterTopic<T>();
+
+        Assert.Contains("not with a type parameter", Assert.Throws<InvalidOperationException>(Add<Unseen>).Message);
     }
 
     public ValueTask DisposeAsync() => _members.DisposeAsync();

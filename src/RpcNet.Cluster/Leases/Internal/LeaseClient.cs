@@ -13,6 +13,11 @@ namespace RpcNet.Cluster.Leases;
 /// <param name="logger">Where to log.</param>
 internal sealed class LeaseClient(string name, string holder, TimeSpan duration, ILeaseStore store, TimeProvider time, ILogger logger)
 {
+    private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(10);
+
+    /// <summary>Failures that end sooner are normal while members come and go.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
+
     private LeaseRecord _record;
     private long _recordSince;
     private long _highestFence;
@@ -44,7 +49,7 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
             token.ThrowIfCancellationRequested();
             if (!IsFree(record) || cancellationToken.IsCancellationRequested)
             {
-                Obstacle = record.Holder is null ? "the store has lost the lease" : $"{record.Holder} has the lease";
+                Obstacle = record.Holder is null ? "the store has lost the lease" : $"waits until {record.Holder} releases the lease or it expires";
                 return;
             }
 
@@ -129,11 +134,14 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
 
     private async Task TryAsync(Func<CancellationToken, Task> attempt, CancellationToken cancellationToken)
     {
-        var (started, limit) = (time.GetTimestamp(), 0.3 * duration);
+        var (started, limit) = (time.GetTimestamp(), 0.3 * duration < LongestAttempt ? 0.3 * duration : LongestAttempt);
         using var timeout = new Deadline(limit, time, cancellationToken);
         try
         {
-            await attempt(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            // An attempt that outlives its time may still fail.
+            var running = attempt(timeout.Token);
+            _ = running.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            await running.WaitAsync(timeout.Token).ConfigureAwait(false);
             if (Problem is not null)
             {
                 LeaseLog.StoreRecovered(logger, name);
@@ -156,7 +164,7 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
         catch (Exception e)
         {
             Obstacle = timeout.Token.IsCancellationRequested ? $"the store doesn't answer within {limit}" : e.Message.TrimEnd('.');
-            if (time.GetElapsedTime(_failingSince ??= started) >= 0.2 * duration)
+            if (time.GetElapsedTime(_failingSince ??= started) >= Tolerance)
             {
                 if (Problem is null)
                 {

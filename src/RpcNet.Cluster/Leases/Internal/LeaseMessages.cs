@@ -6,6 +6,9 @@ internal enum LeaseStep : byte
     Take = 1,
     Renew = 2,
     Release = 3,
+
+    /// <summary>Like a release, by a member that didn't get the lease.</summary>
+    Withdraw = 4,
 }
 
 /// <summary>What a member asks each other member about a lease.</summary>
@@ -27,7 +30,14 @@ internal readonly record struct LeaseRequest(LeaseStep Step, string Name, LeaseR
 /// <param name="Record">Its promise that still lasts, if any, with the highest fencing number that it has seen.</param>
 internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, bool IsSettled, LeaseRecord Record)
 {
-    public static LeaseAnswer Read(BinaryReader reader) => new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader));
+    /// <summary>How many members it has seen leave within the lease's duration.</summary>
+    public ushort Leaves { get; init; }
+
+    /// <summary>Whether this stands for a live member that keeps no promises. It isn't on the wire.</summary>
+    public bool Abstains { get; init; }
+
+    public static LeaseAnswer Read(BinaryReader reader) =>
+        new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader)) { Leaves = reader.ReadUInt16() };
 
     public void Write(BinaryWriter writer)
     {
@@ -35,6 +45,7 @@ internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, boo
         writer.Write(IsInformed);
         writer.Write(IsSettled);
         LeaseFields.Write(writer, Record);
+        writer.Write(Leaves);
     }
 }
 

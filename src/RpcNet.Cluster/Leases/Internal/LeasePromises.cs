@@ -9,6 +9,15 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
     private readonly Dictionary<string, Promise> _promises = new(StringComparer.Ordinal);
 
+    /// <summary>Whether a holder has renewed or released the lease here. This member is then in the cluster in which the job runs.</summary>
+    public bool HasSeenHolder(string name)
+    {
+        lock (_promises)
+        {
+            return _promises.GetValueOrDefault(name)?.HasSeenHolder == true;
+        }
+    }
+
     /// <param name="uptime">The time since the member started.</param>
     /// <param name="request">The request.</param>
     public LeaseAnswer Answer(TimeSpan uptime, LeaseRequest request)
@@ -38,7 +47,7 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
                 LeaseStep.Read => true,
                 LeaseStep.Take => isOpen && asked.FencingNumber > promise.HighestFence,
                 LeaseStep.Renew => isOpen && promise.Released != (asked.Holder, asked.FencingNumber),
-                LeaseStep.Release => isOpen,
+                LeaseStep.Release or LeaseStep.Withdraw => isOpen,
                 _ => false,
             };
             if (isGranted && request.Step != LeaseStep.Read)
@@ -47,7 +56,7 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
             }
 
             return new LeaseAnswer(
-                isGranted, promise.WasRenewed || uptime >= asked.Duration, uptime >= meetingTime, promise.Record with { FencingNumber = promise.HighestFence });
+                isGranted, promise.HasSeenHolder || uptime >= asked.Duration, uptime >= meetingTime, promise.Record with { FencingNumber = promise.HighestFence });
         }
     }
 
@@ -59,15 +68,15 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
         public long HighestFence { get; private set; }
 
-        public bool WasRenewed { get; private set; }
+        public bool HasSeenHolder { get; private set; }
 
         public (string? Holder, long Fence) Released { get; private set; }
 
         public void Apply(TimeSpan uptime, LeaseRequest request)
         {
             (Record, Since, HighestFence) = (request.Record, uptime, Math.Max(HighestFence, request.Record.FencingNumber));
-            WasRenewed |= request.Step == LeaseStep.Renew;
-            if (request.Step == LeaseStep.Release)
+            HasSeenHolder |= request.Step is LeaseStep.Renew or LeaseStep.Release;
+            if (request.Step is LeaseStep.Release or LeaseStep.Withdraw)
             {
                 (Released, Record) = ((Record.Holder, Record.FencingNumber), default);
             }

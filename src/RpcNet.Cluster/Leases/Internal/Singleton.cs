@@ -14,13 +14,15 @@ internal sealed record SingletonJob(string Name, TimeSpan Duration, Func<Cluster
 
 /// <summary>Competes for a lease, and runs a job while it has it. This is the only renewal loop, whatever the store.</summary>
 /// <remarks>
-/// Of the lease's duration, a renewal is due after 20 % and the job is stopped after 70 %. The rest is for the job to end, and for clocks that
-/// run at different speeds. The properties may be read concurrently.
+/// The job is stopped after 70 % of the lease's duration. The rest is for the job to end, and for clocks that run at different speeds. Longer
+/// leases aren't renewed less often, so that a restarted member soon learns of them. The properties may be read concurrently.
 /// </remarks>
 internal sealed class Singleton
 {
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan EagerInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan EagerTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromMinutes(1);
 
@@ -45,8 +47,14 @@ internal sealed class Singleton
     /// <summary>Null unless this member holds the lease.</summary>
     public long? FencingNumber => _lease is { IsHeld: true } lease ? lease.FencingNumber : null;
 
+    /// <summary>What is wrong with the job; null if nothing is.</summary>
+    public string? JobProblem => _jobProblem
+        ?? (FencingNumber is not null && _node.Members.FirstOrDefault(m => m is { IsLocal: false, State: MemberState.Alive } && IsTagged(m)) is { } other
+            ? $"{other.Name} says that it runs the job too; all members need the same store"
+            : null);
+
     /// <summary>What is wrong with the job or the store; null if nothing is.</summary>
-    public string? Problem => _jobProblem ?? _client.Problem;
+    public string? Problem => JobProblem ?? (_job.IsDraining(_node.Local) ? null : _client.Problem);
 
     /// <summary>Why this member doesn't run the job, if it knows.</summary>
     public string? Obstacle => FencingNumber is not null ? null : Problem ?? (_job.IsDraining(_node.Local) ? "it's draining" : _client.Obstacle);
@@ -105,7 +113,7 @@ internal sealed class Singleton
                 }
                 else
                 {
-                    var isEager = _client.Problem is null && (_client.LostRace || (lastTagged is { } at && _time.GetElapsedTime(at) < _job.Duration));
+                    var isEager = _client.Problem is null && (_client.LostRace || (lastTagged is { } at && _time.GetElapsedTime(at) < EagerTime));
                     await Task.Delay(isEager ? EagerInterval * (1 + _random.NextDouble()) : PollInterval / 2, _time, stopping).ConfigureAwait(false);
                 }
             }
@@ -207,7 +215,8 @@ internal sealed class Singleton
 
     private async Task RenewAsync(HeldLease lease, CancellationToken cancellationToken)
     {
-        var delay = 0.2 * _job.Duration;
+        var interval = _job.Duration / 5 < RenewalInterval ? _job.Duration / 5 : RenewalInterval;
+        var delay = interval;
         while (true)
         {
             await Task.Delay(delay, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -216,7 +225,7 @@ internal sealed class Singleton
                 return;
             }
 
-            delay = (await _client.TryRenewAsync(lease, cancellationToken).ConfigureAwait(false) ? 0.2 : 0.05) * _job.Duration;
+            delay = await _client.TryRenewAsync(lease, cancellationToken).ConfigureAwait(false) ? interval : interval / 4;
         }
     }
 

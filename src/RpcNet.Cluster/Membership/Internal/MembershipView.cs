@@ -18,6 +18,7 @@ internal sealed class MembershipView : ISwimEffects
 
     private const int MaxNamesLogged = 20;
     private const int MaxOverlooked = 256;
+    private const int MaxLeaves = 256;
 
     private readonly GossipConnections _connections;
     private readonly SeedList _seeds;
@@ -32,6 +33,7 @@ internal sealed class MembershipView : ISwimEffects
     private readonly Dictionary<NodeId, (MemberRecord Record, MemberState State, ClusterMember Member)> _known = [];
     private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterMember _local;
+    private volatile long[] _leaves = [];
     private ImmutableArray<ClusterMember>? _members;
     private bool _isChanged;
 
@@ -107,6 +109,7 @@ internal sealed class MembershipView : ISwimEffects
             case SwimEventKind.Left:
                 var left = MemberOf(e.Record!, MemberState.Left);
                 ClusterLog.Left(_logger, left.Name);
+                _leaves = [.. _leaves.TakeLast(MaxLeaves - 1), _time.GetTimestamp()];
                 _events.Add(new NodeLeft(at, left));
                 break;
             case SwimEventKind.Failed:
@@ -184,6 +187,9 @@ internal sealed class MembershipView : ISwimEffects
                 break;
         }
     }
+
+    /// <summary>Returns how many members have left lately. May be called concurrently.</summary>
+    public int CountLeaves(TimeSpan within) => _leaves.Count(at => _time.GetElapsedTime(at) < within);
 
     /// <summary>Ends the wait for a leave that can no longer complete.</summary>
     public void CancelLeave() => _left.TrySetResult(false);

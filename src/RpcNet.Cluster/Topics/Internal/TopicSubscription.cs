@@ -9,9 +9,12 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
     /// <summary>How many failed members' positions are kept for their return.</summary>
     private const int MaxFailed = 1024;
 
+    private static readonly TimeSpan QuickJoin = TimeSpan.FromSeconds(1);
+
     private readonly long _subscribed = links.Time.GetTimestamp();
     private readonly Dictionary<NodeId, Run> _runs = [];
     private readonly OrderedDictionary<NodeId, bool> _failed = [];
+    private bool _knowsOlder;
 
     /// <summary>Runs until the token is cancelled or the node is disposed, and then completes the inbox.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -59,8 +62,12 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
                 }
 
                 break;
-            case NodeJoined or NodeFailed:
-                await FollowAsync(((MemberEvent)change).Member, cancellationToken).ConfigureAwait(false);
+            case NodeJoined joined:
+                NoteJoin(joined.Member);
+                await FollowAsync(joined.Member, cancellationToken).ConfigureAwait(false);
+                break;
+            case NodeFailed failed:
+                await FollowAsync(failed.Member, cancellationToken).ConfigureAwait(false);
                 break;
             case NodeLeft left:
                 await EndAsync(left.Member.Id).ConfigureAwait(false);
@@ -68,8 +75,20 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
         }
     }
 
+    /// <summary>While this member was looking for its cluster, an older one may have published and left.</summary>
+    private void NoteJoin(ClusterMember member)
+    {
+        if (!_knowsOlder && IsOlder(member) && links.Time.GetElapsedTime(_subscribed) > QuickJoin)
+        {
+            AddGap("any member", "this member has only just joined the cluster");
+        }
+    }
+
+    private bool IsOlder(ClusterMember member) => member.Generation < links.Node.Local.Generation && member.State != MemberState.Failed;
+
     private async Task FollowAsync(ClusterMember member, CancellationToken cancellationToken)
     {
+        _knowsOlder |= IsOlder(member);
         var hasFailed = member.State == MemberState.Failed;
         var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger) { WasApart = hasFailed };
         if (member.IsLocal)
