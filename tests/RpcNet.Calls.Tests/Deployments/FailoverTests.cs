@@ -37,6 +37,21 @@ public sealed class FailoverTests : TargetTests
 
     [Theory]
     [MemberData(nameof(Several))]
+    public async Task Worker_DownWhenTheCallsBegan_TakesThemWhenTheOtherIsLost(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(2);
+        var client = d.Client(kind);
+        await d.Cluster.StopAsync(d.Workers[1].Name);
+        var reads = await d.BeginAsync(client, new Job(JobKind.Read, 20_000), 30);
+        await d.StartAsync(d.Workers[1]);
+        await d.AdvanceAsync(10);
+        await d.RepeatAsync(10, _ => client.RunAsync(new Job()));
+        await d.Cluster.KillAsync(d.Workers[0].Name);
+        Assert.Equal([d.Workers[1].Name], (await d.FinishAsync(reads)).Distinct());
+    }
+
+    [Theory]
+    [MemberData(nameof(Several))]
     public async Task HundredStreams_OneOfTwoWorkersIsLost_AllResume(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(2);

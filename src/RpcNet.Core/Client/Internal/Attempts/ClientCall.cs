@@ -182,7 +182,11 @@ internal class ClientCall : ICallOwner
 
         Span?.OnAttemptFailed(server.Address, fault.Status);
         var patience = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle } ? ReconnectAfterSilence : ReconnectAfterClose;
-        history.Servers.Add(server, decision.Action, decision.Action == RetryAction.Reconnect ? Deadlines.After(patience, Router.Time) : long.MaxValue);
+        history.Servers.Add(
+            server,
+            decision.Action,
+            decision.Action == RetryAction.Reconnect ? Deadlines.After(patience, Router.Time) : long.MaxValue,
+            wasUnavailable: fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false });
         if (decision.Action == RetryAction.Wait)
         {
             history.AddPause(decision.Pause);

@@ -200,6 +200,12 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
         return connection.StartedAt is { } started ? call.WaitAsync(connection.Ended, wait - _pool.Time.GetElapsedTime(started)) : new(false);
     }
 
+    private bool IsConnected(RpcEndpoint endpoint)
+    {
+        using var lease = subchannels.TryUse(endpoint);
+        return lease is { Subchannel.IsConnected: true };
+    }
+
     /// <summary>Called when no server is left for a call. Returns when it should select again.</summary>
     private async ValueTask WaitForServerAsync(ClientCall call)
     {
@@ -210,7 +216,9 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
             return;
         }
 
-        if (history.Returns < history.Attempts + MaxReconnects && servers.Allow(RetryAction.Reconnect))
+        // While an attempt ran at one server, another that was restarting may have come back.
+        if (history.Returns < history.Attempts + MaxReconnects
+            && ((history.Attempts > 0 && servers.Allow(servers.Unavailable().FindAll(IsConnected))) || servers.Allow(RetryAction.Reconnect)))
         {
             history.Returns++;
             return;

@@ -24,11 +24,12 @@ internal sealed class TriedServers
     /// <param name="server">The server.</param>
     /// <param name="action">Whether the call may come back when no other server is left.</param>
     /// <param name="reconnectUntil">The timestamp until which the call waits for a new connection to it.</param>
-    public void Add(RpcEndpoint server, RetryAction action = RetryAction.OtherServer, long reconnectUntil = long.MaxValue)
+    /// <param name="wasUnavailable">Whether the call didn't reach a service there.</param>
+    public void Add(RpcEndpoint server, RetryAction action = RetryAction.OtherServer, long reconnectUntil = long.MaxValue, bool wasUnavailable = false)
     {
         lock (_gate)
         {
-            _visits[server] = new Visit { Action = action, ReconnectUntil = reconnectUntil };
+            _visits[server] = new Visit { Action = action, ReconnectUntil = reconnectUntil, WasUnavailable = wasUnavailable };
         }
     }
 
@@ -57,6 +58,18 @@ internal sealed class TriedServers
     /// <summary>Allows the servers again that the call has left with an action. Returns whether there were any.</summary>
     public bool Allow(RetryAction action) => Allow((_, visit) => visit.Action == action);
 
+    /// <summary>The servers that the call passes over because they were unavailable.</summary>
+    public List<RpcEndpoint> Unavailable()
+    {
+        lock (_gate)
+        {
+            return [.. _visits.Where(static v => v.Value is { IsExcluded: true, WasUnavailable: true }).Select(static v => v.Key)];
+        }
+    }
+
+    /// <summary>Allows some servers again. Returns whether there were any.</summary>
+    public bool Allow(List<RpcEndpoint> servers) => Allow((server, _) => servers.Contains(server));
+
     /// <summary>Allows the servers again, except for some and for those that are connecting.</summary>
     public void AllowAllBut(RpcEndpoint[] kept) => Allow((server, visit) => visit.Connecting is null && !kept.Contains(server));
 
@@ -79,6 +92,8 @@ internal sealed class TriedServers
         public bool IsExcluded { get; init; } = true;
 
         public RetryAction Action { get; init; } = RetryAction.OtherServer;
+
+        public bool WasUnavailable { get; init; }
 
         public Task? Connecting { get; init; }
 
