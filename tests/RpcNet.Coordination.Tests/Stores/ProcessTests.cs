@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RpcNet.Coordination.Tests.Support;
 using RpcNet.Testing.FaultProxy;
+using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Stores;
 
@@ -13,9 +14,11 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
     [InlineData("PostgreSQL", "Auto")]
     [InlineData("quorum", "Auto")]
     [InlineData("quorum", "Tcp")]
+    [InlineData("quorum", "SystemNetQuic")]
     public async Task Job_UnderKillsPausesAndPartitions_HasOneWriterAtATime(string store, string engine)
     {
         Assert.SkipUnless(IsSlowTier || store == "PostgreSQL", "It runs in the slow tier: ./run-tests.sh --all");
+        Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");
         var database = await server.CreateDatabaseAsync();
         await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");
         var certificates = Directory.CreateTempSubdirectory("rpcnet-certs-");
