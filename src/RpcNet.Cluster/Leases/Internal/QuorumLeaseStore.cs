@@ -112,7 +112,8 @@ internal sealed class QuorumLeaseStore : ILeaseStore
     /// yet, and no quorum for some seconds. But then there is no other side either.
     /// </summary>
     private bool IsUnbroken(string name) => _promises.HasSeenHolder(name) && _node.Uptime >= GossipTime
-        && _node.Loop.Read(static (machine, now) => machine.Majority.IsTheRule && machine.Exclusion(now) is null && machine.Table.Dead.All(static e => e.State != MemberState.Failed));
+        && _node.Loop.Read(static (machine, now) =>
+            machine.Majority.IsTheRule && machine.Exclusion(now) is null && machine.Table.Dead.All(static e => e.State != MemberState.Failed));
 
     private bool IsWhole(string name, Dictionary<NodeId, LeaseAnswer> granted) => _node.Members.All(m => granted.ContainsKey(m.Id)) && IsUnbroken(name);
 
