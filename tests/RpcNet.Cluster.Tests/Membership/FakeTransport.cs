@@ -95,7 +95,7 @@ internal sealed class FakeConnection(IPEndPoint remote) : ITransportConnection
         }
 
         Interlocked.Increment(ref _opened);
-        return new FakeStream();
+        return new FakeStream { CanWrite = true };
     }
 
     /// <summary>What the peer opens; after it, nothing more.</summary>
@@ -123,9 +123,10 @@ internal sealed class FakeStream(byte[]? content = null) : ITransportStream
 
     public long Id => 2;
 
-    public bool CanRead => false;
+    public bool CanRead => !CanWrite;
 
-    public bool CanWrite => true;
+    /// <summary>Gossip has unidirectional streams, so one that a peer has opened can't be written.</summary>
+    public bool CanWrite { get; init; }
 
     public Task WritesClosed => Task.CompletedTask;
 
