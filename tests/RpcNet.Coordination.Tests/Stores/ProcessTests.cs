@@ -8,8 +8,6 @@ namespace RpcNet.Coordination.Tests.Stores;
 /// <summary>Three real processes, whose job writes to a table that refuses old fencing numbers. Each reaches its leases through a proxy.</summary>
 public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
-    private static readonly bool IsSlowTier = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     [Theory]
     [InlineData("PostgreSQL", "Auto")]
     [InlineData("quorum", "Auto")]
@@ -17,7 +15,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
     [InlineData("quorum", "SystemNetQuic")]
     public async Task Job_UnderKillsPausesAndPartitions_HasOneWriterAtATime(string store, string engine)
     {
-        Assert.SkipUnless(IsSlowTier || store == "PostgreSQL", "It runs in the slow tier: ./run-tests.sh --all");
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "It runs in the slow tier: ./run-tests.sh --all");
         Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");
         var database = await server.CreateDatabaseAsync();
         await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");
@@ -30,7 +28,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
             string[] accidents = store == "PostgreSQL" ? ["kill", "pause", "partition", "stop"] : ["kill", "pause", "stop"];
             await WaitAsync(() => Task.FromResult(Array.TrueForAll(members, HasStarted)));
             var (holder, fence) = await WaitForWriterAsync(0);
-            foreach (var accident in Enumerable.Repeat(accidents, IsSlowTier ? 3 : 1).SelectMany(static a => a))
+            foreach (var accident in Enumerable.Repeat(accidents, 3).SelectMany(static a => a))
             {
                 // The quorum needs all three to count again.
                 await Task.Delay(TimeSpan.FromSeconds(store == "quorum" ? 15 : 0), TestContext.Current.CancellationToken);
@@ -52,7 +50,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
 
             // A write that was on its way when its process was paused may come late. The fence refuses it, and the job makes no other.
             Assert.Equal(0, await CountAsync("accepted AND fence < (SELECT max(fence) FROM writes e WHERE e.id < w.id AND e.accepted)"));
-            Assert.InRange(await CountAsync("NOT accepted"), 0, IsSlowTier ? 3 : 1);
+            Assert.InRange(await CountAsync("NOT accepted"), 0, 3);
             Assert.Equal(0, await CountAsync("process <> (SELECT process FROM writes e WHERE e.fence = w.fence LIMIT 1)"));
         }
         finally
