@@ -43,11 +43,12 @@ public sealed class FailoverTests : TargetTests
         var client = d.Client(kind);
         await d.Cluster.StopAsync(d.Workers[1].Name);
         var reads = await d.BeginAsync(client, new Job(JobKind.Read, 20_000), 30);
+        var streams = await d.BeginAsync(client, new Job(JobKind.Resumable, 20_000), 30);
         await d.StartAsync(d.Workers[1]);
         await d.AdvanceAsync(10);
         await d.RepeatAsync(10, _ => client.RunAsync(new Job()));
         await d.Cluster.KillAsync(d.Workers[0].Name);
-        Assert.Equal([d.Workers[1].Name], (await d.FinishAsync(reads)).Distinct());
+        Assert.Equal([d.Workers[1].Name], (await d.FinishAsync(reads)).Concat(await d.FinishAsync(streams)).Distinct());
     }
 
     [Theory]

@@ -90,7 +90,8 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
             (_record, _recordSince) = (record, time.GetTimestamp());
         }
 
-        // After a deletion or a restored backup, the last holder may still be running.
+        // After a deletion or a restored backup, the last holder may still be running. With the quorum, a lower number only means that
+        // other members have answered.
         var isForgotten = record.FencingNumber < _highestFence && store is not QuorumLeaseStore;
         _highestFence = Math.Max(_highestFence, record.FencingNumber);
         return record.Holder == holder
