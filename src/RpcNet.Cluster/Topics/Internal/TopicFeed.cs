@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
+using RpcNet.Cluster.Swim;
 
 namespace RpcNet.Cluster.Topics;
 
@@ -24,6 +26,7 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
     /// <summary>How long a failed member is tried. If it comes back later, the cluster reports it.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromMinutes(2);
 
+    private readonly RandomSource _random = new(StableHash.Of(links.Node.Local.Id.Value));
     private int _process;
     private long _last;
     private bool _isLinked;
@@ -40,7 +43,7 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
     public async Task RunAsync(ClusterMember member, CancellationToken changed, CancellationToken unsubscribed)
     {
         var hasFailed = member.State == MemberState.Failed;
-        var (delay, since) = (FirstDelay, Age);
+        var (failures, since) = (0, Age);
         while (!changed.IsCancellationRequested && !(hasFailed && (!WasApart || Age - since > SearchTime)))
         {
             try
@@ -53,13 +56,13 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
                 // A live member that stays out of reach is a gap again and again, which limits how old the subscriber's data can get.
                 if (!changed.IsCancellationRequested && (_isLinked || (!hasFailed && Age - since >= links.Node.MeetingTime)))
                 {
-                    (delay, since) = (_isLinked ? FirstDelay : delay, Age);
+                    (failures, since) = (_isLinked ? 0 : failures, Age);
                     Lose(member, e is OperationCanceledException ? "it doesn't answer" : e.Message);
                 }
             }
 
+            var delay = BackOff.Growing(FirstDelay, failures++, LongestDelay, _random);
             await Task.Delay(delay, links.Time, changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            delay = 2 * delay < LongestDelay ? 2 * delay : LongestDelay;
         }
 
         // A failed member's link ends when it's back. The next one continues at once, and says what there is to say.
