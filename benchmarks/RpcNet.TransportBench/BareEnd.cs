@@ -194,7 +194,7 @@ internal sealed unsafe class BareEnd : IPacketSink, IDisposable
         NgSettings settings;
         NgApi.SettingsDefault(NgApi.SettingsVersion, &settings);
         settings.InitialTs = Now();
-        settings.CcAlgo = new Ngtcp2TransportOptions().NativeCongestionControl;
+        settings.CcAlgo = new Ngtcp2TransportOptions { CongestionControl = Ngtcp2CongestionControl.Cubic }.NativeCongestionControl;
         settings.MaxTxUdpPayloadSize = Payload;
 
         // As the engine does, so that the two differ in the loop alone.

@@ -8,7 +8,7 @@ namespace RpcNet.LoadTest.Children;
 /// <summary>One window: load for a while, readings at both ends of the measured part, then the workers' end.</summary>
 internal static class Window
 {
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>Runs the window on the calling thread.</summary>
     /// <param name="client">The system, connected.</param>
@@ -47,6 +47,8 @@ internal static class Window
             Calls = work.Calls,
             Items = items,
             P50Us = work.Percentile(0.5),
+            P90Us = work.Percentile(0.9),
+            LatePercent = work.PercentAbove(order.LateMs),
             P99Us = work.Percentile(0.99),
             P999Us = work.Percentile(0.999),
             Errors = work.Errors + (ReferenceEquals(work, stream) ? 0 : stream.Errors),

@@ -7,7 +7,7 @@ internal sealed record CompareOptions
 {
     public IReadOnlyList<string> Systems { get; private init; } = ["rpcnet", "grpc", "http2", "signalr", "streamjsonrpc", "orleans", "bare"];
 
-    public IReadOnlyList<Scenario> Scenarios { get; private init; } = Scenario.All;
+    public IReadOnlyList<Scenario> Scenarios { get; private init; } = Scenario.Select(["loopback"]);
 
     /// <summary>Calls in flight of the 100-byte unary scenario.</summary>
     public IReadOnlyList<int> Concurrency { get; private init; } = [1, 64, 512];

@@ -1,4 +1,5 @@
 using RpcNet.LoadTest.Children;
+using RpcNet.LoadTest.Paths;
 using RpcNet.LoadTest.Reports;
 using RpcNet.LoadTest.Systems;
 
@@ -21,7 +22,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     private readonly Dictionary<LoadSystem, ProcessPair> _pairs = [];
     private readonly List<ResultRow> _rows = [];
     private int _cores;
-    private int _servers;
+    private Scenario? _scenario;
 
     /// <summary>Systems asked for that cannot run here, and why.</summary>
     public List<(string Name, string Reason)> Unavailable { get; } = [];
@@ -50,12 +51,14 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     {
         foreach (var (scenario, concurrency) in points)
         {
-            if (scenario.Servers != _servers)
+            // A connection remembers what it has learned about its path.
+            if (scenario.Servers != _scenario?.Servers || scenario.Path is not null || _scenario.Path is not null)
             {
                 await DropPairsAsync();
-                _servers = scenario.Servers;
             }
 
+            _scenario = scenario;
+            using var path = scenario.Path is null ? null : CreatePath(scenario.Path);
             var able = systems.Where(s => s.CanRun(scenario)).ToList();
             var rows = scenario.Kind == WorkKind.Idle
                 ? await RunIdleAsync(scenario, able, concurrency, cancellationToken)
@@ -69,6 +72,18 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
                 RatioToGrpc = r.CallsPerSecond / grpc.Max(static g => g.CallsPerSecond),
                 CpuRatioToGrpc = r.CallsPerCpuSecond / grpc.Max(static g => g.CallsPerCpuSecond),
             }));
+        }
+    }
+
+    private static SimulatedPath CreatePath(PathShape shape)
+    {
+        try
+        {
+            return new SimulatedPath(shape);
+        }
+        catch (IOException e)
+        {
+            throw new UsageException(e.Message);
         }
     }
 
@@ -133,7 +148,9 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
                     }
                     else
                     {
-                        windows[system].Add(await pair.RunAsync(orders[system], cancellationToken));
+                        await using var flow = scenario.HasTcpFlow ? new TcpFlow() : null;
+                        var window = await pair.RunAsync(orders[system], cancellationToken);
+                        windows[system].Add(window with { TcpMegabytesPerSecond = flow?.MegabytesPerSecond ?? 0 });
                     }
                 }
                 catch (ChildFailedException e)
@@ -169,9 +186,19 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             return order with { StreamBytesPerSecond = (long)(bytesPerSecond * scenario.StreamShare) };
         }
 
+        if (scenario.After is { } name && Scenario.Select([name]) is [{ Concurrency: [var workers] } earlier])
+        {
+            await pair.RunAsync(earlier.CreateOrder(workers, options.Seconds), cancellationToken);
+        }
+
         if (options.WarmUpSeconds > 0)
         {
             await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
+        }
+
+        if (scenario.Path is not null)
+        {
+            return order;
         }
 
         // Four processes on two cores can take twenty seconds to reach their optimized code.
@@ -223,7 +250,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     {
         if (!_pairs.TryGetValue(system, out var pair))
         {
-            _pairs[system] = pair = await ProcessPair.StartAsync(system, _servers, _cores, cancellationToken);
+            _pairs[system] = pair = await ProcessPair.StartAsync(system, _scenario!, _cores, cancellationToken);
         }
 
         return pair;

@@ -8,6 +8,11 @@ namespace RpcNet.LoadTest.Coordination;
 /// <summary>Runs this program in a network namespace whose loopback has the MTU of a real network. Needs Linux, unshare and ip.</summary>
 internal static class NetworkNamespace
 {
+    private const string InsideVariable = "RPCNET_LOADTEST_NAMESPACE";
+
+    /// <summary>Whether this process runs in a namespace that was made for it.</summary>
+    public static bool IsInside => Environment.GetEnvironmentVariable(InsideVariable) is not null;
+
     /// <summary>The MTU of the loopback that this process sees; null if the system doesn't say.</summary>
     public static int? LoopbackMtu => OperatingSystem.IsMacOS() || OperatingSystem.IsLinux()
         ? NetworkInterface.GetAllNetworkInterfaces()
@@ -25,10 +30,22 @@ internal static class NetworkNamespace
         return await RunAsync(mtu, [.. ChildProcess.ThisProgram, "compare", .. options, "--mtu", "0"], isQuiet: false);
     }
 
+    /// <summary>Changes the network of the namespace.</summary>
+    /// <exception cref="IOException">The command failed.</exception>
+    public static void Ip(string arguments)
+    {
+        using var process = Process.Start("sh", ["-c", $"PATH=$PATH:/usr/sbin:/sbin ip {arguments}"]);
+        process.WaitForExit();
+        if (process.ExitCode != 0)
+        {
+            throw new IOException($"'ip {arguments}' failed.");
+        }
+    }
+
     private static async Task<int?> RunAsync(int mtu, string[] command, bool isQuiet)
     {
         string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
-        var script = $"PATH=$PATH:/usr/sbin:/sbin ip link set lo mtu {mtu} up && exec \"$@\"";
+        var script = $"PATH=$PATH:/usr/sbin:/sbin ip link set lo mtu {mtu} up && export {InsideVariable}=1 && exec \"$@\"";
         try
         {
             using var process = Process.Start(

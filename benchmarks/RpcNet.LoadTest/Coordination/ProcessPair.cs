@@ -1,5 +1,6 @@
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Measuring;
+using RpcNet.LoadTest.Paths;
 using RpcNet.LoadTest.Systems;
 
 namespace RpcNet.LoadTest.Coordination;
@@ -15,12 +16,12 @@ internal sealed class ProcessPair : IAsyncDisposable
     private ChildProcess _client = null!;
 
     /// <exception cref="ChildFailedException">One of them did not start.</exception>
-    public static async Task<ProcessPair> StartAsync(LoadSystem system, int servers, int cores, CancellationToken cancellationToken)
+    public static async Task<ProcessPair> StartAsync(LoadSystem system, Scenario scenario, int cores, CancellationToken cancellationToken)
     {
         var pair = new ProcessPair();
         try
         {
-            await pair.StartProcessesAsync(system, servers, cores, cancellationToken);
+            await pair.StartProcessesAsync(system, scenario, cores, cancellationToken);
             return pair;
         }
         catch
@@ -65,14 +66,19 @@ internal sealed class ProcessPair : IAsyncDisposable
         _certificates.Delete(recursive: true);
     }
 
-    private async Task StartProcessesAsync(LoadSystem system, int servers, int cores, CancellationToken cancellationToken)
+    private async Task StartProcessesAsync(LoadSystem system, Scenario scenario, int cores, CancellationToken cancellationToken)
     {
         // A server collects as ASP.NET Core's template has it, a client as console programs do; all systems alike.
         Dictionary<string, string> clientEnvironment = new() { [LoadHost.CertificatesVariable] = _certificates.FullName };
+        if (scenario.Path is not null)
+        {
+            clientEnvironment[SimulatedPath.Variable] = "1";
+        }
+
         Dictionary<string, string> serverEnvironment = new(clientEnvironment) { ["DOTNET_gcServer"] = "1" };
-        string[] arguments = servers == 1 ? ["server", system.Id] : ["server", system.Id, "--worker"];
+        string[] arguments = scenario.Servers == 1 ? ["server", system.Id] : ["server", system.Id, "--worker"];
         List<string> addresses = [];
-        while (_servers.Count < servers)
+        while (_servers.Count < scenario.Servers)
         {
             _servers.Add(ChildProcess.Start($"The server of {system.Id}", cores, serverEnvironment, arguments));
             var address = await _servers[^1].ReceiveAsync<ServerAddress>(LineProtocol.Ready, StartTimeout, cancellationToken);
@@ -98,6 +104,9 @@ internal sealed class ProcessPair : IAsyncDisposable
 /// <summary>One window as both processes saw it.</summary>
 internal sealed record PairResult(WindowResult Client, ProcessReading ServerBefore, ProcessReading ServerAfter)
 {
+    /// <summary>The rate of the TCP download that shared the path.</summary>
+    public double TcpMegabytesPerSecond { get; init; }
+
     public double CompilerSeconds => (Client.After + ServerAfter).CompilerSeconds - (Client.Before + ServerBefore).CompilerSeconds;
 }
 

@@ -23,6 +23,14 @@ internal sealed record ResultRow
 
     public double P50Us { get; init; }
 
+    public double P90Us { get; init; }
+
+    /// <summary>On a path: the calls that took <see cref="Coordination.Scenario.LateByMs"/> longer than its round trip.</summary>
+    public double LatePercent { get; init; }
+
+    /// <summary>The rate of the TCP download that shared the path.</summary>
+    public double TcpMegabytesPerSecond { get; init; }
+
     public double P99Us { get; init; }
 
     public double P999Us { get; init; }
@@ -87,6 +95,9 @@ internal sealed record ResultRow
         {
             CallsPerSecond = rate,
             P50Us = Median(w => w.Client.P50Us),
+            P90Us = Median(w => w.Client.P90Us),
+            LatePercent = scenario.Path is null ? 0 : Median(w => w.Client.LatePercent),
+            TcpMegabytesPerSecond = Median(w => w.TcpMegabytesPerSecond),
             P99Us = Median(w => w.Client.P99Us),
             P999Us = Median(w => w.Client.P999Us),
             ClientBytesPerCall = Median(w => (w.Client.After.AllocatedBytes - w.Client.Before.AllocatedBytes) / Count(w)),

@@ -1,3 +1,5 @@
+using RpcNet.LoadTest.Paths;
+
 namespace RpcNet.LoadTest.Coordination;
 
 /// <summary>The kind of work that a scenario consists of.</summary>
@@ -38,7 +40,13 @@ internal enum WorkKind
 internal sealed record Scenario(
     string Name, string Title, WorkKind Kind, int PayloadBytes, int[]? Concurrency = null, double StreamShare = 1)
 {
+    /// <summary>A call on a path is late if it takes this much longer than the round trip.</summary>
+    public const int LateByMs = 10;
+
     private const int KiB = 1024;
+
+    // Congestion control needs many round trips, and BBR has a cycle of several seconds.
+    private const double PathSeconds = 10;
 
     public static readonly IReadOnlyList<Scenario> All =
     [
@@ -62,6 +70,26 @@ internal sealed record Scenario(
         new("mixed", "Unary calls one at a time beside a saturating bulk stream", WorkKind.UnaryBesideStream, 100, [1]),
         new("mixed-half", "Unary calls one at a time beside bulk at half its rate", WorkKind.UnaryBesideStream, 100, [1], 0.5),
         new("idle", "Idle connections", WorkKind.Idle, 100, [10_000]),
+        SmallCalls("loss-500", new(40, 1), 500),
+        SmallCalls("loss-100", new(40, 1), 100),
+        SmallCalls("loss-5000", new(40, 1), 5_000),
+        SmallCalls("loss-near", new(10, 1), 500),
+        SmallCalls("loss-far", new(150, 1), 500),
+        SmallCalls("loss-light", new(40, 0.1), 500),
+        SmallCalls("loss-heavy", new(40, 5), 500),
+        LargeCalls("large-clean", new(40, 0)),
+        LargeCalls("large-loss", new(40, 1)),
+        LargeCalls("large-later", new(40, 1)) with
+        {
+            Title = "Unary calls, 1 MiB, after small calls on the same connection, round trip 40 ms, 1 % loss",
+            After = "loss-500",
+        },
+        LargeCalls("large-near", new(10, 1)),
+        LargeCalls("large-far", new(150, 1)),
+        LargeCalls("large-light", new(40, 0.1)),
+        LargeCalls("large-heavy", new(40, 5)),
+        BesideTcp("shared", new(40, 0) { MegabitsPerSecond = 50, QueueMs = 10 }),
+        BesideTcp("shared-deep", new(40, 0) { MegabitsPerSecond = 50, QueueMs = 80 }),
     ];
 
     /// <summary>Bytes of a message of the stream beside unary calls.</summary>
@@ -78,6 +106,15 @@ internal sealed record Scenario(
     /// <summary>Whether another process keeps all cores busy.</summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>The path between client and server; null for the loopback.</summary>
+    public PathShape? Path { get; init; }
+
+    /// <summary>The scenario whose work the connection has done before.</summary>
+    public string? After { get; init; }
+
+    /// <summary>Whether a TCP download shares the path.</summary>
+    public bool HasTcpFlow { get; init; }
+
     /// <summary>Whether the result is messages, not calls.</summary>
     public bool IsStream => Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange;
 
@@ -91,21 +128,41 @@ internal sealed record Scenario(
         OrderLines = OrderLines,
         CallsPerSecond = CallsPerSecond,
         Concurrency = concurrency,
-        Seconds = seconds,
+        Seconds = Path is null ? seconds : Math.Max(seconds, PathSeconds),
+        LateMs = Path is null ? 0 : Path.RoundTripMs + LateByMs,
     };
 
-    /// <summary>Finds scenarios by name; "everyday", "payloads" and "streams" name several.</summary>
+    /// <summary>Finds scenarios by name; "everyday", "payloads", "streams" and "paths" name several.</summary>
     /// <exception cref="UsageException">There is no such name.</exception>
     public static IReadOnlyList<Scenario> Select(IEnumerable<string> names) =>
         [.. names.SelectMany(static name => name switch
         {
             "all" => All,
+            "loopback" => All.Where(static s => s.Path is null),
+            "paths" => All.Where(static s => s.Path is not null),
             "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" or "order" || s.IsBusy || s.Servers > 1),
-            "payloads" => All.Where(static s => s.Kind == WorkKind.Unary && s.PayloadBytes > 100),
+            "payloads" => All.Where(static s => s is { Kind: WorkKind.Unary, PayloadBytes: > 100, Path: null }),
             "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, all")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, paths, loopback, all")).Distinct()];
+
+    private static Scenario SmallCalls(string name, PathShape path, int callsPerSecond) =>
+        new(name, $"Unary calls, 300 B, {callsPerSecond:N0} calls a second, {path}", WorkKind.Unary, 300, [1000])
+        {
+            Path = path,
+            CallsPerSecond = callsPerSecond,
+        };
+
+    private static Scenario LargeCalls(string name, PathShape path) =>
+        new(name, $"Unary calls, 1 MiB, {path}", WorkKind.Unary, KiB * KiB, [4]) { Path = path };
+
+    private static Scenario BesideTcp(string name, PathShape path) =>
+        new(name, $"Server streaming beside a TCP download, {path}", WorkKind.Receive, 64 * KiB, [1])
+        {
+            Path = path,
+            HasTcpFlow = true,
+        };
 
     private static Scenario Steady(string name, int callsPerSecond) =>
         new(name, $"Unary calls, an order with 10 lines, three workers, {callsPerSecond:N0} calls a second", WorkKind.Order, 0, [256])

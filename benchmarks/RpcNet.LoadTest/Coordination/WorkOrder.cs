@@ -14,6 +14,9 @@ internal sealed record WorkOrder
     /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
     public int CallsPerSecond { get; init; }
 
+    /// <summary>The latency above which a call counts as late.</summary>
+    public double LateMs { get; init; }
+
     /// <summary>Time under load before the measured window.</summary>
     public double RampSeconds { get; init; } = 0.3;
 

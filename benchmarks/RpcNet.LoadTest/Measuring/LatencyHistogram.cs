@@ -47,6 +47,9 @@ internal sealed class LatencyHistogram
         throw new InvalidOperationException("A histogram lost counts.");
     }
 
+    public double PercentAbove(long nanoseconds) =>
+        100.0 * _shards.Sum(shard => shard.Skip(Index(nanoseconds) + 1).Sum()) / Math.Max(1, Count);
+
     private static int Index(long nanoseconds)
     {
         var value = Math.Clamp(nanoseconds, 0, (1L << (MaxExponent + 1)) - 1);

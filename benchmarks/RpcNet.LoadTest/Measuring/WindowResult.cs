@@ -13,6 +13,10 @@ internal sealed record WindowResult
 
     public required double P50Us { get; init; }
 
+    public required double P90Us { get; init; }
+
+    public required double LatePercent { get; init; }
+
     public required double P99Us { get; init; }
 
     public required double P999Us { get; init; }

@@ -81,6 +81,8 @@ internal sealed class Workload
     /// <summary>The latencies recorded, in µs.</summary>
     public double Percentile(double share) => _latencies.PercentileMicroseconds(share);
 
+    public double PercentAbove(double milliseconds) => _latencies.PercentAbove((long)(milliseconds * 1e6));
+
     /// <summary>One worker's messages; alone on its cache lines.</summary>
     [System.Runtime.InteropServices.StructLayout(System.Runtime.InteropServices.LayoutKind.Explicit, Size = 192)]
     internal sealed class StreamCounter

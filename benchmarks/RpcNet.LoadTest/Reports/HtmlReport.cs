@@ -51,6 +51,7 @@ internal static class HtmlReport
     {
         { Kind: WorkKind.Idle } => (row.BytesPerConnection / 1024, "KiB/connection"),
         { Kind: WorkKind.UnaryBesideStream } => (row.P99Us, "µs p99"),
+        { Path: not null, CallsPerSecond: > 0 } => (row.LatePercent, "% late"),
         { IsBulk: true } => (row.MegabytesPerSecond, "MB/s"),
         { IsStream: true } => (row.CallsPerSecond, "messages/s"),
         _ => (row.CallsPerSecond, "calls/s"),

@@ -39,6 +39,10 @@ internal static class Table
     private static string[] Header(Scenario scenario) => scenario switch
     {
         { Kind: WorkKind.Idle } => ["system", "engine", "KiB/connection", "of it managed", "server MiB", "connects/s", "errors"],
+        { HasTcpFlow: true } => ["system", "engine", "MB/s", "spread", "the download's MB/s", "errors"],
+        { Path: not null, CallsPerSecond: > 0 } =>
+            ["system", "engine", "calls/s", $"over {Scenario.LateByMs} ms late", "p50 ms", "p90 ms", "p99 ms", "errors"],
+        { Path: not null } => ["system", "engine", "MB/s each way", "spread", "× grpc", "errors"],
         { IsStream: true } =>
         [
             "system", "engine", "messages/s", "MB/s", "spread", "CPU µs/message client", "server", "B/message client", "server", "× grpc", "errors",
@@ -73,6 +77,15 @@ internal static class Table
                 r.System, r.Engine, Small(r.BytesPerConnection / 1024), Small(r.HeapBytesPerConnection / 1024), Number(r.WorkingSetMiB),
                 Number(r.CallsPerSecond), errors,
             ],
+            { HasTcpFlow: true } =>
+                [r.System, r.Engine, Small(r.MegabytesPerSecond), $"{r.SpreadPercent:0} %", Small(r.TcpMegabytesPerSecond), errors],
+            { Path: not null, CallsPerSecond: > 0 } =>
+            [
+                r.System, r.Engine, Number(r.CallsPerSecond), $"{r.LatePercent:0.0} %", Small(r.P50Us / 1000), Small(r.P90Us / 1000),
+                Small(r.P99Us / 1000), errors,
+            ],
+            { Path: not null } =>
+                [r.System, r.Engine, Small(r.CallsPerSecond * r.PayloadBytes / 1e6), $"{r.SpreadPercent:0} %", ratio, errors],
             { IsStream: true } =>
             [
                 r.System, r.Engine, Number(r.CallsPerSecond), Number(r.MegabytesPerSecond), $"{r.SpreadPercent:0} %",

@@ -28,7 +28,9 @@ internal sealed record LoadSystem(
     /// <summary>Makes a client of several servers; null if the system isn't measured that way.</summary>
     public Func<IReadOnlyList<ServerAddress>, LoadClient>? CreateBalancingClient { get; init; }
 
-    public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind) && (scenario.Servers == 1 || CreateBalancingClient is not null);
+    public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind)
+        && (scenario.Servers == 1 || CreateBalancingClient is not null)
+        && (scenario.Path is null || Name is "rpcnet" or "grpc");
 
     /// <exception cref="UsageException">The system has no client for that many servers.</exception>
     public LoadClient CreateClientOf(IReadOnlyList<ServerAddress> servers) => servers is [var only]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using RpcNet.LoadTest.Measuring;
@@ -14,9 +13,8 @@ internal abstract class GrpcCaller : LoadClient
     public override async Task CallAsync(byte[] payload, int worker, Workload workload)
     {
         var message = ToMessage(payload);
-        while (!workload.Stopped)
+        while (await workload.NextCallAsync() is { } started)
         {
-            var started = Stopwatch.GetTimestamp();
             try
             {
                 var answer = await Client.UnaryAsync(message);

@@ -43,7 +43,7 @@ internal sealed class GrpcLoadClient : GrpcCaller
         var options = CreateOptions();
         if (_servers is [var only])
         {
-            return GrpcChannel.ForAddress($"https://127.0.0.1:{only.Port}", options);
+            return GrpcChannel.ForAddress($"https://{LoadAddresses.Call}:{only.Port}", options);
         }
 
         options.Credentials = ChannelCredentials.SecureSsl;

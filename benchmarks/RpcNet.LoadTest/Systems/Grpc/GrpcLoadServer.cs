@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
@@ -26,7 +25,7 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
             kestrel.Limits.Http2.MaxStreamsPerConnection = configuration.MaxStreams;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Listen(IPAddress.Loopback, 0, listen =>
+            kestrel.Listen(LoadAddresses.Listen, 0, listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
                 listen.UseHttps(identity);

@@ -16,7 +16,7 @@ internal static class LoadHost
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.AddSingleton(transport);
-        builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
+        builder.Configuration["RpcNet:Listen:Address"] = $"{LoadAddresses.Listen}:0";
         return builder;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using RpcNet.LoadTest.Measuring;
 
@@ -17,9 +16,8 @@ internal abstract class RpcNetCaller : LoadClient
     public override async Task CallAsync(byte[] payload, int worker, Workload workload)
     {
         var message = new EchoMessage(payload);
-        while (!workload.Stopped)
+        while (await workload.NextCallAsync() is { } started)
         {
-            var started = Stopwatch.GetTimestamp();
             try
             {
                 var answer = await _calls.UnaryAsync(message);

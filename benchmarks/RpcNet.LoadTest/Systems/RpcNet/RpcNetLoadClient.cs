@@ -36,7 +36,7 @@ internal sealed class RpcNetLoadClient : RpcNetCaller
 
     public static RpcChannel CreateChannel(ITransport transport, ServerAddress address) => new(transport, new RpcChannelOptions
     {
-        Target = new IPEndPoint(IPAddress.Loopback, address.Port),
+        Target = new IPEndPoint(LoadAddresses.Call, address.Port),
         Tls = new TlsClientOptions
         {
             TargetHost = "localhost",

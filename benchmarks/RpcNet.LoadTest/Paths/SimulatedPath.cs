@@ -1,0 +1,92 @@
+using System.Diagnostics;
+using System.Net;
+using RpcNet.LoadTest.Coordination;
+
+namespace RpcNet.LoadTest.Paths;
+
+/// <summary>A path with delay, loss and a bottleneck, for UDP and TCP alike, within the comparison's network namespace.</summary>
+/// <remarks>
+/// One device has the addresses of both ends. The client 10.78.0.1 sends to 10.78.1.2, and the path hands the packet back
+/// as one from 10.78.0.2 to the server 10.78.1.1. Swapping the last bytes of the two addresses keeps all checksums.
+/// </remarks>
+internal sealed class SimulatedPath : IDisposable
+{
+    /// <summary>Set for the processes that use the path.</summary>
+    public const string Variable = "RPCNET_LOADTEST_PATH";
+
+    private const string Device = "path";
+
+    // Offsets in an IPv4 header.
+    private const int SourceNetwork = 14;
+    private const int SourceHost = 15;
+    private const int DestinationHost = 19;
+
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(100);
+
+    private readonly TunDevice _device;
+    private readonly PathDirection[] _directions;
+    private readonly Thread _thread;
+    private volatile bool _isDisposed;
+
+    /// <exception cref="IOException">The path can't be made here.</exception>
+    public SimulatedPath(PathShape shape)
+    {
+        if (!NetworkNamespace.IsInside)
+        {
+            throw new IOException("A path needs a network namespace: Linux, unshare, ip, and an --mtu other than 0.");
+        }
+
+        _device = new TunDevice(Device);
+        NetworkNamespace.Ip($"address add 10.78.0.1 peer {ServerFromClient} dev {Device}");
+        NetworkNamespace.Ip($"address add {Server} peer 10.78.0.2 dev {Device}");
+        NetworkNamespace.Ip($"link set {Device} mtu 1500 txqueuelen 10000 up");
+        _directions = [new(shape, seed: 1), new(shape, seed: 2)];
+        _thread = new Thread(Run) { IsBackground = true };
+        _thread.Start();
+    }
+
+    /// <summary>The address at which servers listen.</summary>
+    public static IPAddress Server { get; } = IPAddress.Parse("10.78.1.1");
+
+    /// <summary>The address at which clients reach the servers.</summary>
+    public static IPAddress ServerFromClient { get; } = IPAddress.Parse("10.78.1.2");
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _thread.Join();
+        _device.Dispose();
+    }
+
+    private void Run()
+    {
+        var packet = new byte[2048];
+        while (!_isDisposed)
+        {
+            for (var i = 0; i < 64; i++)
+            {
+                var length = _device.Read(packet);
+                if (length < 0)
+                {
+                    break;
+                }
+
+                if (packet[0] >> 4 == 4)
+                {
+                    (packet[SourceHost], packet[DestinationHost]) = (packet[DestinationHost], packet[SourceHost]);
+                    _directions[packet[SourceNetwork] & 1].Send(packet.AsSpan(0, length), Stopwatch.GetTimestamp());
+                }
+            }
+
+            var next = Stopwatch.GetTimestamp() + (long)(LongestWait.TotalSeconds * Stopwatch.Frequency);
+            foreach (var direction in _directions)
+            {
+                direction.Deliver(Stopwatch.GetTimestamp(), _device);
+                next = Math.Min(next, direction.NextArrival);
+            }
+
+            var now = Stopwatch.GetTimestamp();
+            _device.Wait(Stopwatch.GetElapsedTime(now, Math.Max(now, next)));
+        }
+    }
+}
