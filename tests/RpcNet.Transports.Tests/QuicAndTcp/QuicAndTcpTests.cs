@@ -85,6 +85,20 @@ public sealed class QuicAndTcpTests : IAsyncLifetime
         Assert.Equal(TransportError.ConnectionRefused, e.Error);
     }
 
+    [Fact]
+    public async Task Proxy_WithoutABackend_IsReportedWithWhatEachProtocolMet()
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        var connecting = ConnectAsync(_client, (IPEndPoint)proxy.LocalEndpoint);
+        (await proxy.AcceptSocketAsync(_limit.Token)).Dispose();
+
+        var e = await Assert.ThrowsAsync<TransportException>(() => connecting);
+        Assert.Equal(TransportError.ConnectionRefused, e.Error);
+        Assert.Contains("By QUIC (UDP): Nobody listens", e.Message, StringComparison.Ordinal);
+        Assert.Contains($"By TCP: {proxy.LocalEndpoint} accepted the connection, but closed it", e.Message, StringComparison.Ordinal);
+    }
+
     private async Task AssertWaitsForHeadStartAsync(IPEndPoint listener)
     {
         var connecting = ConnectAsync(_client, listener);

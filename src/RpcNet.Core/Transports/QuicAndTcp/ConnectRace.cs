@@ -3,15 +3,16 @@ namespace RpcNet.Transports.QuicAndTcp;
 /// <summary>Connects by two engines and takes the first connection.</summary>
 /// <param name="first">The engine that starts at once.</param>
 /// <param name="second">The engine that starts after the head start, or when the first one has failed.</param>
+/// <param name="quic">The one of the two that uses QUIC.</param>
 /// <param name="headStart">How long the first one has to itself.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan headStart, TimeProvider time)
+internal sealed class ConnectRace(ITransport first, ITransport second, ITransport quic, TimeSpan headStart, TimeProvider time)
 {
     /// <summary>Why the first engine wasn't alone: its error, or <see cref="TransportError.HandshakeTimeout"/> if it has only been slow.</summary>
     public TransportException? FirstFailure { get; private set; }
 
     /// <returns>The connection and its engine.</returns>
-    /// <exception cref="TransportException">Neither engine has connected. The error is that of the engine that got further.</exception>
+    /// <exception cref="TransportException">Neither engine has connected. The error is that of the engine that got further, and the message says what each one met.</exception>
     public async Task<(ITransportConnection Connection, ITransport Engine)> RunAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -38,6 +39,7 @@ internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan 
                 : favourite;
         }
 
+        var failure = winner.IsCompletedSuccessfully || IsAnswer(winner) ? null : DescribeBoth(winner, favourite, other);
         await stop.CancelAsync().ConfigureAwait(false);
         _ = DiscardAsync(winner == favourite ? other : favourite);
         if (cancellationToken.IsCancellationRequested)
@@ -46,8 +48,32 @@ internal sealed class ConnectRace(ITransport first, ITransport second, TimeSpan 
             throw new OperationCanceledException(cancellationToken);
         }
 
+        if (failure is not null)
+        {
+            throw failure;
+        }
+
         return (await winner.ConfigureAwait(false), winner == favourite ? first : second);
     }
+
+    /// <returns>Null if the winner's exception is no failure of its engine.</returns>
+    private TransportException? DescribeBoth(Task winner, Task favourite, Task other)
+    {
+        if (winner.Exception?.InnerException is not TransportException cause)
+        {
+            return null;
+        }
+
+        var (ofFirst, ofSecond) = (Describe(first, favourite), Describe(second, other));
+        var message = winner == favourite ? $"{ofFirst} {ofSecond}" : $"{ofSecond} {ofFirst}";
+        return new TransportException(cause.Error, message, cause.ApplicationErrorCode, cause)
+        {
+            IsBeforeProtocolChoice = cause.IsBeforeProtocolChoice,
+        };
+    }
+
+    private string Describe(ITransport engine, Task connecting) =>
+        $"By {(engine == quic ? "QUIC (UDP)" : "TCP")}: {connecting.Exception?.InnerException?.Message.TrimEnd('.') ?? "No answer"}.";
 
     /// <summary>
     /// Whether the other engine would only hear the same. The UDP and TCP ports of one number can belong to different programs, so a refusal

@@ -70,7 +70,7 @@ public sealed class QuicAndTcpTransport : ITransport
         }
 
         var known = _withoutQuic.Find(options.EndPoint);
-        var race = new ConnectRace(known is null ? _quic : _tcp, known is null ? _tcp : _quic, HeadStart, _time);
+        var race = new ConnectRace(known is null ? _quic : _tcp, known is null ? _tcp : _quic, _quic, HeadStart, _time);
         var (connection, winner) = await race.RunAsync(options, cancellationToken).ConfigureAwait(false);
         if (winner == _quic)
         {

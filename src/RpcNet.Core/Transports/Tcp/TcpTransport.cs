@@ -147,12 +147,11 @@ public sealed class TcpTransport : ITransport
         var advice = e is AuthenticationException or IOException && error != TransportError.ApplicationProtocolMismatch && !check.HasRun
             ? Policy.ExplainServer(e is IOException ? e : e.GetBaseException())
             : null;
-        return new(
-            error,
-            error == TransportError.HandshakeTimeout ? $"{target} didn't complete the handshake in time."
-                : advice is null ? $"Connecting to {target} failed: {e.Message}"
-                : $"Connecting to {target} failed: {e.GetBaseException().Message.TrimEnd('.')}. {advice}",
-            innerException: e)
+        var message = error == TransportError.HandshakeTimeout ? $"{target} didn't complete the handshake in time."
+            : e is IOException ? $"{target} accepted the connection, but closed it during the handshake, as a proxy without a backend does. {advice}"
+            : advice is null ? $"Connecting to {target} failed: {e.Message}"
+            : $"Connecting to {target} failed: {e.GetBaseException().Message.TrimEnd('.')}. {advice}";
+        return new(error, message.TrimEnd(), innerException: e)
         {
             IsBeforeProtocolChoice = !check.HasProtocol,
         };
