@@ -33,7 +33,10 @@ public enum TransportError
     /// <summary>The peer sent nothing within the idle timeout. It has failed or can't be reached.</summary>
     ConnectionIdle,
 
-    /// <summary>The peer closed the connection, with <see cref="TransportException.ApplicationErrorCode"/>.</summary>
+    /// <summary>
+    /// The peer closed the connection, with <see cref="TransportException.ApplicationErrorCode"/>. Without a code, the connection may also
+    /// have broken, as when the network drops its data.
+    /// </summary>
     ConnectionAborted,
 
     /// <summary>The peer reset or stopped the stream, with <see cref="TransportException.ApplicationErrorCode"/>.</summary>

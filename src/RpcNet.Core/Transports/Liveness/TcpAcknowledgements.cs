@@ -9,9 +9,11 @@ internal static class TcpAcknowledgements
     // TCP_INFO and offsets in struct tcp_info (linux/tcp.h).
     private const int TcpInfo = 11;
     private const int State = 0;
+    private const int Retransmissions = 2;
     private const int Probes = 3;
     private const int Unacknowledged = 24;
     private const int SinceLastAcknowledgement = 56;
+    private const int AcknowledgedBytes = 120;
     private const int SendWindow = 228;
     private const byte Established = 1;
 
@@ -36,6 +38,30 @@ internal static class TcpAcknowledgements
         }
     }
 
+    /// <summary>Returns the default on other systems than Linux, and for a socket that is closed.</summary>
+    public static TcpProgress GetProgress(Socket socket)
+    {
+        Span<byte> info = stackalloc byte[SendWindow + sizeof(uint)];
+        try
+        {
+            var length = OperatingSystem.IsLinux() ? socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info) : 0;
+            if (length < AcknowledgedBytes + sizeof(ulong))
+            {
+                return default;
+            }
+
+            var isWaiting = BitConverter.ToUInt32(info[Unacknowledged..]) > 0 && !IsWindowFull(info[..length]);
+            return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytes..]), info[Retransmissions]);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            return default;
+        }
+    }
+
+    private static bool IsWindowFull(ReadOnlySpan<byte> info) =>
+        info.Length >= SendWindow + sizeof(uint) && BitConverter.ToUInt32(info[SendWindow..]) == 0;
+
     private static ProbeResult OnLinux(Socket socket, TimeSpan sinceSent)
     {
         Span<byte> info = stackalloc byte[SendWindow + sizeof(uint)];
@@ -46,8 +72,7 @@ internal static class TcpAcknowledgements
         }
 
         // Once the peer's buffer is full, the kernel sends only window probes, and counts those without an answer.
-        var isWindowFull = length == info.Length && BitConverter.ToUInt32(info[SendWindow..]) == 0;
-        var isSettled = info[Probes] == 0 && (isWindowFull || BitConverter.ToUInt32(info[Unacknowledged..]) == 0);
+        var isSettled = info[Probes] == 0 && (IsWindowFull(info[..length]) || BitConverter.ToUInt32(info[Unacknowledged..]) == 0);
         return isSettled || BitConverter.ToUInt32(info[SinceLastAcknowledgement..]) < sinceSent.TotalMilliseconds
             ? ProbeResult.Acknowledged
             : ProbeResult.Nothing;

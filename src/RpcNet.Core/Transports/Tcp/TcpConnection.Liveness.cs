@@ -5,6 +5,7 @@ namespace RpcNet.Transports.Tcp;
 internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
 {
     private readonly TimeSpan _idleTimeout;
+    private readonly TcpStall? _stall;
     private LivenessTimer? _timer;
     private long _lastHeard;
     private long _lastPing;
@@ -67,6 +68,12 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
                 return;
             }
 
+            if (CheckProgress() is not { } nextProgressCheck)
+            {
+                EndStalled();
+                return;
+            }
+
             if (PingDueIn() <= TimeSpan.Zero)
             {
                 Ping();
@@ -77,11 +84,22 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
                 WakeSender();
             }
 
-            Arm(nextCheck);
+            Arm(Min(nextCheck, nextProgressCheck));
         }
 
         // The pool may have no thread for the sender.
         RunQueuedSender();
+    }
+
+    private TimeSpan? CheckProgress() =>
+        _stall is null ? TimeSpan.MaxValue : _stall.Check(TcpAcknowledgements.GetProgress(_socket), _time.GetElapsedTime(0));
+
+    // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
+    private void EndStalled()
+    {
+        var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
+        End(new TransportException(TransportError.ConnectionAborted, message), last: null);
+        _socket.Close(timeout: 0);
     }
 
     // Data that waits for a thread of the pool is a sign of life too, and may contain a ping.

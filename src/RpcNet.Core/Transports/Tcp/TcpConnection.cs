@@ -55,6 +55,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
         _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
         _idleTimeout = options.GetIdleTimeout(peerSettings.IdleTimeout);
+        _stall = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new TcpStall(_idleTimeout);
         IsProxied = peerSettings.Route?.IsProxied(TcpRoute.Of(socket, tls.IsServer)) ?? false;
         Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, peerSettings.Route is null ? null : this);
     }

@@ -1,0 +1,22 @@
+using RpcNet.Transports.Liveness;
+using RpcNet.Transports.Tcp;
+
+namespace RpcNet.Transports.Tests.Tcp;
+
+public sealed class TcpStallTests
+{
+    [Theory]
+    [InlineData(true, 0, 3, true)]
+    [InlineData(true, 1, 3, false)] // slow, but it advances
+    [InlineData(true, 0, 2, false)] // a very long path
+    [InlineData(false, 0, 3, false)] // the peer has no room
+    public void Connection_AfterTheTimeout_HasFailedOnlyIfRetransmissionsAchieveNothing(
+        bool isWaiting, uint bytesPerCheck, int retransmissions, bool fails)
+    {
+        var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
+        bool HasFailed(uint second) =>
+            stall.Check(new TcpProgress(isWaiting, second * bytesPerCheck, retransmissions), TimeSpan.FromSeconds(second)) is null;
+
+        Assert.Equal([false, false, false, fails], new uint[] { 1, 2, 3, 4 }.Select(HasFailed));
+    }
+}
