@@ -30,6 +30,12 @@ internal static partial class Ngtcp2Log
     [LoggerMessage(3206, LogLevel.Debug, "No session ticket was sent to {RemoteEndPoint}: {Reason}")]
     public static partial void TicketFailed(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 
+    [LoggerMessage(
+        3220,
+        LogLevel.Information,
+        "Large packets no longer reach {RemoteEndPoint}. The connection uses packets of {Bytes} bytes, and tries larger ones again later.")]
+    public static partial void PathNarrowed(ILogger logger, IPEndPoint remoteEndPoint, int bytes);
+
     [LoggerMessage(3207, LogLevel.Warning, "{Count} more handshakes failed on {LocalEndPoint} within a second and were not logged.")]
     public static partial void MoreHandshakesFailed(ILogger logger, int count, IPEndPoint localEndPoint);
 

@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Ngtcp2;
 /// <summary>The congestion control algorithm of the ngtcp2 engine.</summary>
 public enum Ngtcp2CongestionControl
 {
-    /// <summary>CUBIC with libngtcp2 before 1.20, and BBR from 1.20 on, where CUBIC's pacing is slow on short paths.</summary>
+    /// <summary>CUBIC that slows down only for losses that congestion can have caused. It keeps its rate on a path that loses packets at random.</summary>
     Auto,
 
     /// <summary>CUBIC (RFC 9438).</summary>
@@ -144,8 +144,7 @@ public sealed class Ngtcp2TransportOptions
     public long KeyUpdateBytes { get; init; }
 
     /// <summary>
-    /// The largest UDP payload that path MTU discovery tries. Raise it where the network supports jumbo frames. If a route later changes to
-    /// a smaller MTU, connections with larger packets stall.
+    /// The largest UDP payload that path MTU discovery tries. Raise it where the network supports jumbo frames.
     /// </summary>
     /// <value>
     /// Bytes; default 0: 1,452, which fits an Ethernet frame over IPv4 and IPv6, and 16,384 between processes on one machine;
@@ -167,7 +166,9 @@ public sealed class Ngtcp2TransportOptions
         Ngtcp2CongestionControl.Reno => 0,
         Ngtcp2CongestionControl.Cubic => 1,
         Ngtcp2CongestionControl.Bbr => 2,
-        _ => NativeLibraries.VersionNumber >= 0x011400 ? 2 : 1,
+
+        // The engine sets NewReno's window itself. Where it can't, the library's CUBIC is the closest.
+        _ => NativeWindow.IsMissing ? 1 : 0,
     };
 
     internal int MaxUdpPayloadSizeTo(IPAddress peer) =>

@@ -9,6 +9,5 @@ internal interface IMeasuredPath
 
 /// <summary>What a connection has seen of its path.</summary>
 /// <param name="RoundTrip">The shortest round trip.</param>
-/// <param name="PacketsSent">The packets that this side has sent since the start.</param>
-/// <param name="PacketsLost">How many of those packets were lost.</param>
-internal readonly record struct PathMeasurement(TimeSpan RoundTrip, long PacketsSent, long PacketsLost);
+/// <param name="PacketsLost">How many of this side's packets were lost since the start.</param>
+internal readonly record struct PathMeasurement(TimeSpan RoundTrip, long PacketsLost);

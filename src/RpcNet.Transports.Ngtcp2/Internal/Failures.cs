@@ -18,6 +18,11 @@ internal static class Failures
 
     public static TransportException Disposed(string what) => new(TransportError.Disposed, $"{what} was closed on this side.");
 
+    public static TransportException NoViablePath(bool byPeer) => new(
+        TransportError.ConnectionAborted,
+        $"{(byPeer ? "The peer's" : "This side's")} data isn't acknowledged, although small packets arrive. "
+        + $"The network may drop UDP packets of {NgApi.MinInitialDatagram} bytes, which QUIC needs.");
+
     public static TransportException FromLibrary(int error, bool established) => error switch
     {
         NgError.IdleClose when established =>
@@ -77,6 +82,7 @@ internal static class Failures
             QuicError.ApplicationError or QuicError.NoError => established
                 ? new TransportException(TransportError.ConnectionAborted, "The peer closed the connection.")
                 : new TransportException(TransportError.ConnectionRefused, "The peer closed the connection during the handshake."),
+            QuicError.NoViablePath when established => NoViablePath(byPeer: true),
             >= QuicError.CryptoFirst and <= QuicError.CryptoLast => FromAlert((byte)(code & 0xff), byPeer: true),
             _ => new TransportException(
                 TransportError.ProtocolViolation, $"The peer closed the connection with the QUIC transport error 0x{code:x}."),

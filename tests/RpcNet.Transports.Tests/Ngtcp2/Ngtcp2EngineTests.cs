@@ -74,6 +74,7 @@ public sealed class Ngtcp2EngineTests
     }
 
     [Theory]
+    [InlineData(Ngtcp2CongestionControl.Auto)]
     [InlineData(Ngtcp2CongestionControl.Cubic)]
     [InlineData(Ngtcp2CongestionControl.Reno)]
     [InlineData(Ngtcp2CongestionControl.Bbr)]

@@ -12,6 +12,7 @@ public sealed class Ngtcp2LossTests
     [InlineData(0.02, 4, Ngtcp2CongestionControl.Cubic)]
     [InlineData(0.10, 1, Ngtcp2CongestionControl.Cubic)]
     [InlineData(0.10, 4, Ngtcp2CongestionControl.Bbr)]
+    [InlineData(0.10, 4, Ngtcp2CongestionControl.Auto)]
     public async Task Bulk_OverALossyPath_ArrivesIntact(double loss, int mebibytes, Ngtcp2CongestionControl control)
     {
         await using var pair = await Ngtcp2Pair.StartAsync(engine: new Ngtcp2TransportOptions { CongestionControl = control });

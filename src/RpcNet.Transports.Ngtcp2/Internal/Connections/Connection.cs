@@ -16,7 +16,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// The application calls the members of <see cref="ITransportConnection"/> on any thread. They record what is asked and request
 /// attention; everything else runs on the I/O thread, which alone calls libngtcp2. <see cref="ConnectionFactory"/> creates connections.
 /// </remarks>
-internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection
+internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection, IMeasuredPath
 {
     private readonly ConnectionOwner _owner;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,6 +45,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);
         KeepAlive = new KeepAlive(this);
+        Congestion = new CongestionControl(this);
+        Delivery = new DeliveryWatch(this);
     }
 
     public EndpointLoop Loop { get; }
@@ -79,6 +81,10 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
 
     public KeepAlive KeepAlive { get; }
 
+    public CongestionControl Congestion { get; }
+
+    public DeliveryWatch Delivery { get; }
+
     public PeerWatch? Watch => KeepAlive.Watch;
 
     public ConnectionStreams Streams { get; }
@@ -109,6 +115,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     public X509Certificate2? RemoteCertificate => _peerCertificates?.Certificate;
 
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() => _peerCertificates?.LoadIntermediates() ?? [];
+
+    public PathMeasurement MeasurePath() => Delivery.Measurement;
 
     public ValueTask<ITransportStream> OpenStreamAsync(TransportStreamDirection direction, CancellationToken cancellationToken = default) =>
         Streams.OpenAsync(direction, cancellationToken);
@@ -267,6 +275,13 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             return;
         }
 
+        Congestion.BeforeSending();
+        if (!Delivery.Check())
+        {
+            Closer.CloseWithTransportCode(Failures.NoViablePath(byPeer: false), QuicError.NoViablePath);
+            return;
+        }
+
         Scheduler.ResumeWaiting();
         var result = Sender.Send(out var more);
         if (result != 0)
@@ -283,8 +298,9 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             Sender.UpdateKeys();
         }
 
-        NgApi.UpdatePacketTxTime(Native.Handle, Native.Clock.Now);
-        Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), KeepAlive.Deadline));
+        Congestion.AfterSending();
+        var deadline = Math.Min(KeepAlive.Deadline, Math.Min(Delivery.Deadline, Congestion.Deadline));
+        Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), deadline));
         if (more)
         {
             Loop.ScheduleWrite(this);
@@ -375,6 +391,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         State = ConnectionState.Established;
         IsEstablished = true;
         KeepAlive.Start();
+        Congestion.Start();
         EndHalfOpen();
 
         // Before the application gets the connection, since it looks at the task.

@@ -33,6 +33,9 @@ internal sealed class ConnectionStreams
     /// <summary>The STOP_SENDING frames of the packet being read, for <see cref="ReportStopped"/>.</summary>
     public List<(long StreamId, long Code)> Stopped { get; } = [];
 
+    /// <summary>The streams that libngtcp2 knows.</summary>
+    public Dictionary<long, Stream>.ValueCollection All => _streams.Values;
+
     /// <summary>Opens a stream, or waits until the peer allows one more. Any thread.</summary>
     public ValueTask<ITransportStream> OpenAsync(TransportStreamDirection direction, CancellationToken cancellationToken)
     {

@@ -20,16 +20,26 @@ internal sealed class KeepAlive(Connection connection)
     /// <summary>When <see cref="IsPeerLost"/> must be called.</summary>
     public ulong Deadline => Watch is null ? ulong.MaxValue : _heardAt + _nextCheck;
 
+    /// <summary>The time since the peer's last packet.</summary>
+    public ulong Silence => connection.Loop.Now - _heardAt;
+
+    /// <summary>The idle timeout that both sides have agreed on; <see cref="ulong.MaxValue"/> if there's none.</summary>
+    public ulong IdleTimeout { get; private set; } = ulong.MaxValue;
+
+    /// <summary>A longer silence than this isn't explained by the interval of keep-alives.</summary>
+    public ulong LongestOrdinarySilence => Watch is null ? IdleTimeout / 2 : _firstCheck;
+
     /// <summary>The handshake is over. Has libngtcp2 send keep-alives, if the options say so.</summary>
     public void Start()
     {
         var options = connection.Options;
+        var idleTimeout = options.GetIdleTimeout(connection.Native.PeerIdleTimeout);
+        IdleTimeout = idleTimeout == Timeout.InfiniteTimeSpan ? ulong.MaxValue : idleTimeout.ToNanoseconds();
         if (options.KeepAliveInterval == Timeout.InfiniteTimeSpan)
         {
             return;
         }
 
-        var idleTimeout = options.GetIdleTimeout(connection.Native.PeerIdleTimeout);
         if (idleTimeout != Timeout.InfiniteTimeSpan)
         {
             Watch = new PeerWatch(idleTimeout, options.DefersIdleTimeout ? new Tether() : null)
@@ -56,7 +66,7 @@ internal sealed class KeepAlive(Connection connection)
             return false;
         }
 
-        var silence = connection.Loop.Now - _heardAt;
+        var silence = Silence;
         if (Watch!.Check(Nanoseconds.ToTimeSpan(silence)) is not { } wait)
         {
             return true;
@@ -78,6 +88,7 @@ internal sealed class KeepAlive(Connection connection)
         NgApi.SetKeepAlive(connection.Native.Handle, connection.Options.GetKeepAliveInterval(idleTimeout).ToNanoseconds());
         if (Watch is not null)
         {
+            IdleTimeout = idleTimeout.ToNanoseconds();
             _firstCheck = _nextCheck = Watch.FirstCheck.ToNanoseconds();
             connection.Native.Clock.LongestStep = _firstCheck;
             connection.Loop.ScheduleWrite(connection);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
@@ -51,6 +52,17 @@ internal sealed unsafe class NativeConnection(EndpointLoop loop)
             NgConnectionInfo info;
             NgApi.GetConnectionInfo(Handle, NgApi.ConnectionInfoVersion, &info);
             return info;
+        }
+    }
+
+    public long BytesInFlight
+    {
+        [SkipLocalsInit]
+        get
+        {
+            NgConnectionInfo info;
+            NgApi.GetConnectionInfo(Handle, NgApi.ConnectionInfoVersion, &info);
+            return (long)info.BytesInFlight;
         }
     }
 

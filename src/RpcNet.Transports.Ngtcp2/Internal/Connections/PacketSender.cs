@@ -51,9 +51,12 @@ internal sealed unsafe class PacketSender(Connection connection)
         more = false;
         var start = _loop.SendBuffer;
         var end = start;
-        var limit = start + Math.Min(EndpointLoop.SendBufferLength, Math.Max((int)NgApi.GetSendQuantum(_native.Handle), MinQuantum));
+        var limit = start + Math.Min(EndpointLoop.SendBufferLength, Math.Max(connection.Congestion.Quantum, MinQuantum));
         var last = start + EndpointLoop.SendBufferLength;
-        var capacity = _sendsBulk ? connection.MaxPayload : Math.Min(connection.MaxPayload, FramePayload);
+        var capacity = connection.Delivery.LimitsPackets ? PacketSizeLimit.SafePayload
+            : _sendsBulk ? connection.MaxPayload
+            : Math.Min(connection.MaxPayload, FramePayload);
+        var maxSegments = connection.Delivery.AvoidsBatches ? 1 : MaxSegments;
         var first = start;
         var segment = 0;
         var segments = 0;
@@ -84,7 +87,7 @@ internal sealed unsafe class PacketSender(Connection connection)
                 remote.Length = addresses.Remote.AddrLen;
             }
 
-            var sameBatch = segments > 0 && segments < MaxSegments && written <= segment && info.Ecn == batchEcn
+            var sameBatch = segments > 0 && segments < maxSegments && written <= segment && info.Ecn == batchEcn
                 && (connected || remote.Equals(batchRemote));
             if (!sameBatch)
             {
@@ -149,7 +152,7 @@ internal sealed unsafe class PacketSender(Connection connection)
     /// that takes the acknowledgement of a packet that was sent after one in flight.
     /// </summary>
     private bool IsQuiet() =>
-        _receivedSinceSending < QuietBytes && _sentSinceReceiving < QuietBytes && _native.Info.BytesInFlight <= _sentSinceReceiving;
+        _receivedSinceSending < QuietBytes && _sentSinceReceiving < QuietBytes && (ulong)_native.BytesInFlight <= _sentSinceReceiving;
 
     private void Flush(byte* start, byte* end, int segment, byte ecn, SockAddr* local, SockAddr* remote)
     {
@@ -161,7 +164,12 @@ internal sealed unsafe class PacketSender(Connection connection)
         _sentUnderKeys += (ulong)(end - start);
         (_sentSinceReceiving, _receivedSinceSending) = (_sentSinceReceiving + (ulong)(end - start), 0);
         var error = _path.Socket.Send(start, (int)(end - start), segment, ecn, remote, local);
-        if (error != 0)
+        if (segment > PacketSizeLimit.SafePayload)
+        {
+            connection.Delivery.OnLargePackets(segment, wasRefused: error == LibC.ErrNo_MsgSize);
+        }
+
+        if (error is not (0 or LibC.ErrNo_MsgSize))
         {
             _path.Socket.Sink.OnSocketError(error);
         }

@@ -71,10 +71,9 @@ internal sealed unsafe class SendScheduler(EndpointLoop loop, NativeConnection n
 
     /// <summary>Lends buffer space to a stream whose writer waits, because more data is in flight on a long path than its own buffer holds.</summary>
     /// <returns>The number of bytes.</returns>
-    public int Lend()
+    public int Lend(long wanted)
     {
-        var info = native.Info;
-        var bytes = info.MinRtt < UncappedRtt ? 0 : Math.Max(0, (int)(Math.Min(2 * (long)info.Cwnd, MaxLent) - _lent));
+        var bytes = (int)Math.Clamp(Math.Min(2 * (long)native.Info.Cwnd, MaxLent) - _lent, 0, wanted);
         _lent += bytes;
         return bytes;
     }

@@ -27,6 +27,13 @@ internal sealed partial class Stream
     // What the buffer may hold beyond its size. Changed by the I/O thread.
     private int _borrowed;
 
+    private StreamProgress _progress;
+
+    public ref StreamProgress Progress => ref _progress;
+
+    /// <summary>Whether data was sent that must still be acknowledged. I/O thread.</summary>
+    public bool AwaitsAcknowledgement => _send.Sent > _send.Acknowledged && _writeEnd is null;
+
     public Task WritesClosed
     {
         get
@@ -198,6 +205,7 @@ internal sealed partial class Stream
     public void OnAcknowledged(long bytes)
     {
         _connection.Loop.ExpectMore();
+        _connection.Delivery.OnAcknowledged(this);
         var completed = false;
         var done = false;
         var counted = (int)Math.Min(bytes, _inFlight);
@@ -217,10 +225,11 @@ internal sealed partial class Stream
                 _writesDone = true;
             }
 
+            AdjustBorrowed();
+
             // Not for every packet: with larger copies the writer wakes up less often.
             if (_writePending && _writeEnd is null && (Space >= _writeRest.Length || Space >= _connection.Loop.Options.StreamSendBufferSize / 4))
             {
-                _borrowed += _connection.Scheduler.Lend();
                 completed = TakeBytes();
                 _writePending = !completed;
                 if (MaySend)
@@ -260,6 +269,21 @@ internal sealed partial class Stream
         lock (_gate)
         {
             _send.Clear(_connection.Loop.Chunks);
+        }
+    }
+
+    // Borrows what a waiting writer lacks, and returns what a finished one no longer needs, so that other streams can have it.
+    private void AdjustBorrowed()
+    {
+        if (_writePending && Space < _writeRest.Length && !_connection.Congestion.RoundTrips.IsShort)
+        {
+            _borrowed += _connection.Scheduler.Lend(_writeRest.Length - Space);
+        }
+        else if (_finRequested && _borrowed > 0)
+        {
+            var unused = (int)Math.Clamp(Space, 0, _borrowed);
+            _connection.Scheduler.TakeBack(unused);
+            _borrowed -= unused;
         }
     }
 

@@ -129,21 +129,21 @@ internal sealed unsafe class UdpSocket : IDisposable
     {
         if (length <= segment)
         {
-            var error = SendOne(data, length, 0, ecn, remote, source);
-            return error is LibC.ErrNo_MsgSize ? 0 : error;
+            return SendOne(data, length, 0, ecn, remote, source);
         }
 
         if (!Segmentation)
         {
-            return SendEach(data, length, segment, ecn, remote, source, out _);
+            return SendEach(data, length, segment, ecn, remote, source);
         }
 
         var result = SendOne(data, length, segment, ecn, remote, source);
         if (result is LibC.ErrNo_Io or LibC.ErrNo_Invalid or LibC.ErrNo_MsgSize)
         {
-            // Either a path MTU probe exceeds the device's MTU, or the device has no checksum offload, or the kernel has no UDP_SEGMENT.
-            result = SendEach(data, length, segment, ecn, remote, source, out var tooLarge);
-            Segmentation = tooLarge;
+            // Either the packets exceed the path's MTU, or the device has no checksum offload, or the kernel has no UDP_SEGMENT.
+            var wasTooLarge = result == LibC.ErrNo_MsgSize;
+            result = SendEach(data, length, segment, ecn, remote, source);
+            Segmentation = wasTooLarge || result != 0;
         }
 
         return result;
@@ -158,15 +158,16 @@ internal sealed unsafe class UdpSocket : IDisposable
         }
     }
 
-    private int SendEach(byte* data, int length, int segment, byte ecn, SockAddr* remote, SockAddr* source, out bool tooLarge)
+    private int SendEach(byte* data, int length, int segment, byte ecn, SockAddr* remote, SockAddr* source)
     {
-        tooLarge = false;
+        var result = 0;
         for (var offset = 0; offset < length; offset += segment)
         {
             var error = SendOne(data + offset, Math.Min(segment, length - offset), 0, ecn, remote, source);
             if (error == LibC.ErrNo_MsgSize)
             {
-                tooLarge = true;
+                // The last packet may be small enough.
+                result = error;
             }
             else if (error != 0)
             {
@@ -174,7 +175,7 @@ internal sealed unsafe class UdpSocket : IDisposable
             }
         }
 
-        return 0;
+        return result;
     }
 
     // The message is filled field by field instead of cleared, for the reason given at SendScheduler.WritePacket.

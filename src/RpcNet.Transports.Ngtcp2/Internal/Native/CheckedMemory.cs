@@ -48,6 +48,8 @@ internal sealed unsafe class CheckedMemory
     /// <summary>The number of blocks that are allocated and not freed.</summary>
     public int Blocks => _blocks.Count;
 
+    public static nuint SizeOf(nint block) => ((Header*)block - 1)->Size;
+
     /// <summary>Checks that every block was freed. Call it when the connection is deleted.</summary>
     public void Close()
     {

@@ -29,6 +29,11 @@ internal static unsafe partial class NgApi
     /// <summary>Version 3 came with libngtcp2 1.15. Earlier libraries read only the fields of version 2.</summary>
     public static int SettingsVersion => NativeLibraries.VersionNumber >= 0x010f00 ? 3 : 2;
 
+    /// <summary>Whether the library fills all of <see cref="NgConnectionCounters"/>, which it does from 1.16 on.</summary>
+    public static bool CountsLosses => NativeLibraries.VersionNumber >= 0x011000;
+
+    public static int ConnectionCountersVersion => CountsLosses ? 2 : ConnectionInfoVersion;
+
     [LibraryImport(Library, EntryPoint = "ngtcp2_version")]
     public static partial NgInfo* Version(int leastVersion);
 
@@ -229,6 +234,7 @@ internal static class QuicError
     public const ulong ConnectionRefused = 0x2;
     public const ulong InvalidToken = 0xb;
     public const ulong ApplicationError = 0xc;
+    public const ulong NoViablePath = 0x10;
     public const ulong CryptoFirst = 0x100;
     public const ulong CryptoLast = 0x1ff;
 

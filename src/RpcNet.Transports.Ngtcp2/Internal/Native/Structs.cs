@@ -190,6 +190,21 @@ internal struct NgConnectionInfo
     public ulong BytesInFlight;
 }
 
+/// <summary>Version 2 of ngtcp2_conn_info.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct NgConnectionCounters
+{
+    public NgConnectionInfo Info;
+    public ulong PktSent;
+    public ulong BytesSent;
+    public ulong PktRecv;
+    public ulong BytesRecv;
+    public ulong PktLost;
+    public ulong BytesLost;
+    public ulong PingRecv;
+    public ulong PktDiscarded;
+}
+
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct NgCryptoConnRef
 {

@@ -1,0 +1,188 @@
+using RpcNet.Transports.Ngtcp2.Internal.Io;
+using RpcNet.Transports.Ngtcp2.Internal.Native;
+
+namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
+
+/// <summary>
+/// Watches whether the data of a connection's streams gets through, which keep-alives don't show: they're small. If
+/// data stalls, packets become smaller. If that doesn't help within about the idle timeout, the connection ends. Part of
+/// <see cref="Connection"/>; I/O thread only, except for <see cref="Measurement"/>.
+/// </summary>
+internal sealed class DeliveryWatch(Connection connection)
+{
+    private const ulong CheckInterval = 100_000_000;
+    private const ulong ShortestStall = 200_000_000;
+
+    // In probe timeouts (RFC 9002 section 6.2). Ordinary losses are repaired within three.
+    private const ulong StallProbes = 3;
+    private const ulong FailureProbes = 8;
+
+    // A stream that waits while others advance has failed only if it was sent again and lost this often.
+    private const int FailureLosses = 4;
+
+    private readonly PacketSizeLimit _sizeLimit = new();
+    private ulong _checkedAt;
+    private ulong _acknowledgedAt;
+    private ulong _excusedAt;
+    private ulong _probeTimeout;
+    private long _roundTripTicks;
+    private long _losses;
+    private bool _isSizeTheCause;
+    private bool _hasLogged;
+
+    /// <summary>Whether packets may have only <see cref="PacketSizeLimit.SafePayload"/> bytes.</summary>
+    public bool LimitsPackets => _sizeLimit.IsActive;
+
+    /// <summary>
+    /// Whether each packet goes to the kernel by itself. A batch is one large packet to firewalls and virtual devices, so
+    /// it may be what they drop.
+    /// </summary>
+    public bool AvoidsBatches => _sizeLimit.IsActive && !_isSizeTheCause;
+
+    /// <summary>When <see cref="Check"/> must be called, even if nothing else happens.</summary>
+    public ulong Deadline { get; private set; } = ulong.MaxValue;
+
+    /// <summary>Losses are counted only where they delay calls noticeably, which isn't on a short path.</summary>
+    public PathMeasurement Measurement =>
+        new(TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks)), Volatile.Read(ref _losses));
+
+    /// <summary>The peer has acknowledged the next data of a stream.</summary>
+    public void OnAcknowledged(Stream stream)
+    {
+        _acknowledgedAt = connection.Loop.Now;
+        stream.Progress.WaitingSince = 0;
+        stream.Progress.LossyChecks = 0;
+        if (!connection.Congestion.RoundTrips.IsShort)
+        {
+            CountNewLosses(stream);
+        }
+    }
+
+    /// <summary>Packets of more than <see cref="PacketSizeLimit.SafePayload"/> bytes were passed to the kernel.</summary>
+    /// <param name="size">Their size.</param>
+    /// <param name="wasRefused">Whether the kernel knows that they're too large for the path.</param>
+    public void OnLargePackets(int size, bool wasRefused)
+    {
+        // A probe for a larger size may fail.
+        if (size > connection.Path.MaxPayload)
+        {
+            return;
+        }
+
+        if (wasRefused)
+        {
+            LimitPackets(isCertain: true);
+        }
+        else
+        {
+            _sizeLimit.OnLargePacket(connection.Loop.Now);
+        }
+    }
+
+    /// <summary>Looks at the streams, if it's time for that.</summary>
+    /// <returns>False if the connection must end.</returns>
+    public bool Check()
+    {
+        var now = connection.Loop.Now;
+        if (connection.State != ConnectionState.Established)
+        {
+            return true;
+        }
+
+        // The library forgets the round trip when small packets arrive after all others were lost. It then waits for
+        // seconds between retransmissions, so the next one must get through.
+        var knowsRoundTrip = connection.Congestion.KnowsRoundTrip;
+        if (!knowsRoundTrip)
+        {
+            LimitPackets(isCertain: false);
+        }
+
+        if (now - _checkedAt < CheckInterval)
+        {
+            return true;
+        }
+
+        // KeepAlive judges a silent peer. A side that was paused has had no chance to send or to acknowledge.
+        var keepAlive = connection.KeepAlive;
+        if (Math.Max(keepAlive.Silence, now - _checkedAt) >= keepAlive.LongestOrdinarySilence)
+        {
+            _excusedAt = now;
+        }
+
+        _checkedAt = now;
+        Volatile.Write(ref _roundTripTicks, Nanoseconds.ToTimeSpan(connection.Congestion.RoundTrips.Base).Ticks);
+        var (longestWait, longestFailure) = CheckStreams(now);
+        if (longestWait == 0 && knowsRoundTrip)
+        {
+            _probeTimeout = NgApi.GetPto(connection.Native.Handle);
+        }
+
+        Deadline = longestWait > 0 && !connection.Native.Clock.IsStopped ? now + CheckInterval : ulong.MaxValue;
+        var stall = Math.Max(ShortestStall, StallProbes * _probeTimeout);
+        if (longestWait >= stall)
+        {
+            LimitPackets(isCertain: false);
+        }
+        else if (longestWait == 0)
+        {
+            _sizeLimit.OnDelivery(now, deliveredUntil: now - Math.Min(now, 2 * stall));
+        }
+
+        // The last fifth of the idle timeout is left for making a new connection.
+        var limit = Math.Max(keepAlive.IdleTimeout / 5 * 4, FailureProbes * _probeTimeout);
+        return Math.Min(longestFailure, now - _excusedAt) < limit;
+    }
+
+    /// <returns>How long a stream has waited for an acknowledgement, and how long one has failed to get any.</returns>
+    private (ulong Wait, ulong Failure) CheckStreams(ulong now)
+    {
+        ulong longestWait = 0;
+        ulong longestFailure = 0;
+        foreach (var stream in connection.Streams.All)
+        {
+            ref var progress = ref stream.Progress;
+            if (!stream.AwaitsAcknowledgement)
+            {
+                continue;
+            }
+
+            if (progress.WaitingSince == 0)
+            {
+                progress.WaitingSince = now;
+                continue;
+            }
+
+            if (CountNewLosses(stream) > 0)
+            {
+                progress.LossyChecks++;
+            }
+
+            var wait = now - progress.WaitingSince;
+            longestWait = Math.Max(longestWait, wait);
+            var failure = progress.LossyChecks >= FailureLosses ? wait : Math.Min(wait, now - _acknowledgedAt);
+            longestFailure = Math.Max(longestFailure, failure);
+        }
+
+        return (longestWait, longestFailure);
+    }
+
+    private uint CountNewLosses(Stream stream)
+    {
+        var total = (uint)NgApi.GetStreamLossCount(connection.Native.Handle, stream.Id);
+        var added = total - stream.Progress.Losses;
+        stream.Progress.Losses = total;
+        Volatile.Write(ref _losses, _losses + added);
+        return added;
+    }
+
+    private void LimitPackets(bool isCertain)
+    {
+        _isSizeTheCause = isCertain || (_isSizeTheCause && _sizeLimit.IsActive);
+        _sizeLimit.OnFailure(connection.Loop.Now);
+        if ((isCertain || _sizeLimit.IsConfirmed) && !_hasLogged)
+        {
+            _hasLogged = true;
+            Ngtcp2Log.PathNarrowed(connection.Loop.Logger, connection.RemoteEndPoint, PacketSizeLimit.SafePayload);
+        }
+    }
+}
