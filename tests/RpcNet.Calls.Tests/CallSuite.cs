@@ -29,6 +29,8 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     /// <summary>Why the engine can't load on this machine; null when it can.</summary>
     protected abstract string? UnsupportedReason { get; }
 
+    protected virtual bool IsAlwaysInFastTier => false;
+
     /// <summary>The engine on the server's side.</summary>
     protected ITransport ServerTransport { get; private set; } = null!;
 
@@ -51,7 +53,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         Assert.SkipWhen(UnsupportedReason is not null, $"{Engine} can't load here: {UnsupportedReason}");
-        Assert.SkipUnless(AllTests || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
+        Assert.SkipUnless(AllTests || IsAlwaysInFastTier || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
         ServerTransport = CreateTransport();
         ClientTransport = CreateTransport();
         return default;

@@ -32,6 +32,20 @@ public abstract class Ngtcp2Calls(TargetKind target) : CallSuite(target)
     protected override ITransport CreateTransport() => new Ngtcp2Transport();
 }
 
+/// <summary>A side that believes that its packets are lost, and so gives small messages streams of their own.</summary>
+public abstract class LossyCalls(bool isServerLossy) : Ngtcp2Calls(TargetKind.Address)
+{
+    private int _transports;
+
+    protected override bool IsAlwaysInFastTier => true;
+
+    protected override ITransport CreateTransport()
+    {
+        var isServer = _transports++ == 0;
+        return isServer == isServerLossy ? new LossyTransport(base.CreateTransport()) : base.CreateTransport();
+    }
+}
+
 public abstract class TcpCalls(TargetKind target) : CallSuite(target)
 {
     protected override string Engine => "Tcp";

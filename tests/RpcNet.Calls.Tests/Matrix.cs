@@ -46,6 +46,10 @@ public static class Matrix
 
     public sealed class Ngtcp2ByService() : Ngtcp2Calls(TargetKind.Service);
 
+    public sealed class LossyRequests() : LossyCalls(isServerLossy: false);
+
+    public sealed class LossyResponses() : LossyCalls(isServerLossy: true);
+
     public sealed class TcpByAddress() : TcpCalls(TargetKind.Address);
 
     public sealed class TcpByName() : TcpCalls(TargetKind.Name);

@@ -4,7 +4,6 @@ using System.Net.Security;
 using RpcNet.Testing;
 using RpcNet.Transports.Peer;
 using RpcNet.Transports;
-using RpcNet.Transports.Ngtcp2;
 
 if (args[0] == "violate")
 {
@@ -12,14 +11,15 @@ if (args[0] == "violate")
     return;
 }
 
+if (args[0] == "change-path")
+{
+    await PathChange.RunAsync(engine: args[1], command: args[2], kind: args[3]);
+    return;
+}
+
 // A process for a test to kill: listens with the engine that the first argument names, says its port, and holds on to every
 // connection until its input ends.
-ITransport transport = args[0] switch
-{
-    "Ngtcp2" => new Ngtcp2Transport(),
-    "Tcp" => new TcpTransport(),
-    _ => new SystemNetQuicTransport(),
-};
+var transport = Engines.Create(args[0]);
 await using var listener = await transport.ListenAsync(new TransportListenerOptions
 {
     EndPoint = new IPEndPoint(IPAddress.Loopback, 0),

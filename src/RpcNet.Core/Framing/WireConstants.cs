@@ -78,4 +78,7 @@ internal static class WireLimits
 {
     public const int MethodsPerLane = 4096;
     public const int MethodNameBytes = 1024;
+
+    /// <summary>The number of response streams that a client allows at a time.</summary>
+    public static int ResponseStreams(int callsPerConnection) => Math.Min(callsPerConnection, 256);
 }

@@ -34,6 +34,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Deadlines = new DeadlineMonitor(time, Expire);
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
         Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
+        ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
         CallsEnded = _callsEnded.Token;
         _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint, PeerWatch.Of(transport));
     }
@@ -52,6 +53,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     public DispatchQueue Dispatch { get; } = new();
 
     public ConnectionCalls Calls { get; }
+
+    public ResponseStreams ResponseStreams { get; }
 
     public RpcLimits Limits { get; }
 

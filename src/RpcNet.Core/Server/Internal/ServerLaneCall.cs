@@ -118,14 +118,15 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
-        if (messageBytes <= Connection.MaxInlineBytes)
+        var isSmall = messageBytes <= Connection.MaxInlineBytes;
+        if (isSmall && !Connection.ResponseStreams.ShouldTakeSmallResponse())
         {
             ReleaseLimits();
             WriteFrame(FrameType.Response, message.Flags, 0, extension, message.Payload.Span);
             return ValueTask.CompletedTask;
         }
 
-        return SendLargeResponseAsync(extension.ToArray(), message.Detach());
+        return SendOnStreamAsync(extension.ToArray(), message.Detach(), isSmall);
     }
 
     /// <summary>Frees the call's id as well: a client that has received the last frame may use it again.</summary>
@@ -147,17 +148,21 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     private RpcFaultException NeedsStream() =>
         new(RpcStatusCode.InvalidArgument, $"{Method.Descriptor.FullName} streams messages, so it can't be called in a lane.");
 
-    /// <summary>Sends a response that is too large for the lane on a stream of its own, then tells the client so in the lane.</summary>
-    private async ValueTask SendLargeResponseAsync(byte[] extension, SerializedMessage message)
+    /// <summary>Sends a response on a stream of its own, then tells the client so in the lane.</summary>
+    private async ValueTask SendOnStreamAsync(byte[] extension, SerializedMessage message, bool isSmall)
     {
         using (message.Buffer)
         {
             try
             {
-                var stream = await Connection.Transport
-                    .OpenStreamAsync(TransportStreamDirection.Unidirectional, CancellationToken).ConfigureAwait(false);
+                var stream = await Connection.ResponseStreams.OpenAsync(Connection.Transport, CancellationToken).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
+                    if (isSmall)
+                    {
+                        stream.Prioritize();
+                    }
+
                     using var writer = new StreamFrameWriter(stream, Connection.Compression);
                     writer.AppendVarInt(StreamType.LargeResponse);
                     writer.AppendVarInt(_callId);

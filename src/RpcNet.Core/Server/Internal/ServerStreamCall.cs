@@ -4,7 +4,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>A call with a stream of its own: it streams messages, or its request is too large for a lane.</summary>
+/// <summary>A call with a stream of its own: it streams messages, or its request is large or has avoided the lanes.</summary>
 internal sealed class ServerStreamCall : ServerCall
 {
     private readonly ITransportStream _stream;
@@ -203,6 +203,11 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
+        if (Method.Descriptor.Kind == RpcMethodKind.Unary && messageBytes <= Connection.MaxInlineBytes)
+        {
+            _stream.Prioritize();
+        }
+
         // The frame is only buffered here. If that fails, the fault releases the limits.
         _writer.AppendLast(HasResponseStream ? FrameType.End : FrameType.Response, FrameFlags.None, extension, message);
         ReleaseLimits();

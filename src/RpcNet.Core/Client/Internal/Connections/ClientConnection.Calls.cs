@@ -5,42 +5,42 @@ using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Unary calls on lanes.</summary>
+/// <summary>Unary calls.</summary>
 internal sealed partial class ClientConnection
 {
     /// <summary>Starts a unary call if possible.</summary>
     /// <returns>
-    /// The call; null if the caller has to wait for a slot or for room in a lane (<see cref="WaitForCapacityAsync"/>) or, when
-    /// <paramref name="needsStream"/> is true, has to use a stream.
+    /// False if the caller has to wait for a slot or for room in a lane (<see cref="WaitForCapacityAsync"/>).
     /// </returns>
-    /// <param name="large">The request, if it has turned out too large for a lane. The caller disposes its buffer.</param>
-    public UnaryCall<TRequest, TResponse>? TryStart<TRequest, TResponse>(
+    /// <param name="tookSlot">Whether the call counts against the limit of small calls.</param>
+    public bool TryStart<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         in TRequest request,
         in CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
-        out bool needsStream,
-        out SerializedMessage? large)
+        out ValueTask<TResponse> response,
+        out bool tookSlot)
     {
-        large = null;
-        needsStream = Parameters.NeedsProbe(method);
-        if (needsStream)
+        response = default;
+        tookSlot = false;
+        if (Parameters.NeedsProbe(method))
         {
-            return null;
+            response = StreamCall.UnaryAsync(this, method, request, serialized: null, setup, timeout, _time, cancellationToken);
+            return true;
         }
 
         var lane = PickLane();
         if (!lane.Writer.HasRoom || !_calls.TryRent(out var slot))
         {
-            return null;
+            return false;
         }
 
         // Checked after renting the slot: a connection that retires at the same moment either sees the slot in use or is noticed here.
         if (!IsReady)
         {
             ReturnSlot(slot);
-            return null;
+            return false;
         }
 
         var buffer = Scratch.Rent();
@@ -53,15 +53,24 @@ internal sealed partial class ClientConnection
             CheckMetadata(extensionLength);
             Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
             var payloadLength = buffer.Count - extensionLength;
-            if (payloadLength > MaxInlineBytes)
+            tookSlot = payloadLength <= MaxInlineBytes;
+            if (!tookSlot || (_laneChoice.ShouldAvoidLanes() && HasSpareStreams))
             {
                 // The stream refuses a request that the server wouldn't accept.
-                large = payloadLength > MessageLimit.Bytes
+                SerializedMessage? message = payloadLength > MessageLimit.Bytes
                     ? null
                     : new SerializedMessage(buffer, extensionLength, Compression.Compress(buffer, extensionLength)).Detach();
-                needsStream = true;
-                ReturnSlot(slot);
-                return null;
+                response = StreamCall.UnaryAsync(this, method, request, message, setup, timeout, _time, cancellationToken);
+                if (tookSlot)
+                {
+                    response = KeepSlotAsync(slot, response);
+                }
+                else
+                {
+                    ReturnSlot(slot);
+                }
+
+                return true;
             }
 
             var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method);
@@ -90,7 +99,8 @@ internal sealed partial class ClientConnection
             }
 
             call.RegisterCancellation();
-            return call;
+            response = call.Task;
+            return true;
         }
         catch when (call is null)
         {
@@ -100,6 +110,21 @@ internal sealed partial class ClientConnection
         finally
         {
             Scratch.Return(buffer);
+        }
+    }
+
+    // The limit on small calls is the same whether or not they avoid the lanes.
+    private async ValueTask<TResponse> KeepSlotAsync<TResponse>(int slot, ValueTask<TResponse> response)
+    {
+        Interlocked.Increment(ref _slotsOnStreams);
+        try
+        {
+            return await response.ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _slotsOnStreams);
+            ReturnSlot(slot);
         }
     }
 
@@ -261,6 +286,10 @@ internal sealed partial class ClientConnection
             }
         }
     }
+
+    // A small call must never wait for a stream, nor take the last ones from streaming calls. The server allows a new stream
+    // only a round trip after a call has ended, so each call can account for two.
+    private bool HasSpareStreams => Volatile.Read(ref _streamCalls) < _calls.Capacity * 3 / 8;
 
     private int MaxExtensionBytes => Math.Min(_peer.MaxMetadataBytes, ushort.MaxValue);
 

@@ -16,9 +16,11 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 {
     private readonly ITransportConnection _transport;
     private readonly RpcChannelOptions _options;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly DeadlineMonitor _deadlines;
     private readonly Silence _silence;
+    private readonly LaneChoice _laneChoice;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
@@ -37,15 +39,18 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private RpcFaultException? _failure;
     private long _lateFrames;
     private int _streamCalls;
+    private int _slotsOnStreams;
     private TaskCompletionSource? _drained;
 
     private ClientConnection(ITransportConnection transport, RpcChannelOptions options, TimeProvider time, ILogger logger)
     {
         _transport = transport;
         _options = options;
+        _time = time;
         _logger = logger;
         _deadlines = new DeadlineMonitor(time, Expire);
         _silence = new Silence(time, MoveCalls);
+        _laneChoice = new LaneChoice(transport as IMeasuredPath, time);
         Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
         Pauses.Report(OnSilent, OnHeard);
         Ended = _ended.Token;
@@ -84,7 +89,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public string? GoAwayReason => _goAway;
 
     /// <summary>Calls in flight, including those on their own streams.</summary>
-    public int AllCallsInFlight => _calls.Used + Volatile.Read(ref _streamCalls);
+    public int AllCallsInFlight => CallsInFlight + Volatile.Read(ref _streamCalls);
 
     int IMeasuredConnection.Calls => AllCallsInFlight;
 
@@ -96,7 +101,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public long QueuedBytes => _lanes.Sum(static l => (long)l.Writer.QueuedBytes);
 
     /// <summary>Calls on lanes whose terminal frame hasn't arrived yet.</summary>
-    public int CallsInFlight => _calls.Used;
+    public int CallsInFlight => Math.Max(0, _calls.Used - Volatile.Read(ref _slotsOnStreams));
 
     /// <summary>The largest payload that is sent on a lane.</summary>
     public int MaxInlineBytes { get; private set; }

@@ -5,7 +5,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>A call on its own stream: every streaming call, and unary calls with a large request.</summary>
+/// <summary>A call on its own stream: every streaming call, and unary calls that are large or avoid the lanes.</summary>
 internal sealed class StreamCall : IAsyncDisposable
 {
     private readonly ClientConnection _connection;
@@ -144,6 +144,11 @@ internal sealed class StreamCall : IAsyncDisposable
         var call = await opening.ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
+            if (serialized?.Payload.Length <= connection.MaxInlineBytes)
+            {
+                call._stream.Prioritize();
+            }
+
             var sending = call.SendRequestAsync(method.Request, request, FrameFlags.EndOfInput, serialized);
             buffer?.Dispose();
             await sending.ConfigureAwait(false);

@@ -371,7 +371,7 @@ internal sealed partial class Connector(
         MaxInboundBidirectionalStreams = 0,
         StreamReceiveWindow = options.StreamReceiveWindow,
         ConnectionReceiveWindow = options.ConnectionReceiveWindow,
-        MaxInboundUnidirectionalStreams = options.Limits.Lanes + 1 + Math.Min(options.Limits.CallsPerConnection, 256),
+        MaxInboundUnidirectionalStreams = options.Limits.Lanes + 1 + WireLimits.ResponseStreams(options.Limits.CallsPerConnection),
         DefaultCloseErrorCode = RpcErrorCode.NoError,
         DefaultStreamErrorCode = RpcErrorCode.Cancelled,
     };

@@ -107,8 +107,8 @@ internal sealed partial class Subchannel
         }
     }
 
-    /// <summary>Sends the call on a lane, or on its own stream if it's too large for a lane. Returns false when there's no room.</summary>
-    private bool TryStart<TRequest, TResponse>(
+    /// <summary>Sends the call on a lane or on its own stream. Returns false when there's no room.</summary>
+    private static bool TryStart<TRequest, TResponse>(
         ClientConnection connection,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
@@ -118,21 +118,13 @@ internal sealed partial class Subchannel
         out ValueTask<TResponse> response,
         out bool tookSlot)
     {
-        var call = connection.TryStart(method, request, setup, timeout, cancellationToken, out var needsStream, out var large);
-        tookSlot = call is not null;
-        if (call is null && !needsStream)
-        {
-            response = default;
-            return false;
-        }
-
-        if (setup.Context is { } context)
+        var hasStarted = connection.TryStart(method, request, setup, timeout, cancellationToken, out response, out tookSlot);
+        if (hasStarted && setup.Context is { } context)
         {
             context.Connection = connection;
         }
 
-        response = call?.Task ?? StreamCall.UnaryAsync(connection, method, request, large, setup, timeout, _time, cancellationToken);
-        return true;
+        return hasStarted;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

@@ -1,0 +1,100 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using RpcNet.Transports.Ngtcp2;
+
+namespace RpcNet.Transports.Tests.Paths;
+
+/// <summary>Whatever a connection has learned about its path can become false. Calls must never hang on it.</summary>
+public sealed class PathChangeTests
+{
+    private static readonly string[] s_kinds = ["request", "response", "bulk", "stream", "beside-small"];
+
+    private static readonly Dictionary<string, string> s_changes = new()
+    {
+        ["mtu-1400"] = "ip link set lo mtu 1400",
+        ["mtu-1000"] = "ip link set lo mtu 1000",
+        ["drop-large"] = Drop("meta length gt 1300"),
+        ["drop-large-to-server"] = Drop("th dport 4433 meta length gt 1300"),
+        ["drop-large-to-client"] = Drop("th sport 4433 meta length gt 1300"),
+        ["drop-udp-of-1000"] = Drop("meta l4proto udp meta length gt 1000"),
+        ["drop-udp"] = Drop("meta l4proto udp"),
+    };
+
+    public static TheoryData<string, string, string> Cases { get; } = [.. CreateCases()];
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Calls_AfterAChangeOfThePath_GoOn(string engine, string change, string kind)
+    {
+        var lack = engine.StartsWith("Ngtcp2", StringComparison.Ordinal) ? Ngtcp2Transport.UnsupportedReason
+            : engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? SystemNetQuicTransport.UnsupportedReason
+            : null;
+        Assert.SkipWhen(lack is not null, lack ?? "");
+        if (await RunInNamespaceAsync("nft", "list", "ruleset") is null)
+        {
+            Assert.NotEqual("1", Environment.GetEnvironmentVariable("RPCNET_REQUIRE_HOSTS"));
+            Assert.Skip("The test needs a network namespace, ip and nft.");
+        }
+
+        var peer = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
+        var output = await RunInNamespaceAsync("dotnet", peer, "change-path", engine, s_changes[change], kind);
+
+        TestContext.Current.TestOutputHelper!.WriteLine(output ?? "");
+        Assert.Contains("change: 0", output, StringComparison.Ordinal);
+        Assert.Contains("small: answered", output, StringComparison.Ordinal);
+        Assert.Matches(MayFail(engine, change, kind) ? "large: (answered|Unavailable)" : "large: answered", output);
+    }
+
+    private static bool MayFail(string engine, string change, string kind)
+    {
+        var dropsLarge = change.StartsWith("drop-large", StringComparison.Ordinal);
+        return engine switch
+        {
+            // The kernel chooses the size of TCP's packets. It adapts to a device, but not to silent drops.
+            "Tcp" => dropsLarge,
+
+            // A call doesn't wait long for a server that has fallen silent.
+            _ when change == "drop-udp" => true,
+            "Ngtcp2+Tcp" when change == "mtu-1400" || dropsLarge => false,
+
+            // The others need a new connection, and a stream isn't sent again.
+            _ => kind == "stream",
+        };
+    }
+
+    // The fast tier has each change once for each engine, with varying kinds of call.
+    private static IEnumerable<(string, string, string)> CreateCases()
+    {
+        var isSlowTier = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+        string[] engines = ["Ngtcp2+Tcp", "SystemNetQuic+Tcp", "Tcp"];
+        return
+            from engine in engines
+            from change in s_changes.Keys.Index()
+            where engine != "Tcp" || !change.Item.Contains("udp", StringComparison.Ordinal)
+            from kind in s_kinds.Index()
+            where isSlowTier || kind.Index == change.Index % s_kinds.Length
+            select (engine, change.Item, kind.Item);
+    }
+
+    private static string Drop(string match) =>
+        $"nft 'add table inet path; add chain inet path in {{ type filter hook input priority 0; }}; add rule inet path in {match} drop'";
+
+    /// <returns>The output; null if the command failed.</returns>
+    private static async Task<string?> RunInNamespaceAsync(params string[] command)
+    {
+        const string Script = "export PATH=$PATH:/usr/sbin:/sbin; ip link set lo mtu 1500 up && exec timeout 120 \"$@\"";
+        string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
+        try
+        {
+            using var process = Process.Start(
+                new ProcessStartInfo("unshare", [.. user, "--net", "sh", "-c", Script, "sh", .. command]) { RedirectStandardOutput = true })!;
+            var output = await process.StandardOutput.ReadToEndAsync();
+            await process.WaitForExitAsync();
+            return process.ExitCode == 0 ? output : null;
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
+}
