@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'EOF'
-usage: eng/build-release.sh 0.1|0.2 PROJECT [CONFIGURATION]
+usage: eng/build-release.sh 0.1|0.2|0.3 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/PROJECT there unless it's up to date, and prints the release's folder.
 EOF
@@ -14,6 +14,7 @@ EOF
 case ${1:-} in
   0.1) commit=55d545a8ece0b9b153083600f0552fc2e2335e29 ;;
   0.2) commit=8d1df2838187bbe5a1ac44f4cf86c950e79054a7 ;;
+  0.3) commit=f43d2140ae166b7c7b4012859565f667c83fd7e6 ;;
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
@@ -27,8 +28,12 @@ if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
   exit 1
 fi
 
+# Several test projects build in one release's folder, and may run at the same time.
+mkdir -p "$folder"
+exec 9>"$folder/lock"
+! command -v flock >/dev/null || flock 9
+
 if [[ ! -f $folder/unpacked ]]; then
-  mkdir -p "$folder"
   git archive "$commit" | tar -xf - -C "$folder"
   touch "$folder/unpacked"
 fi
@@ -40,10 +45,11 @@ if [[ ! -f $stamp || $(<"$stamp") != "$hash" ]]; then
   rm -rf "$stamp" "${folder:?}/$project"
   sources "$project" | tar -cf - -T - | tar -xf - -C "$folder"
   # A release can't be repaired, so warnings of a newer SDK don't count. MSBuild would find the working tree's targets above the folder.
+  # The compiler's server outlives the build, so it must not inherit the lock.
   dotnet build "$folder/$project" -c "$configuration" --nologo -v:quiet -nodeReuse:false -p:RpcNetRelease="$version" \
     -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:NuGetAudit=false \
     -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
-    >"$stamp.log" 2>&1 || { tail -n 30 "$stamp.log" >&2; exit 1; }
+    >"$stamp.log" 2>&1 9>&- || { tail -n 30 "$stamp.log" >&2; exit 1; }
   echo "$hash" >"$stamp"
 fi
 echo "$folder"
