@@ -1,7 +1,10 @@
 using RpcNet.Compatibility.App.Probes;
+using RpcNet.Compatibility.App.Support;
 
 // Runs one probe in the current folder. Each line of the output is a fact that a user could rely on: "kind: text".
-await (args switch
+// Further arguments are settings for all of its hosts.
+Node.CommonSettings = [.. args.Skip(1)];
+await (args.Take(1).ToArray() switch
 {
     ["declarations"] => Task.Run(DeclarationsProbe.Run),
     ["help"] => HelpProbe.RunAsync(),
@@ -14,5 +17,9 @@ await (args switch
     ["forwarding-caller"] => OptionalParametersProbe.ForwardAsync(),
     ["write-files"] => FilesProbe.WriteAsync(),
     ["open-files"] => FilesProbe.OpenAsync(),
-    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, forwarding-caller, write-files or open-files."),
+#if !RELEASE_0_2
+    ["http"] => HttpProbe.RunAsync(),
+    ["member"] => MemberProbe.RunAsync(),
+#endif
+    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, forwarding-caller, write-files, open-files, http or member."),
 });

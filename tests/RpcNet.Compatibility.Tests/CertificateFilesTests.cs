@@ -5,11 +5,12 @@ namespace RpcNet.Compatibility.Tests;
 public sealed class CertificateFilesTests(Versions versions)
 {
     /// <summary>The release revokes "stolen" and issues all but "new". The working tree revokes "lost", which only "new" is told.</summary>
-    [Fact]
-    public async Task Certificates_WrittenByTheRelease_KeepTheirRights()
+    [Theory]
+    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
+    public async Task Certificates_WrittenByTheRelease_KeepTheirRights(string release)
     {
-        var folder = versions.Released.CreateFolder();
-        await versions.Released.RunAsync("write-files", folder);
+        var folder = versions[release].Released.CreateFolder();
+        await versions[release].Released.RunAsync("write-files", folder);
         var development = ReadDevelopmentCertificates();
 
         Assert.Equal(
@@ -20,7 +21,7 @@ public sealed class CertificateFilesTests(Versions versions)
                 "lost calls old works", "lost calls new is refused",
                 "web drains is refused", "alice drains works",
             ],
-            (await versions.Current.RunAsync("open-files", folder))["files"]);
+            (await versions[release].Upgraded.RunAsync("open-files", folder))["files"]);
         Assert.Equal(Assert.Single(development), Assert.Single(ReadDevelopmentCertificates()));
 
         List<string> ReadDevelopmentCertificates() => [.. Directory.GetFiles(folder, "dev-cert.pem", SearchOption.AllDirectories).Select(File.ReadAllText)];

@@ -7,29 +7,47 @@ using RpcNet.Generators.Analysis;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>The current analyzer checks contracts against the rpc.contract.json that the release's build wrote for them.</summary>
+/// <summary>The current analyzer checks contracts against the rpc.contract.json that a release's build wrote for them.</summary>
 public sealed class ContractFileTests(Versions versions)
 {
     private const string Usings =
-        "global using System; global using System.Collections.Generic; global using System.Threading; global using System.Threading.Tasks;";
+        "global using System; global using System.Collections.Generic; global using System.Threading; global using System.Threading.Tasks;"
+        + "global using System.IO;";
 
     [Fact]
-    public async Task Contracts_Unchanged_OnlyGetTheHintToUpgrade() => Assert.Equal(
-        [("RPCNET025", DiagnosticSeverity.Info)], (await AnalyzeAsync(static source => source)).Select(static d => (d.Id, d.Severity)).Distinct());
+    public async Task Contracts_UnchangedSince02_OnlyGetTheHintToUpgrade() => Assert.Equal(
+        [("RPCNET025", DiagnosticSeverity.Info)], (await AnalyzeAsync("0.2", static source => source)).Select(static d => (d.Id, d.Severity)).Distinct());
+
+    [Fact]
+    public async Task Contracts_UnchangedSince03_MatchTheFileOfVersion2()
+    {
+        Assert.Contains("\"version\": 2,", File.ReadAllText(Path.Combine(GetProject("0.3"), "rpc.contract.json")));
+        Assert.Empty(await AnalyzeAsync("0.3", static source => source));
+    }
 
     [Theory]
-    [InlineData("ClearAsync", "EmptyAsync", "RPCNET020")]
-    [InlineData("int status", "string status", "RPCNET021")]
-    public async Task Contracts_Changed_AreReported(string before, string after, string id) => Assert.Contains(
-        await AnalyzeAsync(source => source.Replace(before, after, StringComparison.Ordinal)), diagnostic => diagnostic.Id == id);
+    [InlineData("0.2", "ClearAsync", "EmptyAsync", "RPCNET020")]
+    [InlineData("0.2", "int status", "string status", "RPCNET021")]
+    [InlineData("0.3", "ClearAsync", "EmptyAsync", "RPCNET020")]
+    [InlineData("0.3", "int status", "string status", "RPCNET021")]
+    [InlineData("0.3", "decimal Money", "string Money", "RPCNET021")]
+    [InlineData("0.3", "Tag = 2", "Tag = 3", "RPCNET021")]
+    [InlineData("0.3", "[RpcError<SoldOutException>]", "", "RPCNET021")]
+    [InlineData("0.3", "string? Note = null", "string? Note = null, string? Gift = null", "RPCNET022")]
+    public async Task Contracts_Changed_AreReported(string release, string before, string after, string id) => Assert.Contains(
+        await AnalyzeAsync(release, source => source.Replace(before, after, StringComparison.Ordinal)), diagnostic => diagnostic.Id == id);
 
-    private async Task<IEnumerable<Diagnostic>> AnalyzeAsync(Func<string, string> edit)
+    private string GetProject(string release) => Path.Combine(versions[release].Released.Sources, "tests", Installation.App);
+
+    private async Task<IEnumerable<Diagnostic>> AnalyzeAsync(string release, Func<string, string> edit)
     {
-        var project = Path.Combine(versions.Released.Sources, "tests", Installation.App);
-        var sources = Directory.GetFiles(Path.Combine(project, "Contracts")).Select(File.ReadAllText).Select(edit).Append(Usings);
+        var project = GetProject(release);
+        string[] folders = release == "0.2" ? ["Contracts"] : ["Contracts", "Since03/Contracts"];
+        var sources = folders.SelectMany(folder => Directory.GetFiles(Path.Combine(project, folder)))
+            .Select(File.ReadAllText).Select(edit).Append(Usings);
         string[] libraries = ["RpcNet.Abstractions.dll", "PolyType.dll", "Nerdbank.MessagePack.dll"];
         var references = Directory.GetFiles(Path.GetDirectoryName(typeof(object).Assembly.Location)!, "System.*.dll")
-            .Concat(libraries.Select(library => Path.Combine(versions.Current.Binaries, library)));
+            .Concat(libraries.Select(library => Path.Combine(versions.Rebuilt.Binaries, library)));
         var compilation = CSharpCompilation.Create(
             Installation.App,
             sources.Select(static source => CSharpSyntaxTree.ParseText(source)),

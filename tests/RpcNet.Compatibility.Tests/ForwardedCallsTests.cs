@@ -6,15 +6,31 @@ public sealed class ForwardedCallsTests(Versions versions)
 {
     /// <summary>It would take the outside caller for the gateway.</summary>
     [Fact]
-    public async Task ReleasedServer_GetsNoForwardedCall()
+    public async Task ServerOf02_GetsNoForwardedCall()
     {
         var folder = versions.Rebuilt.CreateFolder();
 
-        var facts = await Task.WhenAll(versions.Rebuilt.RunAsync("forwarding-caller", folder), versions.Released.RunAsync("optional-server", folder));
+        var facts = await Task.WhenAll(
+            versions.Rebuilt.RunAsync("forwarding-caller", folder), versions["0.2"].Released.RunAsync("optional-server", folder));
 
         Assert.EndsWith("Update its RpcNet to 0.3 or later.", Assert.Single(facts[0]["unary"]));
         Assert.EndsWith("Update its RpcNet to 0.3 or later.", Assert.Single(facts[0]["stream"]));
         Assert.Equal(["a/b"], facts[0]["own"]);
         Assert.Equal(["1"], facts[1]["runs"]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task ForwardedCalls_Between03AndTheWorkingTree_AreAnswered(bool releaseForwards)
+    {
+        var gateway = releaseForwards ? versions["0.3"].Released : versions.Rebuilt;
+        var server = releaseForwards ? versions.Rebuilt : versions["0.3"].Released;
+        var folder = gateway.CreateFolder();
+
+        var facts = await Task.WhenAll(gateway.RunAsync("forwarding-caller", folder), server.RunAsync("optional-server", folder));
+
+        Assert.Equal(["a/b"], facts[0]["unary"]);
+        Assert.Equal(["8"], facts[0]["stream"]);
     }
 }

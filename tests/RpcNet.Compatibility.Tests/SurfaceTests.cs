@@ -2,43 +2,71 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests;
 
-/// <summary>Whatever a program could see of the release, it sees of the working tree.</summary>
+/// <summary>Whatever a program could see of a release, it sees of the working tree.</summary>
 public sealed class SurfaceTests(Versions versions)
 {
-    [Fact]
-    public Task Assemblies_ComparedWithTheRelease_PassApiCompat() => Shell.RunAsync(new(
+    [Theory]
+    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
+    public Task Assemblies_ComparedWithTheRelease_PassApiCompat(string release) => Shell.RunAsync(new(
         "dotnet",
         [
-            "msbuild", Path.Combine(versions.Current.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
-            $"-p:Released={versions.Released.Binaries}", $"-p:Current={versions.Current.Binaries}",
+            "msbuild", Path.Combine(versions[release].Upgraded.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
+            $"-p:Released={versions[release].Released.Binaries}", $"-p:Current={versions[release].Upgraded.Binaries}",
         ]));
+
+    /// <summary>ApiCompat compares the libraries beside the release's program, so none may be missing there.</summary>
+    [Theory]
+    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
+    public void Packages_OfTheRelease_AreAllCompared(string release)
+    {
+        var released = versions[release].Released;
+
+        // The tool has no API, and the generators are part of RpcNet.Abstractions.
+        var packages = Directory.GetDirectories(Path.Combine(released.Sources, "src")).Select(Path.GetFileName)
+            .Except(["RpcNet.Cli", "RpcNet.Generators", "RpcNet.Generators.CodeFixes"]);
+        var libraries = Directory.GetFiles(released.Binaries, "RpcNet.*.dll").Select(Path.GetFileNameWithoutExtension)
+            .Except([Installation.App]);
+
+        Assert.Equal(packages.Order(), libraries.Order());
+    }
 
     /// <summary>The example shows that the probe works: one that finds nothing in either version would pass.</summary>
     [Theory]
-    [InlineData("declarations", "api", "users of RpcNet.Hosting.IRpcNetEndpoint must implement [get_LocalEndPoint]")]
-    [InlineData("declarations", "option", "WORKER_ADDR sets RpcNet:Listen:Address of a worker")]
-    [InlineData("declarations", "event", "3030 is Unauthorized at Warning")]
-    [InlineData("help", "command", "rpcnet certs issue needs 1 arguments")]
-    [InlineData("help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
-    [InlineData("tool", "json", "members --json $.members[].roundTripMs = 1500")]
-    [InlineData("tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
-    [InlineData("cluster", "route", "POST /rpcnet/actions")]
-    [InlineData("cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
-    public async Task Facts_OfTheRelease_StillHold(string probe, string kind, string example)
+    [InlineData("0.2", "declarations", "api", "users of RpcNet.Hosting.IRpcNetEndpoint must implement [get_LocalEndPoint]")]
+    [InlineData("0.2", "declarations", "option", "WORKER_ADDR sets RpcNet:Listen:Address of a worker")]
+    [InlineData("0.2", "declarations", "event", "3030 is Unauthorized at Warning")]
+    [InlineData("0.2", "help", "command", "rpcnet certs issue needs 1 arguments")]
+    [InlineData("0.2", "help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
+    [InlineData("0.2", "tool", "json", "members --json $.members[].roundTripMs = 1500")]
+    [InlineData("0.2", "tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
+    [InlineData("0.2", "cluster", "route", "POST /rpcnet/actions")]
+    [InlineData("0.2", "cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
+    [InlineData("0.3", "declarations", "api", "users of RpcNet.Cluster.ILeaseStore must implement [ReadAsync, TryWriteAsync]")]
+    [InlineData("0.3", "declarations", "option", "WORKER_ADDR sets RpcNet:Listen:Address of a worker")]
+    [InlineData("0.3", "declarations", "event", "6200 is LogDropped at Information")]
+    [InlineData("0.3", "help", "command", "rpcnet certs issue needs 1 arguments")]
+    [InlineData("0.3", "help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
+    [InlineData("0.3", "tool", "json", "members --json $.members[].roundTripMs = 1500")]
+    [InlineData("0.3", "tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
+    [InlineData("0.3", "cluster", "route", "POST /rpcnet/actions")]
+    [InlineData("0.3", "cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
+    public async Task Facts_OfTheRelease_StillHold(string release, string probe, string kind, string example)
     {
-        var facts = await Task.WhenAll(versions.Released.GetFactsAsync(probe), versions.Current.GetFactsAsync(probe));
+        var facts = await Task.WhenAll(
+            versions[release].Released.GetFactsAsync(probe), versions[release].Upgraded.GetFactsAsync(probe));
         var (released, current) = (facts[0][kind], facts[1][kind]);
         Assert.Contains(example, released);
         var lost = released.Except(current).Where(fact => !current.Any(now => AsksLess(now, fact))).ToList();
         Assert.True(
             lost.Count == 0,
-            $"True of {Versions.Release}, but no longer:\n  {string.Join("\n  ", lost)}\nNew:\n  {string.Join("\n  ", current.Except(released).Take(10))}");
+            $"True of {release}, but no longer:\n  {string.Join("\n  ", lost)}\nNew:\n  {string.Join("\n  ", current.Except(released).Take(10))}");
     }
 
-    [Fact]
-    public async Task Contracts_CompiledWithTheRelease_RunOnTheCurrentLibraries() => Assert.Equal(
+    [Theory]
+    [MemberData(nameof(Versions.Releases), MemberType = typeof(Versions))]
+    public async Task Contracts_CompiledWithTheRelease_RunOnTheCurrentLibraries(string release) => Assert.Equal(
         ["2 of 7 Sent tea", "sum 10", "#2 #3", "fault Internal", "fault Unimplemented"],
-        (await versions.Current.GetFactsAsync("cluster"))["call"]);
+        (await versions[release].Upgraded.GetFactsAsync("cluster"))["call"]);
 
     [Theory]
     [InlineData("users of I must implement [A]", true)]

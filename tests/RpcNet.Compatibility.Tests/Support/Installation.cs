@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace RpcNet.Compatibility.Tests.Support;
 
-/// <summary>The release's build of RpcNet.Compatibility.App, beside one version's libraries.</summary>
+/// <summary>A build of RpcNet.Compatibility.App, beside one version's libraries.</summary>
 /// <param name="sources">The root of that version's sources.</param>
 /// <param name="binaries">The folder of the program and the libraries.</param>
 /// <param name="scratch">Where probes may write.</param>
@@ -22,17 +22,21 @@ public sealed class Installation(string sources, string binaries, DirectoryInfo 
     /// <summary>Returns a probe's facts by kind. The probe runs once.</summary>
     public Task<ILookup<string, string>> GetFactsAsync(string probe) => _probes.GetOrAdd(probe, _ => new(() => RunAsync(probe, CreateFolder()))).Value;
 
-    /// <summary>Runs a probe in a folder that's also its user's home.</summary>
-    public async Task<ILookup<string, string>> RunAsync(string probe, string folder)
+    /// <summary>Runs a probe to its end. Settings are "Key=value" below the section RpcNet.</summary>
+    public async Task<ILookup<string, string>> RunAsync(string probe, string folder, params string[] settings) =>
+        (await Shell.RunAsync(Prepare(probe, folder, settings))).Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries).Distinct()
+            .Select(static line => line.Split(": ", 2)).ToLookup(static fact => fact[0], static fact => fact[1]);
+
+    /// <summary>Describes a probe's process, in a folder that's also its user's home.</summary>
+    public ProcessStartInfo Prepare(string probe, string folder, string[] settings)
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(binaries, $"{App}.dll"), probe]) { WorkingDirectory = folder };
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(binaries, $"{App}.dll"), probe, .. settings]) { WorkingDirectory = folder };
         start.Environment["HOME"] = start.Environment["XDG_DATA_HOME"] = folder;
         foreach (var variable in (string[])["RPCNET_CLUSTER", "RPCNET_CERTS", "RPCNET_TOKEN"])
         {
             start.Environment.Remove(variable);
         }
 
-        return (await Shell.RunAsync(start)).Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries).Distinct()
-            .Select(static line => line.Split(": ", 2)).ToLookup(static fact => fact[0], static fact => fact[1]);
+        return start;
     }
 }

@@ -4,21 +4,23 @@ using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests.Support;
 
-/// <summary>The release, built from its commit, and the working tree. No file of the working tree says what the release had.</summary>
+/// <summary>The releases, built from their commits, and the working tree. No file of the working tree says what a release had.</summary>
 public sealed class Versions : IAsyncLifetime
 {
-    public const string Release = "0.2";
+    private static readonly string[] Names = ["0.2", "0.3"];
 
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("rpcnet-compatibility-");
+    private readonly Dictionary<string, Release> _releases = [];
+
+    /// <summary>For a test that runs once for each release.</summary>
+    public static TheoryData<string> Releases => [.. Names];
 
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
-    public Installation Released { get => Require(field); private set; } = null!;
-
-    public Installation Current { get => Require(field); private set; } = null!;
-
-    /// <summary>Unlike in <see cref="Current"/>, the program's generated code is the working tree's too.</summary>
+    /// <summary>Unlike in <see cref="Release.Upgraded"/>, the program's generated code is the working tree's too.</summary>
     public Installation Rebuilt { get => Require(field); private set; } = null!;
+
+    public Release this[string name] => Require(_releases)[name];
 
     public async ValueTask InitializeAsync()
     {
@@ -28,19 +30,11 @@ public sealed class Versions : IAsyncLifetime
         }
 
         var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
-        var script = Path.Combine(root, "eng", "build-release.sh");
-        var release = (await Shell.RunAsync(new("bash", [script, Release, Installation.App, Configuration]), limitMinutes: 12)).Trim();
-        Released = new Installation(release, GetBinaries(release), _scratch);
-
-        var upgraded = _scratch.CreateSubdirectory("upgraded").FullName;
-        await Shell.RunAsync(new("cp", ["-R", $"{GetBinaries(root)}/.", upgraded]));
-        foreach (var file in (string[])[$"{Installation.App}.dll", $"{Installation.App}.pdb"])
-        {
-            File.Copy(Path.Combine(Released.Binaries, file), Path.Combine(upgraded, file), overwrite: true);
-        }
-
-        Current = new Installation(root, upgraded, _scratch);
         Rebuilt = new Installation(root, GetBinaries(root), _scratch);
+        foreach (var name in Names)
+        {
+            _releases[name] = await InstallAsync(name, root);
+        }
     }
 
     public ValueTask DisposeAsync()
@@ -50,11 +44,27 @@ public sealed class Versions : IAsyncLifetime
     }
 
     // A fixture can't skip tests, so each one is skipped when it asks for a version.
-    private static Installation Require(Installation installation)
+    private static T Require<T>(T value)
     {
         Needs.Scripts();
-        return installation;
+        return value;
     }
 
     private static string GetBinaries(string root) => Path.Combine(root, "tests", Installation.App, "bin", Configuration, "net10.0");
+
+    private async Task<Release> InstallAsync(string name, string root)
+    {
+        var script = Path.Combine(root, "eng", "build-release.sh");
+        var release = (await Shell.RunAsync(new("bash", [script, name, Installation.App, Configuration]), limitMinutes: 12)).Trim();
+        var released = new Installation(release, GetBinaries(release), _scratch);
+
+        var upgraded = _scratch.CreateSubdirectory($"upgraded-{name}").FullName;
+        await Shell.RunAsync(new("cp", ["-R", $"{GetBinaries(root)}/.", upgraded]));
+        foreach (var file in (string[])[$"{Installation.App}.dll", $"{Installation.App}.pdb"])
+        {
+            File.Copy(Path.Combine(released.Binaries, file), Path.Combine(upgraded, file), overwrite: true);
+        }
+
+        return new Release(released, new Installation(root, upgraded, _scratch));
+    }
 }
