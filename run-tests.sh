@@ -64,7 +64,9 @@ if ((setup)); then
   prepare native "the tests that need a QUIC library"
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
-  ! wanted RpcNet.Coordination.Tests || prepare stores "the tests with PostgreSQL or Kubernetes"
+  if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests; then
+    prepare stores "the tests with PostgreSQL or Kubernetes"
+  fi
   prepare lint "the check of new shell scripts"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
@@ -93,8 +95,11 @@ compile() {
     # The benchmarks use internal types, so a change can break them without breaking a test.
     dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
   fi
-  # The release that the compatibility tests compare with, while the compiler is warm. If it fails, they say why.
-  ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh 0.2 RpcNet.Compatibility.App $configuration >/dev/null 2>&1 || true
+  # The releases that tests compare with, while the compiler is warm. If a build fails, those tests say why.
+  for release in 0.2 0.3; do
+    ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration >/dev/null 2>&1 || true
+  done
+  ! wanted RpcNet.Hosts.Tests || ./eng/build-release.sh 0.3 RpcNet.Hosts.Node $configuration >/dev/null 2>&1 || true
 }
 
 # It asks nothing, and waits for downloads.

@@ -13,18 +13,30 @@ public sealed class UpgradeTests
         ["RpcNet__Server__MaxMessageBytes"] = "8388608",
     };
 
-    /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
+    /// <summary>With the profile Wan, new pods need a minute until they count toward the quorum.</summary>
     [Theory]
     [InlineData("0.1")]
     [InlineData("0.2")]
+    [InlineData("0.3")]
     public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
         Requirements.RequireSlowTier();
+        await UpgradeAndRollBackAsync(release, pods: 4, NewSettings);
+    }
+
+    [Fact]
+    public Task Pods_OfTheLastRelease_ReplacedWithTheSameSettingsAndBack_NoCallerSeesAnError() =>
+        UpgradeAndRollBackAsync("0.3", pods: 3, []);
+
+    /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
+    private static async Task UpgradeAndRollBackAsync(string release, int pods, Dictionary<string, string> newSettings)
+    {
         Needs.Scripts();
+        await Requirements.CheckAsync();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var old = Repository.NodeIn((await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration])).Trim());
         await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
-        for (var i = 0; i < 4; i++)
+        for (var i = 0; i < pods; i++)
         {
             await TestBed.WaitReadyAsync(await StartAsync($"orders-{i}", old));
         }
@@ -33,13 +45,13 @@ public sealed class UpgradeTests
         await bed.WaitForCallsAsync(50);
 
         // A StatefulSet replaces the last pod first; each keeps its name and gets a new address.
-        await ReplaceAllAsync(Repository.Node, NewSettings);
+        await ReplaceAllAsync(Repository.Node, newSettings);
         await ReplaceAllAsync(old);
         await bed.AssertNoFailuresAsync();
 
         async Task ReplaceAllAsync(string program, Dictionary<string, string>? settings = null)
         {
-            for (var i = 3; i >= 0; i--)
+            for (var i = pods - 1; i >= 0; i--)
             {
                 var name = $"orders-{i}";
                 await bed.DeleteAsync(bed.Pods.Single(p => p.Name == name));
@@ -50,6 +62,6 @@ public sealed class UpgradeTests
         }
 
         Task<Pod> StartAsync(string name, string program, Dictionary<string, string>? settings = null) =>
-            bed.StartAsync(name, settings: settings, program: program);
+            bed.StartAsync(name, settings: settings, program: program, advertisesPort: program == old && (release is "0.1" or "0.2"));
     }
 }

@@ -4,13 +4,15 @@ using RpcNet.AI.Worker;
 
 namespace RpcNet.AI.Tests.Processes;
 
-/// <summary>Callers and workers of version 0.2 work with today's, also when a worker is lost. The slow tier builds that version.</summary>
+/// <summary>Callers and workers of 0.2 and 0.3 work with today's, also when a worker is lost. The slow tier builds those versions.</summary>
 public sealed class ReleaseTests
 {
-    [Fact]
-    public async Task Answers_OfWorkersOfTheRelease_SurviveOne()
+    [Theory]
+    [InlineData("0.2")]
+    [InlineData("0.3")]
+    public async Task Answers_OfWorkersOfTheRelease_SurviveOne(string release)
     {
-        await using var cluster = await ProcessCluster.StartAsync(2, $"{WorkerProcess.ProgramSetting}={await BuildAsync()}");
+        await using var cluster = await ProcessCluster.StartAsync(2, $"{WorkerProcess.ProgramSetting}={await BuildAsync(release)}");
         var answers = Enumerable.Range(100, 12).Select(i => Answer.Read(cluster.Client, $"{i}", TimeProvider.System)).ToList();
         await Fleet.UntilAsync(() => answers.TrueForAll(static a => a.Count > 3));
         await cluster.ReplaceAsync(0);
@@ -19,10 +21,12 @@ public sealed class ReleaseTests
         Assert.Equal(Enumerable.Range(100, 12).Select(CountingModel.CountTo), answers.Select(static a => a.Response.Text));
     }
 
-    [Fact]
-    public async Task Answers_ForACallerOfTheRelease_SurviveAWorker()
+    [Theory]
+    [InlineData("0.2")]
+    [InlineData("0.3")]
+    public async Task Answers_ForACallerOfTheRelease_SurviveAWorker(string release)
     {
-        var program = await BuildAsync();
+        var program = await BuildAsync(release);
         await using var cluster = await ProcessCluster.StartAsync(2);
         await using var caller = cluster.Start(WorkerProcess.FreeAddress(), $"{WorkerProcess.ProgramSetting}={program}", "Ask=12");
         await Fleet.UntilAsync(() => caller.Output.Split("begun").Length > 12);
@@ -32,10 +36,10 @@ public sealed class ReleaseTests
         Assert.Contains("answers: 12 whole", caller.Output);
     }
 
-    private static async Task<string> BuildAsync()
+    private static async Task<string> BuildAsync(string release)
     {
         Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs with ./run-tests.sh --all.");
-        using var build = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "eng", "build-release.sh"), "0.2", "RpcNet.AI.Worker"]) { RedirectStandardOutput = true })!;
+        using var build = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "eng", "build-release.sh"), release, "RpcNet.AI.Worker"]) { RedirectStandardOutput = true })!;
         var folder = await build.StandardOutput.ReadLineAsync();
         await build.WaitForExitAsync();
         Assert.Equal(0, build.ExitCode);

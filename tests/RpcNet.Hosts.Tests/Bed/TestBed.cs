@@ -65,8 +65,10 @@ internal sealed class TestBed : IAsyncDisposable
     /// <param name="service">Its service, which has the same manifest under another name and certificates from the same authority.</param>
     /// <param name="settings">Further environment variables; they win over the manifest's.</param>
     /// <param name="program">The program, if not the one of the working tree.</param>
+    /// <param name="advertisesPort">Adds a port to the advertised address, which versions 0.1 and 0.2 need.</param>
     public async Task<Pod> StartAsync(
-        string name, int address = 0, string service = Orders, IReadOnlyDictionary<string, string>? settings = null, string? program = null)
+        string name, int address = 0, string service = Orders, IReadOnlyDictionary<string, string>? settings = null, string? program = null,
+        bool advertisesPort = false)
     {
         var tls = Path.Combine(_folder, $"{service}-tls");
         if (!Directory.Exists(tls))
@@ -95,9 +97,8 @@ internal sealed class TestBed : IAsyncDisposable
         environment["Logging__LogLevel__Microsoft"] = "Warning";
         environment["Logging__LogLevel__Microsoft.Extensions.Diagnostics.HealthChecks"] = "None";
         environment["DOTNET_ENVIRONMENT"] = "Production";
-        if (program is not null && program != Repository.Node)
+        if (advertisesPort)
         {
-            // Versions 0.1 and 0.2 need a port.
             environment["RpcNet__Cluster__AdvertiseAddress"] = $"{new IPEndPoint(host.Address, 0)}";
         }
 
