@@ -47,8 +47,8 @@ CONFIG
 for template in service cluster; do
   (
     mkdir "$work/my-$template" && cd "$work/my-$template"
-    dotnet new "rpcnet-$template" -n "My.$template" -o . --RpcNetVersion "$version" "${hive[@]}" >/dev/null
-    grep -rq 'RPCNET_VERSION\|RpcNetService1\|RpcNetCluster1' --include=* . && fail "a placeholder is left in rpcnet-$template"
+    dotnet new "rpcnet-$template" -n "My.$template" -o . "${hive[@]}" >/dev/null
+    grep -rq 'RPCNET_VERSION\|PACKAGE_VERSION\|RpcNetService1\|RpcNetCluster1' --include=* . && fail "a placeholder is left in rpcnet-$template"
     dotnet build -warnaserror --nologo -v:quiet >"$work/build.log" 2>&1 || fail "rpcnet-$template does not build" "$work/build.log"
   )
 done
@@ -83,10 +83,13 @@ until tail -n +$((lines + 1)) "$work/client.log" | grep -q "says worker-1"; do
 done
 echo "rpcnet-cluster: $(grep -c 'says worker' "$work/client.log") calls answered, one worker killed"
 
-# The templates of 0.1 build with these packages too. RpcNet.Compatibility.Tests runs them.
-git -C "$repository" archive 55d545a8ece0b9b153083600f0552fc2e2335e29 templates/content | tar -xf - -C "$work"
-for project in "$work"/templates/content/*/*.csproj; do
-  sed -i "s/RPCNET_VERSION/$version/" "$project"
-  dotnet build "$project" --nologo -v:quiet >"$work/build.log" 2>&1 || fail "$(basename "$project") of 0.1 does not build" "$work/build.log"
+# The templates of each release build with these packages too. RpcNet.Compatibility.Tests runs those of 0.1.
+for release in 0.1:55d545a8ece0 0.2:8d1df2838187 0.3:f43d2140ae16; do
+  mkdir "$work/${release%:*}"
+  git -C "$repository" archive "${release#*:}" templates/content | tar -xf - -C "$work/${release%:*}"
+  for project in "$work/${release%:*}"/templates/content/*/*.csproj; do
+    sed -i "s/RPCNET_VERSION/$version/" "$project"
+    dotnet build "$project" --nologo -v:quiet >"$work/build.log" 2>&1 || fail "$(basename "$project") of ${release%:*} does not build" "$work/build.log"
+  done
+  echo "templates of ${release%:*}: built"
 done
-echo "templates of 0.1: built"

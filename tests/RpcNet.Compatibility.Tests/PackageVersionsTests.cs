@@ -22,10 +22,24 @@ public sealed class PackageVersionsTests(Versions versions)
         Assert.DoesNotContain(ranges[false], static range => range.StartsWith('['));
     }
 
-    [Fact]
-    public void Templates_ByDefault_UseThisVersion() => Assert.Equal(
-        [Version],
-        Directory.GetDirectories(Path.Combine(versions.Rebuilt.Sources, "templates", "content"))
-            .Select(static folder => JsonNode.Parse(File.ReadAllText(Path.Combine(folder, ".template.config", "template.json")))!)
-            .Select(static template => (string)template["symbols"]!["RpcNetVersion"]!["defaultValue"]!).Distinct());
+    [Theory]
+    [InlineData("VersionSuffix=preview.1", "{0}-preview.1")]
+    [InlineData("Version=9.8.7", "9.8.7")]
+    public async Task Templates_Packed_UseTheVersionOfTheirPackage(string property, string expected)
+    {
+        var version = string.Format(expected, Version);
+        var project = Path.Combine(versions.Rebuilt.Sources, "templates");
+        var folder = versions.Rebuilt.CreateFolder();
+
+        await Shell.RunAsync(new(
+            "dotnet", ["pack", project, "-o", folder, "--artifacts-path", folder, "--disable-build-servers", $"-p:{property}"]));
+
+        using var package = ZipFile.OpenRead(Path.Combine(folder, $"RpcNet.Templates.{version}.nupkg"));
+        Assert.All(Directory.GetDirectories(Path.Combine(project, "content")), template =>
+        {
+            var path = $"content/{Path.GetFileName(template)}/.template.config/template.json";
+            var settings = JsonNode.Parse(Assert.Single(package.Entries, entry => entry.FullName == path).Open())!;
+            Assert.Equal(version, (string?)settings["symbols"]!["RpcNetVersion"]!["defaultValue"]);
+        });
+    }
 }

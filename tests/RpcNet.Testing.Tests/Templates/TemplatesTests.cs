@@ -63,7 +63,7 @@ public sealed class TemplatesTests
         var packages = project.Descendants("PackageReference").ToDictionary(static e => e.Attribute("Include")!.Value, static e => e.Attribute("Version")!.Value);
         Assert.Equal("RPCNET_VERSION", packages["RpcNet.Hosting"]);
         Assert.Equal(
-            XDocument.Load(Path.Combine(Root, "Directory.Build.props")).Descendants("VersionPrefix").Single().Value,
+            "PACKAGE_VERSION",
             template.RootElement.GetProperty("symbols").GetProperty("RpcNetVersion").GetProperty("defaultValue").GetString());
         Assert.Equal(
             XDocument.Load(Path.Combine(Root, "Directory.Packages.props")).Descendants("PackageVersion")
