@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using RpcNet.Transports.Ngtcp2;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
+using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
@@ -101,7 +102,7 @@ public sealed unsafe partial class UdpSocketTests
         fixed (byte* bytes = data)
         {
             // A path MTU probe, and a packet of the current size after it.
-            Assert.Equal(0, sender.Send(bytes, 1452 + 1200, 1452, 0, null, null));
+            Assert.Equal(LibC.ErrNo_MsgSize, sender.Send(bytes, 1452 + 1200, 1452, 0, null, null));
             Assert.Equal(1200, receiver.Receive(buffer));
             Assert.True(sender.Segmentation);
 

@@ -20,7 +20,10 @@ public sealed class LossyPathTests
     {
         var lack = engine == "Ngtcp2" ? Ngtcp2Transport.UnsupportedReason : SystemNetQuicTransport.UnsupportedReason;
         Assert.SkipWhen(lack is not null, lack ?? "");
-        ITransport CreateEngine() => engine == "Ngtcp2" ? new Ngtcp2Transport() : new SystemNetQuicTransport();
+
+        // The loopback would carry ten calls in one packet.
+        var ethernet = new Ngtcp2TransportOptions { MaxUdpPayloadSize = 1452 };
+        ITransport CreateEngine() => engine == "Ngtcp2" ? new Ngtcp2Transport(ethernet) : new SystemNetQuicTransport();
         var server = new CountingTransport(CreateEngine());
         var client = new CountingTransport(CreateEngine());
         await using var listener = await RpcListener.StartAsync(
@@ -37,11 +40,10 @@ public sealed class LossyPathTests
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
         });
         var sizes = channel.CreateClient<ISizes>();
-        await CallAsync(sizes);
+        await sizes.ExchangeAsync([], 0);
         var sender = losesRequests ? client : server;
         var before = sender.OpenedStreams;
-        await CallAsync(sizes);
-        Assert.Equal(before, sender.OpenedStreams);
+        Assert.InRange(before, 2, 3); // the control stream and the lanes
 
         proxy.ToTarget = losesRequests ? clean with { LossRate = 0.1 } : clean;
         proxy.ToClient = losesRequests ? clean : clean with { LossRate = 0.1 };

@@ -51,7 +51,9 @@ public sealed class SharedPortNumberTests
         var connecting = RaceAsync(new TaskCompletionSource<ITransportConnection>().Task, tcp.Task);
         _time.Advance(TimeSpan.FromSeconds(9));
         tcp.SetException(refusal);
-        Assert.Same(refusal, await Assert.ThrowsAsync<TransportException>(() => connecting.WaitAsync(s_limit)));
+        var failure = await Assert.ThrowsAsync<TransportException>(() => connecting.WaitAsync(s_limit));
+        Assert.Equal(refusal.Error, failure.Error);
+        Assert.Equal($"By TCP: {refusal.Message} By QUIC (UDP): No answer.", failure.Message);
     }
 
     [Fact]

@@ -28,6 +28,9 @@ internal sealed unsafe class CongestionControl(Connection connection)
     /// <summary>False after persistent congestion or a migration, until the library has measured the path again.</summary>
     public bool KnowsRoundTrip { get; private set; }
 
+    /// <summary>The packets that were lost since the start.</summary>
+    public long PacketsLost { get; private set; }
+
     /// <summary>Null while an algorithm of the library decides.</summary>
     public long? Window => _cubic?.Window;
 
@@ -52,8 +55,10 @@ internal sealed unsafe class CongestionControl(Connection connection)
     public void BeforeSending()
     {
         NgConnectionCounters counters;
+        Unsafe.SkipInit(out counters);
         NgApi.GetConnectionInfo(_native.Handle, NgApi.ConnectionCountersVersion, &counters.Info);
         var now = _native.Clock.Now;
+        PacketsLost = NgApi.CountsLosses ? (long)counters.PktLost : connection.Delivery.StreamLosses;
         KnowsRoundTrip = counters.Info.MinRtt != ulong.MaxValue;
         if (KnowsRoundTrip)
         {
@@ -100,7 +105,7 @@ internal sealed unsafe class CongestionControl(Connection connection)
     private void UpdateWindow(TolerantCubic cubic, ulong now, long flight, NgConnectionCounters* counters)
     {
         var packetSize = connection.Path.MaxPayload;
-        var lostBytes = NgApi.CountsLosses ? (long)counters->BytesLost : connection.Delivery.Measurement.PacketsLost * packetSize;
+        var lostBytes = NgApi.CountsLosses ? (long)counters->BytesLost : PacketsLost * packetSize;
         var lost = lostBytes - _lostBytes;
         _lostBytes = lostBytes;
         var window = (long)*_window;

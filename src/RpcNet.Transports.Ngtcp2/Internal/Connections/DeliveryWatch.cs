@@ -42,7 +42,10 @@ internal sealed class DeliveryWatch(Connection connection)
     /// <summary>When <see cref="Check"/> must be called, even if nothing else happens.</summary>
     public ulong Deadline { get; private set; } = ulong.MaxValue;
 
-    /// <summary>Losses are counted only where they delay calls noticeably, which isn't on a short path.</summary>
+    /// <summary>The lost packets that the streams report. It stands in for the count that older libraries lack.</summary>
+    public long StreamLosses { get; private set; }
+
+    /// <summary>The path at the last check.</summary>
     public PathMeasurement Measurement =>
         new(TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks)), Volatile.Read(ref _losses));
 
@@ -52,7 +55,7 @@ internal sealed class DeliveryWatch(Connection connection)
         _acknowledgedAt = connection.Loop.Now;
         stream.Progress.WaitingSince = 0;
         stream.Progress.LossyChecks = 0;
-        if (!connection.Congestion.RoundTrips.IsShort)
+        if (!NgApi.CountsLosses && !connection.Congestion.RoundTrips.IsShort)
         {
             CountNewLosses(stream);
         }
@@ -110,6 +113,7 @@ internal sealed class DeliveryWatch(Connection connection)
         }
 
         _checkedAt = now;
+        Volatile.Write(ref _losses, connection.Congestion.PacketsLost);
         Volatile.Write(ref _roundTripTicks, Nanoseconds.ToTimeSpan(connection.Congestion.RoundTrips.Base).Ticks);
         var (longestWait, longestFailure) = CheckStreams(now);
         if (longestWait == 0 && knowsRoundTrip)
@@ -171,7 +175,7 @@ internal sealed class DeliveryWatch(Connection connection)
         var total = (uint)NgApi.GetStreamLossCount(connection.Native.Handle, stream.Id);
         var added = total - stream.Progress.Losses;
         stream.Progress.Losses = total;
-        Volatile.Write(ref _losses, _losses + added);
+        StreamLosses += added;
         return added;
     }
 
