@@ -61,7 +61,7 @@ prepare() {
 }
 
 if ((setup)); then
-  prepare native "the tests that need a QUIC library"
+  prepare native "the tests that need the system's QUIC library"
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
   if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests; then

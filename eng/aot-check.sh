@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Publishes tests/RpcNet.Aot.Sample with Native AOT, fails on any warning of trimming or AOT (IL2xxx, IL3xxx), and runs the result:
 # a server and a client over QUIC on loopback. Needs a C compiler and linker (Debian: gcc or clang, and zlib1g-dev where the
-# linker asks for it) and a native QUIC library (eng/native-prerequisites.sh). The last line is "aot-check: passed" or "aot-check: FAILED: why".
+# linker asks for it). The last line is "aot-check: passed" or "aot-check: FAILED: why".
 set -uo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1

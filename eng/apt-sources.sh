@@ -62,10 +62,9 @@ derive_sources() {
   [[ -s $folder/extra.list || -s $folder/extra.sources ]]
 }
 
-# Makes a folder for private use of apt: $private_apt, with the options for apt-get in $private_apt_options. $1 is the
-# machine's own suite, the rest are the suites to use. False where no source is there to derive from. The caller removes
-# the folder.
-make_private_apt() {
+# Makes a folder for private use of apt: $private_apt, with the options for apt-get in $private_apt_options. The caller
+# removes the folder.
+create_private_apt() {
   private_apt=$(mktemp -d)
   # apt's download user must be able to pass.
   chmod 755 "$private_apt"
@@ -77,7 +76,48 @@ make_private_apt() {
     -o "Dir::State::Lists=$private_apt/lists" -o "Dir::Cache=$private_apt/cache"
     -o "APT::Get::List-Cleanup=false" -o "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false"
     -o "Acquire::Languages=none")
+}
+
+# Like create_private_apt, with sources. $1 is the machine's own suite, the rest are the suites to use. False where no
+# source is there to derive from.
+make_private_apt() {
+  create_private_apt
   derive_sources "$private_apt/sources" "$@" || { rm -rf "$private_apt"; return 1; }
   local file
   for file in "$private_apt"/sources/extra.*; do [[ -s $file ]] || rm -f "$file"; done
+}
+
+# Like make_private_apt, but only for downloads, which need no root: apt sees no installed package and runs none of the
+# machine's hooks. $1 is a suite of Debian, whose security updates are included. The rest are architectures. A machine
+# that isn't Debian names a sources file (*.sources or *.list) in RPCNET_DEBIAN_SOURCES.
+make_download_apt() {
+  local suite=$1 own codename
+  # shellcheck source=/dev/null
+  codename=$(. /etc/os-release && [[ ${ID:-} == debian ]] && echo "${VERSION_CODENAME:-}") || codename=
+  if [[ -n ${RPCNET_DEBIAN_SOURCES:-} ]]; then
+    create_private_apt
+    cp "$RPCNET_DEBIAN_SOURCES" "$private_apt/sources/" || { rm -rf "$private_apt"; return 1; }
+  else
+    for own in $codename stable testing unstable sid ''; do
+      [[ -n $own ]] || return 1
+      make_private_apt "$own" "$suite" && break
+    done
+    [[ $suite == *-backports ]] || derive_sources "$private_apt/sources" "$own-security" "$suite-security" || true
+  fi
+
+  : >"$private_apt/status"
+  cat >"$private_apt/apt.conf" <<EOF
+#clear APT::Architectures;
+#clear APT::Default-Release;
+#clear APT::Update;
+APT::Architecture "$2";
+APT::Architectures { $(printf '"%s"; ' "${@:2}")};
+Dir::State::status "$private_apt/status";
+Dir::State::extended_states "$private_apt/extended_states";
+Acquire::IndexTargets::deb::Contents-deb::DefaultEnabled "false";
+Acquire::Retries "1";
+Acquire::http::Timeout "15";
+Acquire::https::Timeout "15";
+EOF
+  private_apt_options+=(-c "$private_apt/apt.conf")
 }

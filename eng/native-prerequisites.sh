@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Sees to it that a native QUIC library is present: libngtcp2 + GnuTLS from the distribution where it has a sound build,
-# otherwise it names what to install by hand. Safe to run again and again; does nothing (and needs no network) when a
-# sound library is there. Leaves the machine's own apt configuration (sources, pins, package lists) as it was.
+# Installs a QUIC library on the system, for the tests that run released versions, which bring none: libngtcp2 + GnuTLS from the
+# distribution where it has a sound build, otherwise it names what to install by hand. Does nothing (and needs no
+# network) when a sound library is there. Leaves the machine's own apt configuration (sources, pins, package lists) as it was.
 set -euo pipefail
 
 # shellcheck source=eng/apt-sources.sh
