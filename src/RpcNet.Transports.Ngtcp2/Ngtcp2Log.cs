@@ -21,8 +21,8 @@ internal static partial class Ngtcp2Log
     [LoggerMessage(3211, LogLevel.Warning, "Authentication failed between {RemoteEndPoint} and this process: {Reason}")]
     public static partial void AuthenticationFailed(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 
-    [LoggerMessage(3204, LogLevel.Debug, "Listening on {LocalEndPoint} with libngtcp2 {Version}.")]
-    public static partial void Listening(ILogger logger, IPEndPoint localEndPoint, string? version);
+    [LoggerMessage(3204, LogLevel.Debug, "Listening on {LocalEndPoint} with libngtcp2 {Version} from {Path}.")]
+    public static partial void Listening(ILogger logger, IPEndPoint localEndPoint, string? version, string? path);
 
     [LoggerMessage(3205, LogLevel.Error, "A connection from {RemoteEndPoint} can't be accepted.")]
     public static partial void AcceptFailed(ILogger logger, IPEndPoint remoteEndPoint, Exception exception);
@@ -42,6 +42,6 @@ internal static partial class Ngtcp2Log
     [LoggerMessage(
         3208,
         LogLevel.Warning,
-        "libngtcp2 {Version} is in use: {Warning}. Update it with the package manager, or with eng/native-prerequisites.sh on a developer machine.")]
-    public static partial void Vulnerable(ILogger logger, string? version, string warning);
+        "libngtcp2 {Version} is in use, from {Path}: {Warning}. Update RpcNet's packages, or the system's libngtcp2.")]
+    public static partial void Vulnerable(ILogger logger, string? version, string? path, string warning);
 }

@@ -104,9 +104,9 @@ public sealed class Ngtcp2Transport : ITransport
             throw new TransportException(TransportError.EngineUnavailable, reason);
         }
 
-        if (Interlocked.Exchange(ref _checked, 1) == 0 && KnownVulnerability.Warning is { } warning)
+        if (Interlocked.Exchange(ref _checked, 1) == 0 && NativeLibraries.Loaded is { Vulnerability: { } warning } library)
         {
-            Ngtcp2Log.Vulnerable(_logger, LibraryVersion, warning);
+            Ngtcp2Log.Vulnerable(_logger, library.Version, library.Path, warning);
         }
     }
 }

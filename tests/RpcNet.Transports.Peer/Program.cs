@@ -17,6 +17,12 @@ if (args[0] == "change-path")
     return;
 }
 
+if (args[0] == "library")
+{
+    await LibraryReport.PrintAsync(connect: args is [_, "connect"]);
+    return;
+}
+
 // A process for a test to kill: listens with the engine that the first argument names, says its port, and holds on to every
 // connection until its input ends.
 var transport = Engines.Create(args[0]);

@@ -25,7 +25,7 @@ internal sealed class Listener : ITransportListener
         TicketKeys = engine.SessionTickets ? new TicketKeys(ticketSecret) : null;
         _group = PortGroup.Claim(options.EndPoint, engine, logger, timeProvider);
         _shards = [.. _group.Ports.Select(port => new ListenerShard(this, port))];
-        Ngtcp2Log.Listening(logger, LocalEndPoint, NativeLibraries.Version);
+        Ngtcp2Log.Listening(logger, LocalEndPoint, NativeLibraries.Version, NativeLibraries.Loaded?.Path);
     }
 
     public TransportListenerOptions Options { get; }

@@ -1,25 +1,36 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Native;
 
-/// <summary>Loads the native libraries once, and tells what is missing.</summary>
+/// <summary>Loads the native libraries once, and tells what is missing: docs/decisions/0039-libngtcp2-comes-with-the-packages.md.</summary>
 internal static unsafe class NativeLibraries
 {
     private static readonly Lazy<LoadResult> s_result = new(Load);
 
-    private sealed record LoadResult(string? Reason, string? Version, int VersionNumber, nint Crypto);
+    private sealed record LoadResult(string? Reason, LoadedLibrary? Library);
 
     /// <summary>Why the engine can't run on this machine; null if it can.</summary>
     public static string? UnsupportedReason => s_result.Value.Reason;
 
+    /// <summary>The copy of libngtcp2 that the engine uses; null if it isn't loaded.</summary>
+    public static LoadedLibrary? Loaded => s_result.Value.Library;
+
     /// <summary>The version of libngtcp2; null if it isn't loaded.</summary>
-    public static string? Version => s_result.Value.Version;
+    public static string? Version => Loaded?.Version;
 
     /// <summary>The version as 0xMMmmpp; 0 if libngtcp2 isn't loaded.</summary>
-    public static int VersionNumber => s_result.Value.VersionNumber;
+    public static int VersionNumber => Loaded?.VersionNumber ?? 0;
 
     /// <summary>The address of a function of the crypto library, for use as a callback of libngtcp2.</summary>
-    public static nint CryptoExport(string name) => NativeLibrary.GetExport(s_result.Value.Crypto, name);
+    public static nint CryptoExport(string name) => NativeLibrary.GetExport(Loaded?.Handle ?? 0, name);
+
+    [ModuleInitializer]
+    [SuppressMessage("Usage", "CA2255", Justification = "Without the resolver, any import could load a second copy.")]
+    internal static void ResolveImportsFromOneHandle() => NativeLibrary.SetDllImportResolver(
+        typeof(NativeLibraries).Assembly,
+        static (name, _, _) => name is NgApi.Library or NgCrypto.Library or GnuTls.Library ? Loaded?.Handle ?? 0 : 0);
 
     private static LoadResult Load()
     {
@@ -28,26 +39,55 @@ internal static unsafe class NativeLibraries
             return Missing("The ngtcp2 engine runs only on 64-bit Linux. Use System.Net.Quic.");
         }
 
-        nint crypto = 0;
-        foreach (var name in (ReadOnlySpan<string>)[GnuTls.Library, NgApi.Library, NgCrypto.Library])
+        // On musl, NuGet falls back to the assets for glibc.
+        var hasGlibc = NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "gnu_get_libc_version", out _);
+        if (!hasGlibc)
         {
-            if (!NativeLibrary.TryLoad(name, out var handle))
-            {
-                return Missing(
-                    $"The native library {name} can't be loaded. Install it with eng/native-prerequisites.sh, or on "
-                    + "Debian 13, Ubuntu 25.04 and later: apt-get install libngtcp2-16 libngtcp2-crypto-gnutls8; on Fedora: "
-                    + "dnf install ngtcp2 ngtcp2-crypto-gnutls.");
-            }
-
-            crypto = handle;
+            return LoadedLibrary.LoadFromSystem() is { } own
+                ? new(null, own)
+                : Missing("RpcNet's copy of libngtcp2 needs glibc. On Alpine, use System.Net.Quic: apk add libmsquic.");
         }
 
-        var info = NgApi.Version(0);
-        var version = Marshal.PtrToStringUTF8(info->VersionStr);
-        return info->VersionNum < 0x010b00
-            ? Missing($"The native library {NgApi.Library} is version {version}; at least 1.11.0 is required.")
-            : new LoadResult(null, version, info->VersionNum, crypto);
+        if (!HasGnuTls())
+        {
+            return Missing(
+                $"GnuTLS 3.7.2 or later ({GnuTls.Library}) can't be loaded. On Debian and Ubuntu: apt-get install libgnutls30; "
+                + "on Fedora and RHEL: dnf install gnutls.");
+        }
+
+        return Choose() is { } library
+            ? new(null, library)
+            : Missing(
+                $"Neither the application (package RpcNet.Transports.Ngtcp2.Native) nor the system has a {NgApi.Library} of "
+                + "version 1.11 or later that can be loaded with its GnuTLS helper. On Debian 13, Ubuntu 25.04 and later: "
+                + "apt-get install libngtcp2-crypto-gnutls8; on Fedora: dnf install ngtcp2-crypto-gnutls.");
     }
 
-    private static LoadResult Missing(string reason) => new(reason, null, 0, 0);
+    private static LoadedLibrary? Choose()
+    {
+        var system = LoadedLibrary.LoadFromSystem();
+        if (system is { Vulnerability: null } && system.VersionNumber >= PackagedBuild.VersionNumber)
+        {
+            return system;
+        }
+
+        system?.Unload();
+        return LoadedLibrary.LoadFromApplication() ?? LoadedLibrary.LoadFromSystem();
+    }
+
+    private static bool HasGnuTls()
+    {
+        if (!NativeLibrary.TryLoad(GnuTls.Library, out var handle))
+        {
+            return false;
+        }
+
+        var checkVersion = (delegate* unmanaged<byte*, nint>)NativeLibrary.GetExport(handle, "gnutls_check_version");
+        fixed (byte* minimum = "3.7.2\0"u8)
+        {
+            return checkVersion(minimum) != 0;
+        }
+    }
+
+    private static LoadResult Missing(string reason) => new(reason, null);
 }
