@@ -6,7 +6,7 @@ namespace RpcNet.EndToEnd.Tests;
 /// <summary>Skips, visibly, where no QUIC engine can be loaded.</summary>
 internal static class Engine
 {
-    public static void Require() => Assert.SkipUnless(
-        SystemNetQuicTransport.IsSupported || Ngtcp2Transport.IsSupported,
-        "No QUIC engine can be loaded on this machine.");
+    public static bool IsAvailable => SystemNetQuicTransport.IsSupported || Ngtcp2Transport.IsSupported;
+
+    public static void Require() => Assert.SkipUnless(IsAvailable, "No QUIC engine can be loaded on this machine.");
 }

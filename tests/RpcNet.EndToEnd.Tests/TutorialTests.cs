@@ -38,6 +38,11 @@ public sealed class TutorialTests
         var printed = await output + await errors;
         Assert.True(script.ExitCode == 0, printed);
         Assert.Contains("tasks lost / done twice      0 / 0", printed);
+
+        // On a busy machine, a connection by TCP can be ready first.
+        Assert.Matches(
+            Engine.IsAvailable ? "\nprotocol +(QUIC|TCP, because QUIC didn't connect)" : "\nprotocol +TCP, because no QUIC library",
+            printed);
     }
 
     [Fact]

@@ -6,6 +6,7 @@ namespace ClusterTutorial.Play;
 internal sealed class Story(Stage stage, PlayOptions options, CancellationToken cancellationToken)
 {
     private const string CompletedBy = "completed by worker: ";
+    private const string ConnectionsUse = "Connections use ";
     private const string DashboardAddress = "http://127.0.0.1:";
 
     private static readonly TimeSpan ResumeLimit = TimeSpan.FromSeconds(3);
@@ -32,6 +33,7 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
 
         Say("Summary");
         Console.WriteLine($"""
+            protocol                     {string.Join(" | ", FindProtocols())}
             expected events seen         {_seen}, missing 0
             client works again after     {resumed.TotalSeconds:0.000} s (limit {ResumeLimit.TotalSeconds} s)
             director reports failure     {detected.TotalSeconds:0.000} s after the kill (limit {DetectLimit.TotalSeconds} s)
@@ -129,6 +131,11 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
 
         return Tally.Of(_actors["client"].Lines.Where(l => l.Timestamp <= last.Timestamp));
     }
+
+    private IEnumerable<string> FindProtocols() => _actors["client"].Lines
+        .Where(static l => l.Text.Contains(ConnectionsUse, StringComparison.Ordinal))
+        .SelectMany(static l => l.After(ConnectionsUse).Split(" | "))
+        .Distinct();
 
     private async Task KeepAsync(string stopped)
     {

@@ -87,6 +87,7 @@ internal sealed class TaskLoop(
         {
             await channel.ConnectAsync(cancellationToken: stoppingToken);
             logger.LogInformation("✅ Direct connection established");
+            logger.LogInformation("🔌 Connections use {Protocols}", string.Join(" | ", ConnectionProtocols.Describe()));
             var worker = channel.CreateClient<ICompute>();
             while (!stoppingToken.IsCancellationRequested)
             {
