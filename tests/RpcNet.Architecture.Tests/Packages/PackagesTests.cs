@@ -81,6 +81,19 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     }
 
     [Fact]
+    public void Native_HasLibngtcp2AndItsLicenseButNoTlsLibrary()
+    {
+        using var package = packages.Open("RpcNet.Transports.Ngtcp2.Native", "nupkg");
+        Assert.Equal(
+            [
+                "runtimes/linux-arm64/native/libngtcp2.so.16", "runtimes/linux-arm64/native/libngtcp2_crypto_gnutls.so.8",
+                "runtimes/linux-x64/native/libngtcp2.so.16", "runtimes/linux-x64/native/libngtcp2_crypto_gnutls.so.8",
+            ],
+            package.Entries.Select(static e => e.FullName).Where(static n => n.Contains(".so", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+        Assert.Contains("ngtcp2 contributors", Encoding.UTF8.GetString(Bytes(package, "ngtcp2-LICENSE.txt")));
+    }
+
+    [Fact]
     public void Abstractions_BringTheGeneratorAndItsCodeFixes()
     {
         using var package = packages.Open("RpcNet.Abstractions", "nupkg");
@@ -104,6 +117,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         using var package = packages.Open("RpcNet.Cli", "nupkg");
         Assert.Contains("<Command Name=\"rpcnet\"", Encoding.UTF8.GetString(Bytes(package, "tools/net10.0/any/DotnetToolSettings.xml")));
         Assert.NotNull(package.GetEntry("tools/net10.0/any/rpcnet.dll"));
+        Assert.NotNull(package.GetEntry("tools/net10.0/any/runtimes/linux-x64/native/libngtcp2.so.16"));
     }
 
     private static byte[] Bytes(ZipArchive package, string path)
