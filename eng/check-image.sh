@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Shows that the packages which the Dockerfile in docs/operate/kubernetes.md installs are enough for a host to start as the image's user. Instead of a
-# container it uses a root file system of Debian 13, whose packages have the same names as Ubuntu 26.04's. Needs root, mmdebstrap, Debian's
+# Shows that a host starts with QUIC in an image to which nothing was added, as the image's user. Instead of a
+# container it uses a minimal root file system of Debian 13 with GnuTLS, which Microsoft's default image has. Needs root, mmdebstrap, Debian's
 # archive and a built sample (./run-tutorial.sh builds it); no container engine.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -9,16 +9,14 @@ say() { printf 'check-image: %s\n' "$*"; }
 
 sample=$PWD/samples/ClusterTutorial/bin/${CONFIGURATION:-Release}/net10.0
 [[ -f $sample/ClusterTutorial.dll ]] || { say "$sample has no sample; build it first"; exit 1; } >&2
-packages=$(sed -n 's/.*apt-get install -y --no-install-recommends \(libngtcp2[^\\]*\) \\$/\1/p' docs/operate/kubernetes.md)
-[[ -n $packages ]] || { say "docs/operate/kubernetes.md names no packages"; exit 1; } >&2
 command -v mmdebstrap >/dev/null || { say "install it first: apt-get install mmdebstrap"; exit 1; } >&2
 
 root=$(mktemp -d)
 trap 'umount "$root/proc" 2>/dev/null || true; rm -rf "$root"' EXIT
-say "a root file system with what .NET needs, and $packages"
+say "a root file system with what .NET needs"
 
 # What Microsoft's images contain beside .NET, by Debian's names.
-mmdebstrap --quiet --variant=minbase --include="ca-certificates libicu76 libssl3t64 libstdc++6 tzdata $packages" trixie "$root"
+mmdebstrap --quiet --variant=minbase --include="ca-certificates libicu76 libssl3t64 libstdc++6 tzdata libgnutls30t64" trixie "$root"
 mkdir -p "$root/app" "$root/usr/share/dotnet"
 cp -r "$sample/." "$root/app"
 runtime=$(dotnet --list-runtimes | sed -n 's/^Microsoft\.NETCore\.App 10\..* \[\(.*\)\/shared\/.*/\1/p' | tail -1)
@@ -28,7 +26,7 @@ mount -t proc proc "$root/proc"
 
 log=$root/log
 : >"$log"
-env -i PATH="$PATH" HOME=/home/app DOTNET_ENVIRONMENT=Development DIRECTOR_ADDR=127.0.0.1:0 \
+env -i PATH="$PATH" HOME=/home/app DOTNET_ENVIRONMENT=Development DIRECTOR_ADDR=127.0.0.1:0 RpcNet__Transport__Engine=Ngtcp2 \
   timeout --signal=INT 60 chroot --userspec=1654:1654 "$root" /usr/share/dotnet/dotnet /app/ClusterTutorial.dll --role director >"$log" 2>&1 &
 host=$!
 for _ in {1..300}; do
