@@ -3,8 +3,8 @@
 set -euo pipefail
 
 # Which build RpcNet ships: the newest one in this suite, and none before this version.
-suite=trixie
-minimum='1.11.0-1+deb13u1'
+suite=trixie-backports
+minimum=1.22.1
 
 usage() {
   cat <<'EOF'
@@ -14,7 +14,7 @@ Fills FOLDER (artifacts/ngtcp2) from the machine's own Debian mirror, unless it'
 nothing else. apt verifies the signatures. On a failure, it prints why, and doesn't download again for an hour. Remove
 FOLDER to try again at once, or to get a newer build.
 
-  --release   ignores an earlier failure, and fails unless apt can read all package lists, security updates included
+  --release   ignores an earlier failure, and fails unless apt can read all package lists
 
 On another system with apt, set RPCNET_DEBIAN_SOURCES to a *.sources or *.list file that names a Debian mirror.
 EOF

@@ -88,6 +88,20 @@ public sealed class LibraryLoadingTests : IDisposable
     }
 
     [Fact]
+    public void ThisProcess_WhateverTheSystemHas_UsesNoOlderVersionThanThePackaged() =>
+        Assert.InRange(PackagedBuild.VersionNumber, Old, NativeLibraries.VersionNumber);
+
+    [Fact]
+    public void PackagedBuild_KnowsItsFilesByTheirContent()
+    {
+        var file = Path.Combine(_packaged, NgApi.Library);
+        Assert.True(PackagedBuild.Contains(file));
+
+        SetVersion(_packaged, PackagedBuild.VersionNumber);
+        Assert.False(PackagedBuild.Contains(file));
+    }
+
+    [Fact]
     public async Task SystemWithoutTheHelper_ConnectsWithThePackagedCopy()
     {
         CopyLibraries(_system);
