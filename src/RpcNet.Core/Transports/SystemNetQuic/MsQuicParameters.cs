@@ -6,7 +6,7 @@ using System.Runtime.Versioning;
 namespace RpcNet.Transports.SystemNetQuic;
 
 /// <summary>
-/// Parameters of an msquic connection that System.Net.Quic doesn't expose. The numbers and offsets are those of msquic.h, version 2. The handle
+/// Parameters of msquic and its connections that System.Net.Quic doesn't expose. The numbers and offsets are those of msquic.h, version 2. The handle
 /// and the function table come from private members, so nothing may depend on them unless <see cref="IsAvailable"/>.
 /// </summary>
 [SupportedOSPlatform("linux")]
@@ -17,11 +17,14 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const BindingFlags AnyMember = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
     private const int SetParam = 3;
     private const int GetParam = 4;
+    private const uint RetryMemoryParameter = 0x01000000;
     private const uint SettingsParameter = 0x05000004;
     private const uint StatisticsParameter = 0x05000016;
     private const ulong HasIdleTimeout = 1 << 2;
     private const ulong HasDisconnectTimeout = 1 << 15;
     private const ulong HasKeepAliveInterval = 1 << 16;
+    private const ulong HasCongestionControl = 1 << 17;
+    private const ushort Bbr = 1;
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
     private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", AnyMember);
@@ -52,13 +55,30 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
-    /// <summary>The number of valid packets received; null if the connection is disposed.</summary>
-    public long? CountReceivedPackets()
+    /// <summary>Selects BBR, which is only possible before the connection has started. Returns whether msquic accepted it.</summary>
+    public bool TryUseBbr()
     {
-        Statistics statistics = default;
-        var length = sizeof(Statistics);
-        return TryCall(GetParam, StatisticsParameter, (nint)(&length), &statistics) ? statistics.RecvTotalPackets - statistics.RecvDroppedPackets : null;
+        var settings = new Settings { IsSet = HasCongestionControl, CongestionControlAlgorithm = Bbr };
+        return TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
+
+    /// <summary>Waits for msquic's worker thread. Returns null if the connection is disposed.</summary>
+    public MsQuicStatistics? ReadStatistics()
+    {
+        MsQuicStatistics statistics = default;
+        var length = sizeof(MsQuicStatistics);
+        return TryCall(GetParam, StatisticsParameter, (nint)(&length), &statistics) ? statistics : null;
+    }
+
+    /// <summary>The share of the memory, in 1/65,535, that handshakes of the process can use without a Retry; null if unknown.</summary>
+    public static ushort? GetRetryMemoryLimit()
+    {
+        ushort limit = 0;
+        var length = sizeof(ushort);
+        return TryCall(handle: 0, GetParam, RetryMemoryParameter, (nint)(&length), &limit) ? limit : null;
+    }
+
+    public static bool TrySetRetryMemoryLimit(ushort limit) => TryCall(handle: 0, SetParam, RetryMemoryParameter, sizeof(ushort), &limit);
 
     private static nint* FindFunctions()
     {
@@ -70,14 +90,17 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
             : null;
     }
 
-    // SetParam takes the buffer's length, and GetParam a pointer to it.
+    // SetParam takes the buffer's length, and GetParam a pointer to it. Parameters of the process have no handle.
+    private static bool TryCall(nint handle, int function, uint parameter, nint length, void* buffer) =>
+        s_functions != null && ((delegate* unmanaged[Cdecl]<nint, uint, nint, void*, int>)s_functions[function])(handle, parameter, length, buffer) == 0;
+
     private bool TryCall(int function, uint parameter, nint length, void* buffer)
     {
         var isHeld = false;
         try
         {
             _handle.DangerousAddRef(ref isHeld);
-            return ((delegate* unmanaged[Cdecl]<nint, uint, nint, void*, int>)s_functions[function])(_handle.DangerousGetHandle(), parameter, length, buffer) == 0;
+            return TryCall(_handle.DangerousGetHandle(), function, parameter, length, buffer);
         }
         catch (ObjectDisposedException)
         {
@@ -107,16 +130,8 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
 
         [FieldOffset(88)]
         public uint KeepAliveIntervalMs;
-    }
 
-    /// <summary>QUIC_STATISTICS_V2.</summary>
-    [StructLayout(LayoutKind.Explicit, Size = 208)]
-    private struct Statistics
-    {
-        [FieldOffset(120)]
-        public long RecvTotalPackets;
-
-        [FieldOffset(136)]
-        public long RecvDroppedPackets;
+        [FieldOffset(92)]
+        public ushort CongestionControlAlgorithm;
     }
 }

@@ -17,6 +17,7 @@ internal sealed class SilenceMonitor : IDisposable
 
     private readonly Lock _gate = new();
     private readonly MsQuicParameters _parameters;
+    private readonly PathMonitor _path;
     private readonly TimeSpan _keepAliveInterval;
     private readonly Action _onLost;
     private readonly LivenessTimer _timer;
@@ -24,9 +25,10 @@ internal sealed class SilenceMonitor : IDisposable
     private long _packets;
     private long _heardAt;
 
-    public SilenceMonitor(QuicConnection connection, TransportConnectionOptions options, Action onLost)
+    public SilenceMonitor(QuicConnection connection, PathMonitor path, TransportConnectionOptions options, Action onLost)
     {
         _parameters = new MsQuicParameters(connection);
+        _path = path;
         _keepAliveInterval = options.KeepAliveInterval;
         _onLost = onLost;
         _timer = new LivenessTimer(TimeProvider.System, Poll);
@@ -71,7 +73,7 @@ internal sealed class SilenceMonitor : IDisposable
 
     private void Poll()
     {
-        if (_parameters.CountReceivedPackets() is { } packets && packets != _packets)
+        if (_path.Poll()?.ValidReceivedPackets is { } packets && packets != _packets)
         {
             _heardAt = packets > _packets ? TimeProvider.System.GetTimestamp() : _heardAt;
             _packets = packets;

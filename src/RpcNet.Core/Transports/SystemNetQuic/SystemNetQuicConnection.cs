@@ -19,7 +19,7 @@ namespace RpcNet.Transports.SystemNetQuic;
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
-internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedConnection
+internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedConnection, IMeasuredPath
 {
     private readonly QuicConnection _native;
     private readonly TransportConnectionOptions _options;
@@ -33,6 +33,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     // If a native open is cancelled while it waits for the peer's limit, its stream id is lost, and later streams never open. So it isn't
     // cancelled, and the next caller uses the pending open.
     private readonly ConcurrentQueue<Task<QuicStream>>[] _abandonedOpens = [new(), new()];
+    private readonly PathMonitor? _path;
     private readonly SilenceMonitor? _silence;
     private readonly Task _pump;
     private readonly Lock _gate = new();
@@ -51,7 +52,12 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         RemoteCertificate = native.RemoteCertificate as X509Certificate2;
         var capacity = options.MaxInboundBidirectionalStreams + options.MaxInboundUnidirectionalStreams;
         _inbound = Channel.CreateBounded<QuicStream>(new BoundedChannelOptions(Math.Max(capacity, 1)));
-        _silence = SilenceMonitor.IsUsedFor(options) ? new SilenceMonitor(native, options, EndAsIdle) : null;
+        if (MsQuicParameters.IsAvailable)
+        {
+            _path = new PathMonitor(native, () => Watch?.IdleTimeout ?? options.IdleTimeout, EndAsStalled);
+            _silence = SilenceMonitor.IsUsedFor(options) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
+        }
+
         _pump = PumpAsync();
     }
 
@@ -71,6 +77,8 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     public Task<TransportException> Closed => _closed.Task;
 
     internal long DefaultStreamErrorCode => _options.DefaultStreamErrorCode;
+
+    public PathMeasurement MeasurePath() => _path is null || Closed.IsCompleted ? default : _path.Measurement;
 
     public async ValueTask<ITransportStream> OpenStreamAsync(
         TransportStreamDirection direction, CancellationToken cancellationToken = default)
@@ -123,6 +131,8 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         }
     }
 
+    internal void OnWriting(int bytes) => _path?.OnWriting(bytes);
+
     /// <summary>Frees a stream in the background, because this waits for the peer's acknowledgements.</summary>
     internal void Release(QuicStream stream)
     {
@@ -159,10 +169,15 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
             : e;
     }
 
+    private void EndAsIdle() => EndAsLost($"Nothing was received from {RemoteEndPoint} within the idle timeout.");
+
+    private void EndAsStalled() =>
+        EndAsLost($"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.");
+
     // Closing waits for the peer, so the application hears of the end first.
-    private void EndAsIdle()
+    private void EndAsLost(string reason)
     {
-        _closed.TrySetResult(new TransportException(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} within the idle timeout."));
+        _closed.TrySetResult(new TransportException(TransportError.ConnectionIdle, reason));
         _inbound.Writer.TryComplete();
         _ = CloseOnce(_options.DefaultCloseErrorCode);
     }
@@ -183,6 +198,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
                     : new TransportException(TransportError.Internal, $"System.Net.Quic failed: {e.Message}", innerException: e));
                 _inbound.Writer.TryComplete();
                 _silence?.Dispose();
+                _path?.Dispose();
                 return;
             }
 
@@ -233,6 +249,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     private async Task DisposeOnceAsync()
     {
         _silence?.Dispose();
+        _path?.Dispose();
         await _native.DisposeAsync().ConfigureAwait(false);
         await _pump.ConfigureAwait(false);
         while (_inbound.Reader.TryRead(out var untaken))

@@ -95,11 +95,13 @@ internal sealed class SystemNetQuicStream : ITransportStream
         {
             while (buffer.Length > LargestWrite)
             {
+                _connection.OnWriting(LargestWrite);
                 await _native.WriteAsync(buffer[..LargestWrite], completeWrites: false, cancellationToken).ConfigureAwait(false);
                 buffer = buffer[LargestWrite..];
             }
 
             _finSent = endStream;
+            _connection.OnWriting(buffer.Length);
             await _native.WriteAsync(buffer, endStream, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

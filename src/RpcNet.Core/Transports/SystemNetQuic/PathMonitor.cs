@@ -1,0 +1,121 @@
+using System.Net.Quic;
+using System.Runtime.Versioning;
+using RpcNet.Transports.Liveness;
+
+namespace RpcNet.Transports.SystemNetQuic;
+
+/// <summary>
+/// Polls msquic's statistics while a connection sends data. It keeps the last values, because asking msquic waits for its worker thread, and
+/// reports a connection whose data doesn't get through.
+/// </summary>
+[SupportedOSPlatform("linux")]
+[SupportedOSPlatform("macos")]
+[SupportedOSPlatform("windows")]
+internal sealed class PathMonitor : IDisposable
+{
+    // A little longer than the interval of a SilenceMonitor, whose polls then serve both.
+    private const int PollsPerIdleTimeout = 7;
+
+    private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly RepeatedLossDetector _losses = new();
+    private readonly MissingAckDetector _acks = new();
+    private readonly MsQuicParameters _parameters;
+    private readonly Func<TimeSpan> _getIdleTimeout;
+    private readonly Action _onStalled;
+    private readonly LivenessTimer _timer;
+    private PathMeasurement _measurement;
+    private PathCounts _totals;
+    private TimeSpan _activeAt;
+    private long _written;
+    private volatile bool _isPolling;
+
+    public PathMonitor(QuicConnection connection, Func<TimeSpan> getIdleTimeout, Action onStalled)
+    {
+        _parameters = new MsQuicParameters(connection);
+        _getIdleTimeout = getIdleTimeout;
+        _onStalled = onStalled;
+        _timer = new LivenessTimer(TimeProvider.System, () => Poll());
+    }
+
+    public PathMeasurement Measurement
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _measurement;
+            }
+        }
+    }
+
+    /// <summary>The application is about to write to a stream. Any thread.</summary>
+    public void OnWriting(int bytes)
+    {
+        Interlocked.Add(ref _written, bytes);
+        if (!_isPolling)
+        {
+            _isPolling = true;
+            _timer.Set(GetInterval(_getIdleTimeout()));
+        }
+    }
+
+    /// <summary>Reads the statistics; null if the connection is disposed. Only for the thread of <see cref="LivenessTimer"/>.</summary>
+    public MsQuicStatistics? Poll()
+    {
+        // A write from now on sets the timer itself, and an earlier one is in the totals.
+        _isPolling = false;
+        if (_parameters.ReadStatistics() is not { } statistics)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            _measurement = new(statistics.MinRoundTrip, statistics.SendTotalPackets, statistics.LostPackets);
+        }
+
+        var now = TimeProvider.System.GetElapsedTime(0);
+        var totals = statistics.GetCounts(Interlocked.Read(ref _written));
+        if (totals.WrittenBytes != _totals.WrittenBytes || totals.SentBytes != _totals.SentBytes)
+        {
+            _activeAt = now;
+        }
+
+        _totals = totals;
+        var idleTimeout = _getIdleTimeout();
+        var interval = GetInterval(idleTimeout);
+        var isStalled = CheckProgress(now, idleTimeout);
+        if (isStalled)
+        {
+            _onStalled();
+        }
+        else if (now - _activeAt < (idleTimeout > interval ? idleTimeout : interval))
+        {
+            _isPolling = true;
+            _timer.Set(interval);
+        }
+
+        return statistics;
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private bool CheckProgress(TimeSpan now, TimeSpan idleTimeout)
+    {
+        if (idleTimeout == Timeout.InfiniteTimeSpan)
+        {
+            return false;
+        }
+
+        var losesData = _losses.AddSample(now, _totals, idleTimeout);
+        var getsNoAcks = _acks.AddSample(now, _totals, idleTimeout);
+        return losesData || getsNoAcks;
+    }
+
+    private static TimeSpan GetInterval(TimeSpan idleTimeout) =>
+        idleTimeout == Timeout.InfiniteTimeSpan || idleTimeout / PollsPerIdleTimeout > s_longestInterval
+            ? s_longestInterval
+            : idleTimeout / PollsPerIdleTimeout;
+}
