@@ -88,11 +88,19 @@ public sealed class RpcNetTransportOptions
 
     /// <summary>
     /// The congestion control. Set it to Bbr for long paths that lose packets, or to Cubic or Reno where other traffic on the same path suffers.
-    /// Only the ngtcp2 engine has it.
+    /// Only the QUIC engines have it, and System.Net.Quic has no Reno.
     /// </summary>
     /// <value>Auto (default), Cubic, Reno or Bbr.</value>
     [KnownValue]
     public Ngtcp2CongestionControl CongestionControl { get; set; }
+
+    /// <summary>
+    /// Whether every QUIC client must prove its address before a handshake, which takes one more round trip. Otherwise clients must do
+    /// that only while about 256 handshakes are in progress. Turn it on for a server on the internet. With System.Net.Quic, it also
+    /// applies to Kestrel's HTTP/3 in the same process.
+    /// </summary>
+    /// <value>Default false.</value>
+    public bool RequireAddressValidation { get; set; }
 
     /// <summary>When clients must prove their address. Only the ngtcp2 engine has it.</summary>
     internal Ngtcp2RetryPolicy Retry { get; set; }
@@ -110,15 +118,16 @@ public sealed class RpcNetTransportOptions
     internal TlsPolicy GetTlsPolicy(IHostEnvironment? environment, SystemTls system) =>
         new(system, AllowTls12 ?? (!system.HasTls13 && environment?.IsDevelopment() == true));
 
-    /// <summary>Names and values of the settings that only the ngtcp2 engine has and that differ from their defaults.</summary>
-    internal IEnumerable<string> SetForNgtcp2()
+    /// <summary>Names and values of the settings that differ from their defaults, and that an engine other than ngtcp2 lacks.</summary>
+    internal IEnumerable<string> ListUnsupported(RpcTransportEngine engine)
     {
         if (IoThreads != 1)
         {
             yield return $"{nameof(IoThreads)} = '{IoThreads}'";
         }
 
-        if (CongestionControl != Ngtcp2CongestionControl.Auto)
+        var hasCongestionControl = engine == RpcTransportEngine.SystemNetQuic && CongestionControl != Ngtcp2CongestionControl.Reno;
+        if (CongestionControl != Ngtcp2CongestionControl.Auto && !hasCongestionControl)
         {
             yield return $"{nameof(CongestionControl)} = '{CongestionControl}'";
         }

@@ -22,22 +22,32 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
                 static () => OperatingSystem.IsLinux() ? Ngtcp2Transport.UnsupportedReason : "ngtcp2 needs Linux",
                 () => new Ngtcp2Transport(CreateOptions(options, keys()), loggers, time),
                 []),
-            new(RpcTransportEngine.SystemNetQuic, static () => SystemNetQuicTransport.UnsupportedReason, () => new SystemNetQuicTransport(loggers), [.. options.SetForNgtcp2()]),
+            new(
+                RpcTransportEngine.SystemNetQuic,
+                static () => SystemNetQuicTransport.UnsupportedReason,
+                () => CreateSystemNetQuic(options, loggers),
+                [.. options.ListUnsupported(RpcTransportEngine.SystemNetQuic)]),
             new(
                 RpcTransportEngine.Tcp,
                 () => tls.UnsupportedReason,
                 () => new TcpTransport(loggers, time) { Platform = tls.Platform, AllowTls12 = tls.AllowsTls12 },
-                [.. options.SetForNgtcp2()]),
+                [.. options.ListUnsupported(RpcTransportEngine.Tcp)]),
         ])
     {
     }
 
-    private static Ngtcp2TransportOptions CreateOptions(RpcNetTransportOptions options, TransportKeys keys) => new()
+    internal static SystemNetQuicTransport CreateSystemNetQuic(RpcNetTransportOptions options, ILoggerFactory loggers) => new(loggers)
+    {
+        UsesBbr = options.CongestionControl == Ngtcp2CongestionControl.Bbr,
+        AlwaysRetries = options.RequireAddressValidation,
+    };
+
+    internal static Ngtcp2TransportOptions CreateOptions(RpcNetTransportOptions options, TransportKeys keys) => new()
     {
         IoThreads = options.IoThreads,
         InlineShortCalls = options.InlineShortCalls,
         CongestionControl = options.CongestionControl,
-        Retry = options.Retry,
+        Retry = options.RequireAddressValidation ? Ngtcp2RetryPolicy.Always : options.Retry,
         SessionTickets = options.SessionTickets,
         SecretKey = keys.Resets,
         SessionTicketKey = keys.Tickets.IsEmpty ? null : () => keys.Tickets,

@@ -10,7 +10,7 @@ public sealed class ConfigurationInspectorTests
     [InlineData("RpcNet:Listen:Adress", "x", "RpcNet:Listen:Adress is not a setting of RpcNet. Did you mean RpcNet:Listen:Address?")]
     [InlineData("RpcNet:Cluster:Balancing:Stratgy", "8", "RpcNet:Cluster:Balancing:Stratgy is not a setting of RpcNet. Did you mean RpcNet:Cluster:Balancing:Strategy?")]
     [InlineData("RpcNet:IdleTimeout", "00:00:01", "RpcNet:IdleTimeout is not a setting of RpcNet. Did you mean RpcNet:Transport:IdleTimeout?")]
-    [InlineData("RpcNet:Transport:PingInterval", "00:00:01", "RpcNet:Transport:PingInterval is not a setting of RpcNet. Valid here: Engine, AllowTls12, IdleTimeout, PauseTimeout, StreamReceiveWindow, IoThreads, InlineShortCalls, CongestionControl.")]
+    [InlineData("RpcNet:Transport:PingInterval", "00:00:01", "RpcNet:Transport:PingInterval is not a setting of RpcNet. Valid here: Engine, AllowTls12, IdleTimeout, PauseTimeout, StreamReceiveWindow, IoThreads, InlineShortCalls, CongestionControl, RequireAddressValidation.")]
     [InlineData("RpcNet:Clients:IGreeter:Taget", "x", "RpcNet:Clients:IGreeter:Taget is not a setting of RpcNet. Did you mean RpcNet:Clients:IGreeter:Target?")]
     [InlineData("RpcNet:Servers:internal:Listen:Port", "x", "RpcNet:Servers:internal:Listen is not a setting of RpcNet. Valid here: Address, Certificate.")]
     [InlineData("RpcNet:Listen:Banana", "x", "RpcNet:Listen:Banana is not a setting of RpcNet. Valid here: Address.")]

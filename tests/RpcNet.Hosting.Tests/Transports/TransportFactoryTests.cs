@@ -74,13 +74,39 @@ public sealed class TransportFactoryTests
     [InlineData(RpcTransportEngine.SystemNetQuic)]
     public void SystemNetQuicInUse_SettingOfNgtcp2Chosen_SaysSoAtStart(RpcTransportEngine engine)
     {
-        Assert.Empty(new RpcNetTransportOptions().SetForNgtcp2());
-        var chosen = new RpcNetTransportOptions { IoThreads = 4, CongestionControl = Ngtcp2CongestionControl.Bbr }.SetForNgtcp2();
+        Assert.Empty(new RpcNetTransportOptions().ListUnsupported(RpcTransportEngine.SystemNetQuic));
+        var chosen = new RpcNetTransportOptions { IoThreads = 4, CongestionControl = Ngtcp2CongestionControl.Reno }
+            .ListUnsupported(RpcTransportEngine.SystemNetQuic);
 
         var e = Assert.Throws<RpcNetStartupException>(() => Factory(quic: null, ngtcp2: "absent", [.. chosen]).Create(engine));
 
         Assert.Contains("RpcNet:Transport:IoThreads = '4': the engine in use, SystemNetQuic, doesn't have this setting", e.Message);
-        Assert.Contains("RpcNet:Transport:CongestionControl = 'Bbr'", e.Message);
+        Assert.Contains("RpcNet:Transport:CongestionControl = 'Reno'", e.Message);
+    }
+
+    [Theory]
+    [InlineData(Ngtcp2CongestionControl.Bbr, true)]
+    [InlineData(Ngtcp2CongestionControl.Cubic, false)]
+    public void CongestionControl_ThatMsQuicHas_AppliesToSystemNetQuicButNotToTcp(Ngtcp2CongestionControl control, bool usesBbr)
+    {
+        var options = new RpcNetTransportOptions { CongestionControl = control };
+
+        Assert.Empty(options.ListUnsupported(RpcTransportEngine.SystemNetQuic));
+        Assert.Equal(usesBbr, TransportFactory.CreateSystemNetQuic(options, NullLoggerFactory.Instance).UsesBbr);
+        Assert.Single(options.ListUnsupported(RpcTransportEngine.Tcp));
+    }
+
+    [Theory]
+    [InlineData(true, Ngtcp2RetryPolicy.Always)]
+    [InlineData(false, Ngtcp2RetryPolicy.UnderLoad)]
+    public void RequireAddressValidation_AppliesToBothQuicEngines_AndTcpAcceptsIt(bool isRequired, Ngtcp2RetryPolicy policy)
+    {
+        var options = new RpcNetTransportOptions { RequireAddressValidation = isRequired };
+
+        Assert.Equal(policy, TransportFactory.CreateOptions(options, new TransportKeys(default, default)).Retry);
+        Assert.Equal(isRequired, TransportFactory.CreateSystemNetQuic(options, NullLoggerFactory.Instance).AlwaysRetries);
+        Assert.Empty(options.ListUnsupported(RpcTransportEngine.SystemNetQuic));
+        Assert.Empty(options.ListUnsupported(RpcTransportEngine.Tcp));
     }
 
     [Fact]

@@ -273,8 +273,8 @@ public sealed class SystemNetQuicHostileListenerTests : HostileListenerTests
 {
     protected override string? UnsupportedReason => SystemNetQuicTransport.UnsupportedReason;
 
-    // A half-open handshake costs it about 65 KiB, and only msquic itself bounds their number. At full scale it does so at
-    // gigabytes, which nothing here can change (docs/internals/transports.md).
+    // A packet that waits for msquic's worker costs up to 64 KiB. At full scale they can add up to gigabytes, which no parameter
+    // bounds (docs/internals/transports.md).
     protected override long MemoryLimit => Scale == 1 ? 512 << 20 : long.MaxValue;
 
     protected override ITransport CreateTransport() => new SystemNetQuicTransport();

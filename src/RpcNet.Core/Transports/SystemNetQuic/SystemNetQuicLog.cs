@@ -20,4 +20,21 @@ internal static partial class SystemNetQuicLog
 
     [LoggerMessage(1204, LogLevel.Error, "The listener at {Listener} failed and doesn't accept connections any more")]
     public static partial void ListenerFailed(ILogger logger, Exception e, EndPoint listener);
+
+    [LoggerMessage(
+        1205,
+        LogLevel.Warning,
+        "The listener at {Listener} can't ask clients to prove their address with this version of .NET or msquic. "
+        + "Forged packets can use much memory and lock out clients. If strangers can reach it, use another engine")]
+    public static partial void HandshakesNotLimited(ILogger logger, EndPoint listener);
+
+    [LoggerMessage(1206, LogLevel.Warning, "BBR can't be selected with this version of .NET or msquic, so connections use CUBIC")]
+    public static partial void BbrUnavailable(ILogger logger);
+
+    [LoggerMessage(
+        1207,
+        LogLevel.Warning,
+        "The listener at {Listener} uses System.Net.Quic, which doesn't bound its memory under a flood of packets. "
+        + "Set RpcNet:Transport:RequireAddressValidation to keep out forged packets. On the internet, prefer the engine Ngtcp2 or Tcp")]
+    public static partial void FloodsNotBounded(ILogger logger, EndPoint listener);
 }

@@ -17,7 +17,8 @@ namespace RpcNet.Transports;
 /// Bidirectional streams begin with <see cref="TransportConnectionOptions.GuaranteedStreamWindow"/>. msquic doubles the window while the
 /// application keeps up, until it reaches the connection's window. If both limits on inbound streams are 0, the peer can still open one
 /// unidirectional stream, which is stopped immediately: System.Net.Quic only reports the end of a connection to a pending accept. Listeners
-/// of the same process can share a port if they have different application protocols.
+/// of the same process can share a port if they have different application protocols. The first listener lowers msquic's limit on
+/// handshakes without a Retry to about 256. That limit applies to the whole process, including Kestrel's HTTP/3.
 /// </remarks>
 public sealed class SystemNetQuicTransport : ITransport
 {
@@ -26,6 +27,7 @@ public sealed class SystemNetQuicTransport : ITransport
     private static readonly TimeSpan s_probeInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly ILogger _logger;
+    private volatile bool _hasWarnedOfBbr;
 
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes.</param>
@@ -44,6 +46,12 @@ public sealed class SystemNetQuicTransport : ITransport
 
     /// <inheritdoc />
     public string Name => "SystemNetQuic";
+
+    /// <summary>Whether connections use BBR instead of CUBIC.</summary>
+    internal bool UsesBbr { get; init; }
+
+    /// <summary>Whether every client must prove its address before a handshake.</summary>
+    internal bool AlwaysRetries { get; init; }
 
     /// <inheritdoc />
     public async ValueTask<ITransportListener> ListenAsync(
@@ -99,6 +107,7 @@ public sealed class SystemNetQuicTransport : ITransport
         try
         {
             await ProbeAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
+            var isLimited = HandshakeLimit.TryApply(AlwaysRetries);
             var checks = new ConditionalWeakTable<QuicConnection, PeerCertificateCheck>();
             var listener = await QuicListener.ListenAsync(
                 new QuicListenerOptions
@@ -114,10 +123,12 @@ public sealed class SystemNetQuicTransport : ITransport
                             connection.RemoteEndPoint,
                             acceptAbsent: options.Tls.ClientCertificates != ClientCertificateMode.Required);
                         checks.Add(connection, check);
+                        SelectCongestionControl(connection);
                         return new(NativeOptions.ForServer(options, connection.RemoteEndPoint, hello.ServerName, check, _logger));
                     },
                 },
                 cancellationToken).ConfigureAwait(false);
+            WarnOfFloods(listener.LocalEndPoint, isLimited);
             return new SystemNetQuicListener(listener, options, checks, BoundPorts.Shared.Take(listener.LocalEndPoint.Port), _logger);
         }
         catch (Exception e) when (e is QuicException or SocketException)
@@ -136,8 +147,7 @@ public sealed class SystemNetQuicTransport : ITransport
             options.Tls.ValidateServer, options.Tls.TargetHost ?? host, target, acceptAbsent: false);
         try
         {
-            var native = await QuicConnection.ConnectAsync(
-                NativeOptions.ForClient(options, host, target, check), cancellationToken).ConfigureAwait(false);
+            var native = await StartAsync(NativeOptions.ForClient(options, host, target, check), cancellationToken).ConfigureAwait(false);
             return new SystemNetQuicConnection(native, options, check, listenersPort: null, _logger);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -147,6 +157,56 @@ public sealed class SystemNetQuicTransport : ITransport
         catch (Exception e) when (e is QuicException or SocketException or AuthenticationException)
         {
             throw ErrorMapping.OfConnect(e, target, check.Rejection);
+        }
+    }
+
+    [SupportedOSPlatform("linux")]
+    [SupportedOSPlatform("macos")]
+    [SupportedOSPlatform("windows")]
+    private ValueTask<QuicConnection> StartAsync(QuicClientConnectionOptions options, CancellationToken cancellationToken)
+    {
+        if (UsesBbr && PreparedConnect.IsAvailable)
+        {
+            return PreparedConnect.ConnectAsync(options, SelectCongestionControl, cancellationToken);
+        }
+
+        SelectCongestionControl(connection: null);
+        return QuicConnection.ConnectAsync(options, cancellationToken);
+    }
+
+    /// <param name="connection">Null if the connection can't be reached before it starts.</param>
+    [SupportedOSPlatform("linux")]
+    [SupportedOSPlatform("macos")]
+    [SupportedOSPlatform("windows")]
+    private void SelectCongestionControl(QuicConnection? connection)
+    {
+        if (!UsesBbr)
+        {
+            return;
+        }
+
+        var isSelected = connection is not null && MsQuicParameters.IsAvailable && new MsQuicParameters(connection).TryUseBbr();
+        if (!isSelected && !_hasWarnedOfBbr)
+        {
+            _hasWarnedOfBbr = true;
+            SystemNetQuicLog.BbrUnavailable(_logger);
+        }
+    }
+
+    internal void WarnOfFloods(IPEndPoint listener, bool areHandshakesLimited)
+    {
+        if (IPAddress.IsLoopback(listener.Address))
+        {
+            return;
+        }
+
+        if (!areHandshakesLimited)
+        {
+            SystemNetQuicLog.HandshakesNotLimited(_logger, listener);
+        }
+        else if (!AlwaysRetries)
+        {
+            SystemNetQuicLog.FloodsNotBounded(_logger, listener);
         }
     }
 
