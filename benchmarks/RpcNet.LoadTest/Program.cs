@@ -19,7 +19,7 @@ const string Help = """
       --connections N              idle connections (default 10,000; needs that many file descriptors)
       --cores NUMBERS              repeats everything with that many cores for client and server together, such as 2,4,8
                                    (default: all; needs Linux)
-      --mtu BYTES                  runs in a network namespace whose loopback has this MTU, if one can be made (default 1,500;
+      --mtu BYTES                  runs in a network namespace whose loopback has this MTU, if one can be made (default 1,504;
                                    0 uses the machine's loopback)
       --json FILE                  writes the rows
       --html FILE                  writes a self-contained page with bars

@@ -28,7 +28,11 @@ internal sealed record CompareOptions
     public IReadOnlyList<int> Cores { get; private init; } = [Environment.ProcessorCount];
 
     /// <summary>The MTU of the loopback in a network namespace; 0 for the machine's own loopback.</summary>
-    public int Mtu { get; private init; } = 1500;
+    /// <remarks>
+    /// Four bytes more than Ethernet's. msquic tests segmentation offload on the loopback with packets of this size, which a
+    /// real machine's loopback always carries. If the test fails, msquic sends every packet by itself, on all devices.
+    /// </remarks>
+    public int Mtu { get; private init; } = 1504;
 
     public string? JsonFile { get; private init; }
 

@@ -128,7 +128,6 @@ public sealed class MsQuicParametersTests
 
         var measurement = path.MeasurePath();
         Assert.InRange(measurement.RoundTrip, delay, s_limit);
-        Assert.True(measurement.PacketsSent > measurement.PacketsLost, $"{measurement}");
         await client.CloseAsync(0).AsTask().WaitAsync(s_limit);
         Assert.Equal(default, path.MeasurePath());
     }

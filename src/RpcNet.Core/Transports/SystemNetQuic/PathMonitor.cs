@@ -73,7 +73,7 @@ internal sealed class PathMonitor : IDisposable
 
         lock (_gate)
         {
-            _measurement = new(statistics.MinRoundTrip, statistics.SendTotalPackets, statistics.LostPackets);
+            _measurement = new(statistics.MinRoundTrip, statistics.LostPackets);
         }
 
         var now = TimeProvider.System.GetElapsedTime(0);

@@ -169,15 +169,17 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
             : e;
     }
 
-    private void EndAsIdle() => EndAsLost($"Nothing was received from {RemoteEndPoint} within the idle timeout.");
+    private void EndAsIdle() =>
+        EndAsLost(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} within the idle timeout.");
 
-    private void EndAsStalled() =>
-        EndAsLost($"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.");
+    private void EndAsStalled() => EndAsLost(
+        TransportError.ConnectionAborted,
+        $"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.");
 
     // Closing waits for the peer, so the application hears of the end first.
-    private void EndAsLost(string reason)
+    private void EndAsLost(TransportError error, string reason)
     {
-        _closed.TrySetResult(new TransportException(TransportError.ConnectionIdle, reason));
+        _closed.TrySetResult(new TransportException(error, reason));
         _inbound.Writer.TryComplete();
         _ = CloseOnce(_options.DefaultCloseErrorCode);
     }
