@@ -17,7 +17,7 @@ public enum Ngtcp2CongestionControl
     /// <summary>NewReno (RFC 9002).</summary>
     Reno,
 
-    /// <summary>BBR version 2.</summary>
+    /// <summary>BBR version 3.</summary>
     Bbr,
 }
 

@@ -87,8 +87,8 @@ public sealed class RpcNetTransportOptions
     public bool InlineShortCalls { get; set; } = true;
 
     /// <summary>
-    /// The congestion control. Set it to Bbr for long paths that lose packets, or to Cubic or Reno where other traffic on the same path suffers.
-    /// Only the QUIC engines have it, and System.Net.Quic has no Reno.
+    /// The congestion control. With ngtcp2, Auto keeps its rate on paths that lose packets; set Cubic or Reno where other traffic suffers.
+    /// With System.Net.Quic, set Bbr for large messages on such paths. Only the QUIC engines have it, and System.Net.Quic has no Reno.
     /// </summary>
     /// <value>Auto (default), Cubic, Reno or Bbr.</value>
     [KnownValue]

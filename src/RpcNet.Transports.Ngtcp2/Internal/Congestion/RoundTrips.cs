@@ -20,6 +20,9 @@ internal sealed class RoundTrips
     /// <summary>Whether even the fastest packet of the last half to full round trip has waited in a queue.</summary>
     public bool HasQueue => _ofRound.Value > Base + Math.Max(Millisecond, Base / 16);
 
+    /// <summary>Whether that wait was longer than what a radio link or a busy machine adds by itself.</summary>
+    public bool HasLongQueue => _ofRound.Value > Base + Math.Max(10 * Millisecond, Base / 2);
+
     /// <param name="now">The time.</param>
     /// <param name="latest">The last measurement, which includes the time for which the peer held back its acknowledgement.</param>
     /// <param name="smoothed">The average without that time (RFC 9002 section 5.3).</param>

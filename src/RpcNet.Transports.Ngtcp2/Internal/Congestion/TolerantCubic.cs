@@ -17,6 +17,11 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
     // On a lossy path, chance causes some reductions, and CUBIC alone would need many seconds to undo each one.
     private const double GrowthAtRandomLoss = 0.125;
 
+    // Slowing down ends a bottleneck's losses for many round trips. Losses that keep coming this often are random.
+    private const int CloseLossPackets = 400;
+    private const int CloseLossWindows = 3;
+    private const int LossesOfLossyPath = 3;
+
     private readonly LossRate _lossRate = new();
     private double _window = initialWindow;
     private double _slowStartEnd = double.MaxValue;
@@ -24,6 +29,8 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
     private double _secondsPastPlateau;
     private ulong _updatedAt;
     private long _recoveryBytes;
+    private long _bytesSinceLoss;
+    private int _closeLosses;
 
     /// <summary>The bytes that may be in flight.</summary>
     public long Window => (long)_window;
@@ -35,6 +42,7 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
         // Time in which nothing was sent says nothing about the path.
         var elapsed = Math.Min(now - _updatedAt, roundTrips.Smoothed);
         _updatedAt = now;
+        CountCloseLosses(feedback, packetSize);
         if (feedback.Signal == CongestionSignal.Collapse)
         {
             Reduce(feedback, packetSize);
@@ -55,9 +63,32 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
         }
     }
 
-    // The queues of a short path are too short to be measured.
-    private bool IsCongestion(CongestionSignal signal) =>
-        signal == CongestionSignal.Mark || (signal == CongestionSignal.Loss && (roundTrips.IsShort || roundTrips.HasQueue));
+    private bool IsCongestion(CongestionSignal signal) => signal switch
+    {
+        CongestionSignal.Mark => true,
+
+        // The queues of a short path are too short to be measured.
+        CongestionSignal.Loss when roundTrips.IsShort => true,
+
+        // On a lossy path, there's a loss for every delay, so a small delay says nothing.
+        CongestionSignal.Loss => _closeLosses > LossesOfLossyPath ? roundTrips.HasLongQueue : roundTrips.HasQueue,
+        _ => false,
+    };
+
+    private void CountCloseLosses(in Feedback feedback, int packetSize)
+    {
+        _bytesSinceLoss += feedback.Released;
+        if (_bytesSinceLoss > Math.Max(CloseLossPackets * packetSize, CloseLossWindows * _window))
+        {
+            _closeLosses = 0;
+        }
+
+        if (feedback.Signal == CongestionSignal.Loss)
+        {
+            _bytesSinceLoss = 0;
+            _closeLosses = Math.Min(_closeLosses + 1, LossesOfLossyPath + 1);
+        }
+    }
 
     private void Reduce(in Feedback feedback, int packetSize)
     {

@@ -23,6 +23,15 @@ public sealed class TolerantCubicTests
     }
 
     [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Window_WithRandomLossAndJitter_FillsThePath(int seed)
+    {
+        var path = new Model(seed) { RandomLoss = 0.01, JitterMs = 15 };
+        path.Run(1000);
+        Assert.InRange(path.Run(2000).Use, 0.6, 1);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(10)]
     [InlineData(125)]
@@ -100,6 +109,8 @@ public sealed class TolerantCubicTests
 
         public double RandomLoss { get; set; }
 
+        public double JitterMs { get; init; }
+
         public int Queue { get; init; } = 125;
 
         public int Demand { get; init; } = int.MaxValue;
@@ -112,7 +123,7 @@ public sealed class TolerantCubicTests
             {
                 var flight = (int)Math.Min(Demand, Cubic.Window / Packet);
                 var stretch = 1 + ((double)Math.Clamp(flight - Capacity, 0, Queue) / Capacity);
-                lost += RunRound(flight, (ulong)(RoundTripMs * 1e6 * stretch));
+                lost += RunRound(flight, (ulong)(((RoundTripMs * stretch) + (JitterMs * _chance.NextDouble())) * 1e6));
                 sent += flight;
                 capacity += Capacity * stretch;
             }
