@@ -5,7 +5,9 @@ namespace RpcNet;
 /// <summary>Limits for messages and calls. A client or server checks them before it reads a message.</summary>
 public sealed record RpcLimits
 {
-    /// <summary>The largest message that is sent in a lane. Larger ones get a separate stream, and so do small ones while packets are lost.</summary>
+    /// <summary>
+    /// The largest message that is sent in a lane. Larger ones get a separate stream, and so do small ones while packets are lost.
+    /// </summary>
     /// <value>Bytes; default 16 KiB; 0 … 1 MiB.</value>
     [AllowedRange(0, 1 << 20)]
     public int InlinePayloadBytes { get; init; } = 16 * 1024;

@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Ngtcp2;
 /// <summary>The congestion control algorithm of the ngtcp2 engine.</summary>
 public enum Ngtcp2CongestionControl
 {
-    /// <summary>CUBIC that slows down only for losses that congestion can have caused. It keeps its rate on a path that loses packets at random.</summary>
+    /// <summary>CUBIC that slows down only for congestion, so that it keeps its rate on a path that loses packets at random.</summary>
     Auto,
 
     /// <summary>CUBIC (RFC 9438).</summary>

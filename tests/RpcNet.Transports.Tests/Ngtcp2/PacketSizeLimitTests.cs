@@ -34,8 +34,17 @@ public sealed class PacketSizeLimitTests
         Assert.Equal(8, FailAndCountSeconds());
     }
 
-    private int FailAndCountSeconds()
+    [Fact]
+    public void Limit_AtStallsWithoutLargePackets_StaysShort() =>
+        Assert.Equal([1, 1, 1], Enumerable.Range(0, 3).Select(_ => FailAndCountSeconds(withLargePacket: false)));
+
+    private int FailAndCountSeconds(bool withLargePacket = true)
     {
+        if (withLargePacket)
+        {
+            _limit.OnLargePacket(_now);
+        }
+
         _limit.OnFailure(_now);
         var seconds = 0;
         for (; _limit.IsActive; seconds++)

@@ -12,7 +12,9 @@ internal sealed class ConnectRace(ITransport first, ITransport second, ITranspor
     public TransportException? FirstFailure { get; private set; }
 
     /// <returns>The connection and its engine.</returns>
-    /// <exception cref="TransportException">Neither engine has connected. The error is that of the engine that got further, and the message says what each one met.</exception>
+    /// <exception cref="TransportException">
+    /// Neither engine has connected. The error is that of the engine that got further, and the message says what each one met.
+    /// </exception>
     public async Task<(ITransportConnection Connection, ITransport Engine)> RunAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

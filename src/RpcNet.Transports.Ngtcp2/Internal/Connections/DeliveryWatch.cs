@@ -72,13 +72,10 @@ internal sealed class DeliveryWatch(Connection connection)
             return;
         }
 
+        _sizeLimit.OnLargePacket(connection.Loop.Now);
         if (wasRefused)
         {
             LimitPackets(isCertain: true);
-        }
-        else
-        {
-            _sizeLimit.OnLargePacket(connection.Loop.Now);
         }
     }
 

@@ -30,16 +30,24 @@ internal sealed class PacketSizeLimit
     {
         if (!IsActive)
         {
-            IsActive = true;
+            // If no large packet was sent since the last limit, its size can't be the cause.
+            var growth = _triedAt is null ? 1 : Growth;
+            _duration = Math.Clamp(growth * _duration, FirstDuration, LongestDuration);
             _triedAt = null;
-            _duration = _duration == 0 ? FirstDuration : Math.Min(Growth * _duration, LongestDuration);
+            IsActive = true;
         }
 
         _endsAt = now + _duration;
     }
 
     /// <summary>A packet of more than <see cref="SafePayload"/> bytes was sent.</summary>
-    public void OnLargePacket(ulong now) => _triedAt ??= now;
+    public void OnLargePacket(ulong now)
+    {
+        if (!IsActive)
+        {
+            _triedAt ??= now;
+        }
+    }
 
     /// <summary>All data that was sent before <paramref name="deliveredUntil"/> is getting through.</summary>
     public void OnDelivery(ulong now, ulong deliveredUntil)
