@@ -29,7 +29,7 @@ public sealed class LibraryLoadingTests : IDisposable
         _application = _root.CreateSubdirectory("application").FullName;
         _packaged = _root.CreateSubdirectory($"application/{s_assets}").FullName;
         _system = _root.CreateSubdirectory("system").FullName;
-        string[] patterns = ["RpcNet.*.dll", "Microsoft.Extensions.*.dll", $"{Peer}.*.json"];
+        string[] patterns = ["RpcNet.*.dll", "Microsoft.Extensions.*.dll", "PolyType.dll", "Nerdbank.*.dll", $"{Peer}.*.json"];
         foreach (var file in patterns.SelectMany(static p => Directory.GetFiles(AppContext.BaseDirectory, p)))
         {
             File.Copy(file, Path.Combine(_application, Path.GetFileName(file)));

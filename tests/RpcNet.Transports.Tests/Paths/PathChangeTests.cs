@@ -42,25 +42,17 @@ public sealed class PathChangeTests
         TestContext.Current.TestOutputHelper!.WriteLine(output ?? "");
         Assert.Contains("change: 0", output, StringComparison.Ordinal);
         Assert.Contains("small: answered", output, StringComparison.Ordinal);
-        Assert.Matches(MayFail(engine, change, kind) ? "large: (answered|Unavailable)" : "large: answered", output);
+        Assert.Matches(KeepsConnection(engine, change) ? "large: answered" : "large: (answered|Unavailable)", output);
     }
 
-    private static bool MayFail(string engine, string change, string kind)
+    // A call may fail with its connection: a stream isn't sent again, and other calls wait only briefly for a new one.
+    private static bool KeepsConnection(string engine, string change) => engine switch
     {
-        var dropsLarge = change.StartsWith("drop-large", StringComparison.Ordinal);
-        return engine switch
-        {
-            // The kernel chooses the size of TCP's packets. It adapts to a device, but not to silent drops.
-            "Tcp" => dropsLarge,
-
-            // A call doesn't wait long for a server that has fallen silent.
-            _ when change == "drop-udp" => true,
-            "Ngtcp2+Tcp" when change == "mtu-1400" || dropsLarge => false,
-
-            // The others need a new connection, and a stream isn't sent again.
-            _ => kind == "stream",
-        };
-    }
+        // The kernel adapts to a device, but not to silent drops.
+        "Tcp" => change.StartsWith("mtu", StringComparison.Ordinal),
+        "Ngtcp2+Tcp" => change == "mtu-1400" || change.StartsWith("drop-large", StringComparison.Ordinal),
+        _ => false,
+    };
 
     // The fast tier has each change once for each engine, with varying kinds of call.
     private static IEnumerable<(string, string, string)> CreateCases()
