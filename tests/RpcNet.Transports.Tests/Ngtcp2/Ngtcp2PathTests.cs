@@ -262,7 +262,9 @@ public sealed class Ngtcp2PathTests
     public async Task Window_OfTheDefaultAlgorithm_IsTheOneThatTheLibraryUses()
     {
         await using var pair = await Ngtcp2Pair.StartAsync();
-        var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
+        await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
+        proxy.SetFaults(new UdpFaults { Delay = TimeSpan.FromMilliseconds(5) });
+        var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(proxy.EndPoint)).WaitAsync(s_limit);
         for (var i = 0; i < 10; i++)
         {
             await Ngtcp2PacketTests.EchoAsync(client, server);

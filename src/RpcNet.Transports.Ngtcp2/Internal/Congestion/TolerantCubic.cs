@@ -67,9 +67,6 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
     {
         CongestionSignal.Mark => true,
 
-        // The queues of a short path are too short to be measured.
-        CongestionSignal.Loss when roundTrips.IsShort => true,
-
         // On a lossy path, there's a loss for every delay, so a small delay says nothing.
         CongestionSignal.Loss => _closeLosses > LossesOfLossyPath ? roundTrips.HasLongQueue : roundTrips.HasQueue,
         _ => false,
@@ -116,7 +113,7 @@ internal sealed class TolerantCubic(RoundTrips roundTrips, long initialWindow)
         if (IsSlowStart)
         {
             // More slowly once a queue builds up, as in HyStart++ (RFC 9406).
-            _window += roundTrips.HasQueue && !roundTrips.IsShort ? acknowledged / 4 : acknowledged;
+            _window += roundTrips.HasQueue ? acknowledged / 4 : acknowledged;
             return;
         }
 

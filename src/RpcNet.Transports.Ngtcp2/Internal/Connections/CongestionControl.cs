@@ -7,7 +7,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// <summary>
 /// Limits what a connection sends, by <see cref="TolerantCubic"/> or by an algorithm of libngtcp2. For the former, the
 /// library runs NewReno, which has no state but the window. It's given our window after each send, and what it has made
-/// of that by the next send tells whether there was a congestion event. Part of <see cref="Connection"/>; I/O thread only.
+/// of that by the next send tells whether there was a congestion event. A short path is left to NewReno: its queues can't be
+/// measured, and a window recovers there at once. Part of <see cref="Connection"/>; I/O thread only.
 /// </summary>
 internal sealed unsafe class CongestionControl(Connection connection)
 {
@@ -19,6 +20,7 @@ internal sealed unsafe class CongestionControl(Connection connection)
     private readonly Pacer _pacer = new();
     private TolerantCubic? _cubic;
     private ulong* _window;
+    private long _initialWindow;
     private long _flight;
     private long _lostBytes;
     private bool _wasShort;
@@ -38,16 +40,13 @@ internal sealed unsafe class CongestionControl(Connection connection)
     public ulong Deadline { get; private set; } = ulong.MaxValue;
 
     /// <summary>The most that one turn of the loop should send.</summary>
-    public int Quantum => _cubic is null ? (int)NgApi.GetSendQuantum(_native.Handle) : int.MaxValue;
+    public int Quantum => _window is null ? (int)NgApi.GetSendQuantum(_native.Handle) : int.MaxValue;
 
     /// <summary>The handshake is over. Until then, the library's window applies.</summary>
     public void Start()
     {
         _window = connection.Loop.Options.CongestionControl == Ngtcp2CongestionControl.Auto ? NativeWindow.Find(_native.Handle) : null;
-        if (_window is not null)
-        {
-            _cubic = new TolerantCubic(RoundTrips, (long)*_window);
-        }
+        _initialWindow = _window is null ? 0 : (long)*_window;
     }
 
     // The counters aren't cleared, for the reason given at SendScheduler.WritePacket.
@@ -66,13 +65,20 @@ internal sealed unsafe class CongestionControl(Connection connection)
             _wasShort |= RoundTrips.IsShort;
         }
 
-        if (_cubic is null)
+        if (_window is null || RoundTrips.IsShort)
         {
+            _cubic = null;
             return;
         }
 
         var flight = (long)counters.Info.BytesInFlight;
-        if (flight < _flight || (long)*_window < _cubic.Window)
+        if (_cubic is null)
+        {
+            // What a shorter path has carried says nothing about this one.
+            _cubic = new TolerantCubic(RoundTrips, _initialWindow);
+            _lostBytes = LostBytes(&counters);
+        }
+        else if (flight < _flight || (long)*_window < _cubic.Window)
         {
             UpdateWindow(_cubic, now, flight, &counters);
         }
@@ -87,25 +93,25 @@ internal sealed unsafe class CongestionControl(Connection connection)
         {
             // From 1.20 on, the library paces so finely that its timers cost most of a short path's call rate. Pacing can't be
             // resumed: the library would wait for all that was sent meanwhile.
-            if (!_wasShort)
+            if (_window is null && !_wasShort)
             {
                 NgApi.UpdatePacketTxTime(_native.Handle, _native.Clock.Now);
             }
 
+            Deadline = ulong.MaxValue;
             return;
         }
 
         var flight = _native.BytesInFlight;
-        _pacer.OnSent(RoundTrips.IsShort ? 0 : flight - _flight);
+        _pacer.OnSent(flight - _flight);
         _flight = flight;
         *_window = (ulong)_cubic.Window;
-        Deadline = RoundTrips.IsShort || flight >= _cubic.Window ? ulong.MaxValue : _native.Clock.ToLoopTime(_pacer.NextSend);
+        Deadline = flight >= _cubic.Window ? ulong.MaxValue : _native.Clock.ToLoopTime(_pacer.NextSend);
     }
 
     private void UpdateWindow(TolerantCubic cubic, ulong now, long flight, NgConnectionCounters* counters)
     {
-        var packetSize = connection.Path.MaxPayload;
-        var lostBytes = NgApi.CountsLosses ? (long)counters->BytesLost : PacketsLost * packetSize;
+        var lostBytes = LostBytes(counters);
         var lost = lostBytes - _lostBytes;
         _lostBytes = lostBytes;
         var window = (long)*_window;
@@ -113,16 +119,14 @@ internal sealed unsafe class CongestionControl(Connection connection)
             : window < cubic.Window / 2 ? CongestionSignal.Collapse
             : lost == 0 && NgApi.CountsLosses ? CongestionSignal.Mark
             : CongestionSignal.Loss;
-        cubic.Update(now, new Feedback(_flight, Math.Max(0, _flight - flight), lost, signal), packetSize);
+        cubic.Update(now, new Feedback(_flight, Math.Max(0, _flight - flight), lost, signal), connection.Path.MaxPayload);
     }
+
+    private long LostBytes(NgConnectionCounters* counters) =>
+        NgApi.CountsLosses ? (long)counters->BytesLost : PacketsLost * connection.Path.MaxPayload;
 
     private long PacedWindow(TolerantCubic cubic, ulong now)
     {
-        if (RoundTrips.IsShort)
-        {
-            return long.MaxValue;
-        }
-
         var gain = cubic.IsSlowStart ? SlowStartPacingGain : PacingGain;
         var allowed = _pacer.Fill(now, gain * cubic.Window / RoundTrips.Smoothed);
 

@@ -45,15 +45,13 @@ public sealed class TolerantCubicTests
         Assert.InRange(loss, 0, 0.01);
     }
 
-    [Theory]
-    [InlineData(0.2, CongestionSignal.Loss)]
-    [InlineData(40, CongestionSignal.Mark)]
-    internal void Window_AtAMarkOrOnAShortPath_ShrinksWithoutAQueue(double roundTripMs, CongestionSignal signal)
+    [Fact]
+    public void Window_AtAMark_ShrinksWithoutAQueue()
     {
-        var path = new Model(seed: 1) { RoundTripMs = roundTripMs };
+        var path = new Model(seed: 1);
         path.Run(3);
         var before = path.Cubic.Window;
-        path.Cubic.Update(path.Now, new Feedback(before, Packet, 0, signal), Packet);
+        path.Cubic.Update(path.Now, new Feedback(before, Packet, 0, CongestionSignal.Mark), Packet);
         Assert.Equal(0.7 * before, path.Cubic.Window, tolerance: 1);
     }
 
