@@ -15,6 +15,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
     private readonly Lock _gate = new();
     private volatile bool _isAsking;
     private volatile bool _isSilent;
+    private volatile bool _wasAnswered;
     private bool _wasAcknowledged;
     private TimeSpan _askedAt;
     private TimeSpan _lostAt;
@@ -28,6 +29,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
 
     /// <summary>Whether the peer has been silent for the idle timeout, and the connection is kept because it's paused.</summary>
     public bool IsSilent => _isSilent;
+
+    /// <summary>Whether the peer has answered a question during the silence. Then it runs, and only the connection's path has failed.</summary>
+    public bool IsPathBroken => _wasAnswered;
 
     /// <summary>Called when <see cref="IsSilent"/> has changed, on the engine's thread. It must not block.</summary>
     public Action? SilenceChanged { get; set; }
@@ -64,7 +68,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
         {
             lock (_gate)
             {
-                _isAsking = _wasAcknowledged = false;
+                _isAsking = _wasAcknowledged = _wasAnswered = false;
                 SetSilent(false);
             }
         }
@@ -112,6 +116,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
     private void UpdateDeadline(TimeSpan silence, bool isLate)
     {
         var result = probe!.GetResult(silence - _askedAt);
+        _wasAnswered |= _isAsking && result == ProbeResult.Answered;
         if (result == ProbeResult.Gone)
         {
             _lostAt = IdleTimeout;

@@ -288,35 +288,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         Retired?.Invoke(this);
     }
 
-    /// <summary>
-    /// Creates the fault of a call whose connection has ended. The message says why the connection ended, whatever error the call itself
-    /// got.
-    /// </summary>
-    /// <param name="error">The error that the call got.</param>
-    /// <param name="mayHaveExecuted">Whether the server may have received the call.</param>
-    public RpcFaultException CreateLostFault(Exception? error, bool mayHaveExecuted)
-    {
-        // A stream may notice the loss first. If the caller retries immediately, it must not get this connection again.
-        _lost |= error is TransportException
-        {
-            Error: TransportError.ConnectionIdle or TransportError.ConnectionAborted or TransportError.ProtocolViolation
-        };
-        return Faults.Unavailable(
-            Volatile.Read(ref _failure)?.Message
-                ?? (error is null && _goAway is { } reason ? $"The server at {_options.EndPoint} isn't accepting calls: {reason}" : DescribeLoss(error)),
-            mayHaveExecuted,
-            error);
-    }
-
-    private void FailTransport(Exception error) => Fail(Faults.Unavailable(DescribeLoss(error), mayHaveExecuted: true, error));
-
-    private string DescribeLoss(Exception? error) => error switch
-    {
-        TransportException e => $"The connection to {_options.EndPoint} was lost: {Faults.Describe(e)}.",
-        null => $"The connection to {_options.EndPoint} was lost.",
-        _ => $"The connection to {_options.EndPoint} failed: {error.Message}",
-    };
-
     /// <summary>The serializer for a method's calls. RpcNet's built-in services always use the default one.</summary>
     public IRpcSerializer SerializerOf(RpcMethod method)
     {
@@ -325,9 +296,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             ? serializer
             : MessagePackRpcSerializer.Default;
     }
-
-    private static void CompleteFailed(PendingCall call, RpcFaultException failure) =>
-        call.CompleteWith(Faults.Unavailable(failure.Message, mayHaveExecuted: !call.Lane.Writer.IsUnsent(call.Ticket), failure.InnerException));
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {

@@ -1,0 +1,53 @@
+using RpcNet.Framing;
+using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
+
+namespace RpcNet.Client.Internal;
+
+// What calls are told when their connection has ended.
+internal sealed partial class ClientConnection
+{
+    /// <summary>
+    /// Creates the fault of a call whose connection has ended. The message says why the connection ended, whatever error the call itself
+    /// got.
+    /// </summary>
+    /// <param name="error">The error that the call got.</param>
+    /// <param name="mayHaveExecuted">Whether the server may have received the call.</param>
+    public RpcFaultException CreateLostFault(Exception? error, bool mayHaveExecuted)
+    {
+        error = Explain(error);
+
+        // A stream may notice the loss first. If the caller retries immediately, it must not get this connection again.
+        _lost |= error is TransportException
+        {
+            Error: TransportError.ConnectionIdle or TransportError.ConnectionAborted or TransportError.ProtocolViolation
+        };
+        return Faults.Unavailable(
+            Volatile.Read(ref _failure)?.Message
+                ?? (error is null && _goAway is { } reason ? $"The server at {_options.EndPoint} isn't accepting calls: {reason}" : DescribeLoss(error)),
+            mayHaveExecuted,
+            error);
+    }
+
+    private void FailTransport(Exception error)
+    {
+        var cause = Explain(error);
+        Fail(Faults.Unavailable(DescribeLoss(cause), mayHaveExecuted: true, cause));
+    }
+
+    // Calls hardly wait for a silent server. This one is worth a new connection, which can use TCP.
+    private Exception? Explain(Exception? error) =>
+        error is TransportException { Error: TransportError.ConnectionIdle } && PeerWatch.Of(_transport) is { IsPathBroken: true }
+            ? new TransportException(TransportError.ConnectionAborted, "The server answers by TCP, but nothing arrives by UDP.", innerException: error)
+            : error;
+
+    private string DescribeLoss(Exception? error) => error switch
+    {
+        TransportException e => $"The connection to {_options.EndPoint} was lost: {Faults.Describe(e)}.",
+        null => $"The connection to {_options.EndPoint} was lost.",
+        _ => $"The connection to {_options.EndPoint} failed: {error.Message}",
+    };
+
+    private static void CompleteFailed(PendingCall call, RpcFaultException failure) =>
+        call.CompleteWith(Faults.Unavailable(failure.Message, mayHaveExecuted: !call.Lane.Writer.IsUnsent(call.Ticket), failure.InnerException));
+}
