@@ -8,7 +8,7 @@ namespace RpcNet.Transports.Peer;
 
 /// <summary>
 /// A server and its client with default settings, in a network namespace of their own. Once they have learned the path,
-/// a shell command changes it. Then they print what becomes of a large call and of a small one.
+/// a shell command changes it. Then they print what becomes of a large call, a small one and another large one.
 /// </summary>
 internal static class PathChange
 {
@@ -45,6 +45,7 @@ internal static class PathChange
 
         await ReportAsync("large", () => CallAsync(sizes, kind));
         await ReportAsync("small", () => sizes.ExchangeAsync(new byte[10], 10).AsTask());
+        await ReportAsync("again", () => CallAsync(sizes, kind));
     }
 
     private static Task CallAsync(ISizes sizes, string kind) => kind switch

@@ -7,17 +7,21 @@ namespace RpcNet.Transports.Tests.Paths;
 /// <summary>Whatever a connection has learned about its path can become false. Calls must never hang on it.</summary>
 public sealed class PathChangeTests
 {
+    // As on a wire. Otherwise, the firewall sees each batch of the kernel as one large packet.
+    private const string OneByOne = "ip link set lo gso_max_segs 1 && ";
+
     private static readonly string[] s_kinds = ["request", "response", "bulk", "stream", "beside-small"];
 
     private static readonly Dictionary<string, string> s_changes = new()
     {
         ["mtu-1400"] = "ip link set lo mtu 1400",
         ["mtu-1000"] = "ip link set lo mtu 1000",
-        ["drop-large"] = Drop("meta length gt 1300"),
-        ["drop-large-to-server"] = Drop("th dport 4433 meta length gt 1300"),
-        ["drop-large-to-client"] = Drop("th sport 4433 meta length gt 1300"),
+        ["drop-large"] = OneByOne + Drop("meta length gt 1300"),
+        ["drop-large-to-server"] = OneByOne + Drop("th dport 4433 meta length gt 1300"),
+        ["drop-large-to-client"] = OneByOne + Drop("th sport 4433 meta length gt 1300"),
         ["drop-udp-of-1000"] = Drop("meta l4proto udp meta length gt 1000"),
         ["drop-udp"] = Drop("meta l4proto udp"),
+        ["drop-large-batches"] = Drop("meta length gt 1300"),
     };
 
     public static TheoryData<string, string, string> Cases { get; } = [.. CreateCases()];
@@ -42,10 +46,15 @@ public sealed class PathChangeTests
         TestContext.Current.TestOutputHelper!.WriteLine(output ?? "");
         Assert.Contains("change: 0", output, StringComparison.Ordinal);
         Assert.Contains("small: answered", output, StringComparison.Ordinal);
-        Assert.Matches(KeepsConnection(engine, change) ? "large: answered" : "large: (answered|Unavailable)", output);
+
+        // Only ngtcp2 can stop sending batches.
+        var canCarry = change != "drop-large-batches" || KeepsConnection(engine, change);
+        var survives = canCarry && (kind != "stream" || KeepsConnection(engine, change));
+        Assert.Matches(survives ? "large: answered" : "large: (answered|Unavailable)", output);
+        Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
     }
 
-    // A call may fail with its connection: a stream isn't sent again, and other calls wait only briefly for a new one.
+    // A stream isn't sent again, so it fails with its connection.
     private static bool KeepsConnection(string engine, string change) => engine switch
     {
         // The kernel adapts to a device, but not to silent drops.

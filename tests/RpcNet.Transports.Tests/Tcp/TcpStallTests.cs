@@ -19,4 +19,18 @@ public sealed class TcpStallTests
 
         Assert.Equal([false, false, false, fails], new uint[] { 1, 2, 3, 4 }.Select(HasFailed));
     }
+
+    [Theory]
+    [InlineData(4000, 12_000, true)]
+    [InlineData(4000, 4000, false)] // half of the packets are lost
+    [InlineData(100, 300, false)] // too few to tell
+    [InlineData(0, 50_000, false)] // a window that was sent again on a very long path
+    public void Connection_ThatAdvances_HasFailedOnlyIfMostOfWhatItSendsIsInVain(uint acknowledged, uint repeated, bool fails)
+    {
+        var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
+        bool HasFailed(uint second) =>
+            stall.Check(new TcpProgress(true, second * acknowledged, 0, second * repeated), TimeSpan.FromSeconds(second)) is null;
+
+        Assert.Equal([false, false, false, fails], new uint[] { 1, 2, 3, 4 }.Select(HasFailed));
+    }
 }

@@ -14,6 +14,7 @@ internal static class TcpAcknowledgements
     private const int Unacknowledged = 24;
     private const int SinceLastAcknowledgement = 56;
     private const int AcknowledgedBytes = 120;
+    private const int RepeatedBytes = 208;
     private const int SendWindow = 228;
     private const byte Established = 1;
 
@@ -51,7 +52,8 @@ internal static class TcpAcknowledgements
             }
 
             var isWaiting = BitConverter.ToUInt32(info[Unacknowledged..]) > 0 && !IsWindowFull(info[..length]);
-            return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytes..]), info[Retransmissions]);
+            var repeated = length < RepeatedBytes + sizeof(ulong) ? 0 : BitConverter.ToUInt64(info[RepeatedBytes..]);
+            return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytes..]), info[Retransmissions], repeated);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {

@@ -20,7 +20,7 @@ public sealed class QuicAndTcpTransport : ITransport
     private readonly ITransport _tcp;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly ServersWithoutQuic _withoutQuic;
+    private readonly RecentFailures _withoutQuic;
 
     /// <summary>Creates the transport.</summary>
     /// <param name="quic">The QUIC engine.</param>
@@ -33,7 +33,7 @@ public sealed class QuicAndTcpTransport : ITransport
         ArgumentNullException.ThrowIfNull(tcp);
         (_quic, _tcp, _time) = (quic, tcp, time ?? TimeProvider.System);
         _logger = SafeLogger.Create<QuicAndTcpTransport>(loggers);
-        _withoutQuic = new ServersWithoutQuic(_time, Memory);
+        _withoutQuic = new RecentFailures(_time, Memory);
     }
 
     /// <summary>How long a connection by QUIC may take before TCP is tried beside it: 250 ms.</summary>

@@ -6,8 +6,12 @@ namespace RpcNet.Transports.Tcp;
 internal static class Sockets
 {
     private const int TcpLevel = 6;
+    private const int MaxSegment = 2;
     private const int NotSentLowWaterMark = 25;
     private const int MostUnsentBytes = 128 * 1024;
+
+    // What Linux falls back to when it's told to probe (tcp_base_mss).
+    private const int SmallSegmentBytes = 1024;
 
     /// <summary>Sets the options of a connection's socket.</summary>
     public static void Prepare(Socket socket)
@@ -17,6 +21,18 @@ internal static class Sockets
         {
             // Without this, the kernel takes megabytes on a slow path, and urgent frames wait behind them.
             socket.SetRawSocketOption(TcpLevel, NotSentLowWaterMark, BitConverter.GetBytes(MostUnsentBytes));
+        }
+    }
+
+    /// <summary>
+    /// Limits the packets of both sides, for a path that drops large ones without an ICMP message. Call it before connecting. Windows and
+    /// macOS notice such a path by themselves, but Linux doesn't by default.
+    /// </summary>
+    public static void UseSmallPackets(Socket socket)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            socket.SetRawSocketOption(TcpLevel, MaxSegment, BitConverter.GetBytes(SmallSegmentBytes));
         }
     }
 

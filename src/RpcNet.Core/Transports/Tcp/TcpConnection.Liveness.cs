@@ -18,6 +18,9 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
 
     public bool IsProxied { get; }
 
+    /// <summary>At a client, where to note that the path may drop large packets.</summary>
+    public RecentFailures? Stalls { get; set; }
+
     void IPeerProbe.Ask() => Ping();
 
     ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) => TcpAcknowledgements.GetResult(_socket, sinceAsked);
@@ -98,8 +101,18 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
     private void EndStalled()
     {
         var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
+        Stalls?.Add(RemoteEndPoint, TransportError.ConnectionAborted);
         End(new TransportException(TransportError.ConnectionAborted, message), last: null);
         _socket.Close(timeout: 0);
+    }
+
+    // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
+    private void NoteStall(TransportException end)
+    {
+        if (end.Error != TransportError.Disposed && Watch is not null && _time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= Watch.FirstCheck)
+        {
+            Stalls?.Add(RemoteEndPoint, end.Error);
+        }
     }
 
     // Data that waits for a thread of the pool is a sign of life too, and may contain a ping.

@@ -137,6 +137,7 @@ internal sealed partial class TcpConnection : ITransportConnection
             {
                 _end = why;
                 _lastFrame = last;
+                NoteStall(why);
                 EndStreams(why);
                 _timer?.Dispose();
                 _closed.TrySetResult(why);

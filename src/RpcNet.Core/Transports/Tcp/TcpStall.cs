@@ -12,26 +12,32 @@ internal sealed class TcpStall(TimeSpan timeout)
     // On a long path, this many retransmissions take longer than the timeout.
     private const int FailedRetransmissions = 3;
 
+    // A trickle is no progress: a firewall that drops the kernel's batches lets one packet through for each timeout.
+    private const int RepeatsOfTrickle = 2;
+    private const int LeastRepeatedBytes = 8 * 1024;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
-    private ulong _acknowledgedBytes;
+    private TcpProgress _atProgress;
     private TimeSpan? _since;
 
     /// <summary>Returns the time until the next check, or null if the connection has failed.</summary>
     public TimeSpan? Check(TcpProgress progress, TimeSpan now)
     {
-        if (!progress.IsWaiting || progress.AcknowledgedBytes != _acknowledgedBytes)
+        var acknowledged = progress.AcknowledgedBytes - _atProgress.AcknowledgedBytes;
+        var repeated = progress.RepeatedBytes - _atProgress.RepeatedBytes;
+        if (!progress.IsWaiting || RepeatsOfTrickle * acknowledged > repeated)
         {
-            _since = null;
+            (_atProgress, _since, acknowledged) = (progress, null, 0);
         }
 
-        _acknowledgedBytes = progress.AcknowledgedBytes;
         if (!progress.IsWaiting)
         {
             return TimeSpan.MaxValue;
         }
 
         _since ??= now - (progress.Retransmissions > 0 ? TcpProgress.ShortestRetransmission : TimeSpan.Zero);
-        return now - _since >= timeout && progress.Retransmissions >= FailedRetransmissions ? null : CheckInterval;
+        var isFutile = progress.Retransmissions >= FailedRetransmissions || (acknowledged > 0 && repeated >= LeastRepeatedBytes);
+        return now - _since >= timeout && isFutile ? null : CheckInterval;
     }
 }

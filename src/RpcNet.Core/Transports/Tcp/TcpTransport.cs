@@ -25,8 +25,12 @@ public sealed class TcpTransport : ITransport
     private const int OpenSslNoApplicationProtocol = 1120;
     private const int SchannelNoApplicationProtocol = unchecked((int)0x80090367);
 
+    // As long as Linux remembers a path's MTU.
+    private static readonly TimeSpan s_stallMemory = TimeSpan.FromMinutes(10);
+
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
+    private readonly RecentFailures _stalls;
 
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes and refused clients.</param>
@@ -35,6 +39,7 @@ public sealed class TcpTransport : ITransport
     {
         _logger = SafeLogger.Create<TcpTransport>(loggers);
         _time = time ?? TimeProvider.System;
+        _stalls = new RecentFailures(_time, s_stallMemory);
     }
 
     /// <summary>
@@ -104,9 +109,19 @@ public sealed class TcpTransport : ITransport
         try
         {
             Sockets.Prepare(socket);
+            if (_stalls.Find(target) is not null)
+            {
+                Sockets.UseSmallPackets(socket);
+            }
+
             await socket.ConnectAsync(target, limit.Token).ConfigureAwait(false);
-            return await Handshake.RunAsync(
+
+            // Certificates can already need large packets.
+            using var noting = timeout.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
+            var connection = await Handshake.RunAsync(
                 socket, target, () => Handshake.ConnectAsync(socket, options, targetHost, check), limit.Token).ConfigureAwait(false);
+            connection.Stalls = _stalls;
+            return connection;
         }
         catch (Exception e)
         {

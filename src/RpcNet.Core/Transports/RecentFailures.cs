@@ -1,16 +1,16 @@
 using System.Collections.Concurrent;
 using System.Net;
 
-namespace RpcNet.Transports.QuicAndTcp;
+namespace RpcNet.Transports;
 
-/// <summary>Remembers which servers were reached only by TCP, and for a while to use TCP at once. Thread-safe.</summary>
-internal sealed class ServersWithoutQuic(TimeProvider time, TimeSpan memory)
+/// <summary>Remembers for a while at which servers a way of connecting has failed. Thread-safe.</summary>
+internal sealed class RecentFailures(TimeProvider time, TimeSpan memory)
 {
     private const int MaxServers = 4096;
 
     private readonly ConcurrentDictionary<EndPoint, (TransportError Failure, long Until)> _servers = [];
 
-    /// <returns>Why QUIC didn't work; null if it may work.</returns>
+    /// <returns>Why it has failed; null if it may work.</returns>
     public TransportError? Find(EndPoint server) =>
         _servers.TryGetValue(server, out var known) && time.GetTimestamp() < known.Until ? known.Failure : null;
 
