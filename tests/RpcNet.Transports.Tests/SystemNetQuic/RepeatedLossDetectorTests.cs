@@ -45,6 +45,8 @@ public sealed class RepeatedLossDetectorTests
     [InlineData(20_000, 30_000, 24, 3, 6)] // large calls with 25 % loss
     [InlineData(0, 28_000, 20, 0, 6)] // the send buffer drains with 30 % loss
     [InlineData(0, 14_000, 500, 490, 50)] // it drains beside a download whose acknowledgements get lost
+    [InlineData(1_180_000, 3_065_000, 2145, 0, 961)] // BBR behind a short queue
+    [InlineData(300_000, 1_430_000, 1000, 0, 700)] // and behind a shorter one
     [InlineData(0, 2860, 2, 0, 0)] // the peer is paused
     [InlineData(0, 0, 4, 0, 4)] // only keep-alives are lost
     public void DataGetsThroughOrPeerIsSilent_IsNeverStalled(int written, int sent, int packets, int ackOnly, int lost) =>

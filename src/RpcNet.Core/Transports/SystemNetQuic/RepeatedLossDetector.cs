@@ -15,6 +15,9 @@ internal sealed class RepeatedLossDetector
     // With fewer, bad luck on a lossy path could look like a stall.
     private const int LeastLostPackets = 10;
 
+    // More than a stalled connection has in flight.
+    private const int LeastArrivedPackets = 32;
+
     // Parts of the packets. One sample may show few losses, because the latest packets don't count as lost yet.
     private const double LostInEachSample = 0.25;
     private const double LostInAll = 0.6;
@@ -37,6 +40,13 @@ internal sealed class RepeatedLossDetector
     }
 
     private static bool LosesPackets(PathCounts counts, double share) => counts.LostPackets >= share * counts.SentPackets;
+
+    // msquic's BBR loses half of its packets behind a short queue, and still makes progress.
+    private static bool DeliversLargePackets(PathCounts counts)
+    {
+        var arrived = counts.SentPackets - counts.AckOnlyPackets - counts.LostPackets;
+        return arrived >= LeastArrivedPackets && counts.SentBytes - (counts.LostPackets * LargestPacketBytes) > arrived * SafePacketBytes;
+    }
 
     // This holds also while many small calls get through.
     private static bool RepeatsBytes(PathCounts counts)
@@ -72,7 +82,7 @@ internal sealed class RepeatedLossDetector
             }
 
             _baseline = totals;
-            if (recent.SentBytes <= SafePacketBytes || !hasSymptom(recent, LostInEachSample))
+            if (recent.SentBytes <= SafePacketBytes || !hasSymptom(recent, LostInEachSample) || (hasStarted && DeliversLargePackets(recent)))
             {
                 _startedAt = null;
                 return false;
