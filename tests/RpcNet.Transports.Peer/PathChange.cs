@@ -21,7 +21,7 @@ internal static class PathChange
             new IPEndPoint(IPAddress.Loopback, Port),
             new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
             [new RpcServer(new RpcServiceMap().AddService<ISizes>(new Sizes()), new RpcServerOptions())]);
-        await using var channel = new RpcChannel(Engines.Create(engine), new RpcChannelOptions
+        var options = new RpcChannelOptions
         {
             Target = listener.LocalEndPoint,
             Tls = new TlsClientOptions
@@ -30,7 +30,15 @@ internal static class PathChange
                 ValidateServer = TestCertificates.Shared.Trust,
                 SelectIdentity = static () => TestCertificates.Shared.Client,
             },
-        });
+        };
+
+        // On a busy machine, compiling the TCP engine would use up the second for which a call waits for a new connection.
+        await using (var byTcp = new RpcChannel(new TcpTransport(), options))
+        {
+            await byTcp.CreateClient<ISizes>().ExchangeAsync([], 0);
+        }
+
+        await using var channel = new RpcChannel(Engines.Create(engine), options);
         var sizes = channel.CreateClient<ISizes>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(30) });
         for (var i = 0; i < 30; i++)
         {
