@@ -30,7 +30,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
     /// <summary>Whether the peer has been silent for the idle timeout, and the connection is kept because it's paused.</summary>
     public bool IsSilent => _isSilent;
 
-    /// <summary>Whether the peer has answered a question during the silence. Then it runs, and only the connection's path has failed.</summary>
+    /// <summary>Whether the peer has answered a question during the silence, so that only the connection's path has failed.</summary>
     public bool IsPathBroken => _wasAnswered;
 
     /// <summary>Called when <see cref="IsSilent"/> has changed, on the engine's thread. It must not block.</summary>

@@ -82,7 +82,8 @@ internal sealed class RepeatedLossDetector
             }
 
             _baseline = totals;
-            if (recent.SentBytes <= SafePacketBytes || !hasSymptom(recent, LostInEachSample) || (hasStarted && DeliversLargePackets(recent)))
+            var isDisproved = hasStarted && DeliversLargePackets(recent);
+            if (isDisproved || recent.SentBytes <= SafePacketBytes || !hasSymptom(recent, LostInEachSample))
             {
                 _startedAt = null;
                 return false;

@@ -25,8 +25,8 @@ internal static class Sockets
     }
 
     /// <summary>
-    /// Limits the packets of both sides, for a path that drops large ones without an ICMP message. Call it before connecting. Windows and
-    /// macOS notice such a path by themselves, but Linux doesn't by default.
+    /// Limits the packets of both sides, for a path that drops large ones without an ICMP message. Linux doesn't notice
+    /// such a path by default. Call it before connecting.
     /// </summary>
     public static void UseSmallPackets(Socket socket)
     {

@@ -109,7 +109,8 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
     // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
     private void NoteStall(TransportException end)
     {
-        if (end.Error != TransportError.Disposed && Watch is not null && _time.GetElapsedTime(Volatile.Read(ref _lastHeard)) >= Watch.FirstCheck)
+        var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
+        if (end.Error != TransportError.Disposed && silence >= Watch?.FirstCheck)
         {
             Stalls?.Add(RemoteEndPoint, end.Error);
         }

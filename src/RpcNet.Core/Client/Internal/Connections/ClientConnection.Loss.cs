@@ -35,10 +35,11 @@ internal sealed partial class ClientConnection
         Fail(Faults.Unavailable(DescribeLoss(cause), mayHaveExecuted: true, cause));
     }
 
-    // Calls hardly wait for a silent server. This one is worth a new connection, which can use TCP.
+    // A call waits only briefly for a silent server. One that answers on the tether is worth waiting for a connection by TCP.
     private Exception? Explain(Exception? error) =>
         error is TransportException { Error: TransportError.ConnectionIdle } && PeerWatch.Of(_transport) is { IsPathBroken: true }
-            ? new TransportException(TransportError.ConnectionAborted, "The server answers by TCP, but nothing arrives by UDP.", innerException: error)
+            ? new TransportException(
+                TransportError.ConnectionAborted, "The server answers by TCP, but nothing arrives by UDP.", innerException: error)
             : error;
 
     private string DescribeLoss(Exception? error) => error switch
