@@ -1,4 +1,6 @@
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.AspNetCore.Access;
 
@@ -24,6 +26,11 @@ internal static class PageHeaders
     }
 
     /// <summary>Whether the page itself asks for a change, and not another site in the same browser.</summary>
-    public static bool IsFromPage(HttpRequest request) =>
-        request.Headers[Change] == "1" && request.Headers["Sec-Fetch-Site"].ToString() is "" or "same-origin";
+    public static bool IsFromPage(HttpRequest request)
+    {
+        // A proxy may have changed the Host. If the application has no CORS, the header still proves the origin.
+        var trustsHeader = !request.Headers.ContainsKey(CrossSite.FetchSite)
+            && request.HttpContext.RequestServices.GetService<ICorsService>() is null;
+        return request.Headers[Change] == "1" && (trustsHeader || !CrossSite.IsFromAnotherOrigin(request.Headers, request.IsHttps));
+    }
 }

@@ -37,7 +37,7 @@ internal sealed class GatewayEndpoints
     {
         var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _drain), [.. services]);
         _routes.Add(route);
-        var pipeline = endpoints.CreateApplicationBuilder().UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
+        var pipeline = endpoints.CreateApplicationBuilder().Use(RefuseOtherSitesAsync).UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
         pipeline.Run(http => _handlers.HandleAsync(http, (string)http.GetRouteValue("service")!, (string)http.GetRouteValue("method")!));
 
         // With two constraints, it comes after the application's own gRPC services, but before grpc-dotnet's answer for unknown ones.
@@ -46,6 +46,17 @@ internal sealed class GatewayEndpoints
         var endpoint = endpoints.Map(pattern, pipeline.Build()).WithDisplayName($"gRPC gateway to {channel.Target}");
         endpoint.Finally(built => route.Metadata = built.Metadata);
         return endpoint;
+    }
+
+    private static Task RefuseOtherSitesAsync(HttpContext http, RequestDelegate next)
+    {
+        if (CrossSite.IsSafe(http.Request.Headers, http.Request.IsHttps))
+        {
+            return next(http);
+        }
+
+        http.Response.StatusCode = StatusCodes.Status415UnsupportedMediaType;
+        return Task.CompletedTask;
     }
 
     /// <summary>Leaves other requests to the application. With metadata for POST, they would get 405 instead of 404.</summary>
