@@ -12,6 +12,11 @@ internal readonly record struct CallSetup(ICallOwner Owner, RpcMetadata? Metadat
     /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
     public bool IsForwarded { get; init; }
 
+    /// <summary>Whether a forwarded call has been counted against the connection that it uses.</summary>
+    public bool HasPlace { get; init; }
+
+    public bool NeedsPlace => IsForwarded && !HasPlace;
+
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)

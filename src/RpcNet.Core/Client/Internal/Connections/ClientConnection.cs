@@ -95,6 +95,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     TransportPath IMeasuredConnection.Path => _transport.Path;
 
+    /// <summary>The limit for calls on lanes, and also for calls on their own streams.</summary>
+    public int CallCapacity => _calls.Capacity;
+
     public int Lanes => _lanes.Length;
 
     /// <summary>Bytes of requests that are queued in the lanes.</summary>

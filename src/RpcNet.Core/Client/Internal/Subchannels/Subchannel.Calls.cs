@@ -13,8 +13,9 @@ internal sealed partial class Subchannel
         TRequest request,
         CallSetup setup,
         TimeSpan? timeout,
-        CancellationToken cancellationToken) => _pipelines.IsEmpty
-        ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
+        CancellationToken cancellationToken) =>
+        setup.NeedsPlace ? _forwarded.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
+        : _pipelines.IsEmpty ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
         : FilterUnaryAsync(method, request, setup, timeout, cancellationToken);
 
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
@@ -169,6 +170,11 @@ internal sealed partial class Subchannel
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
+        if (setup.NeedsPlace)
+        {
+            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, timeout, cancellationToken).ConfigureAwait(false);
+        }
+
         var context = new ClientCallContext<TRequest, TOutput>(
             method, request, setup, timeout, _time, _options.Services, cancellationToken);
         RpcFilterDelegate terminal = async _ =>
@@ -197,8 +203,9 @@ internal sealed partial class Subchannel
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
         TimeSpan? timeout,
-        CancellationToken cancellationToken) => _pipelines.IsEmpty
-        ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
+        CancellationToken cancellationToken) =>
+        setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, timeout, cancellationToken)
+        : _pipelines.IsEmpty ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
         : FilterStreamingAsync(method, request, input, setup, timeout, cancellationToken);
 
     private async ValueTask<StreamCall> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)

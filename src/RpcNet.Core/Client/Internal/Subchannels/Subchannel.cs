@@ -18,6 +18,8 @@ internal sealed partial class Subchannel : ISubchannel
     private readonly TimeProvider _time;
     private readonly Connector[] _connectors;
     private readonly ILogger _logger;
+    private readonly ForwardedCalls _forwarded;
+    private readonly bool _isAdditional;
     private uint _next;
     private uint _nextAwaited;
 
@@ -27,13 +29,23 @@ internal sealed partial class Subchannel : ISubchannel
     /// <param name="time">The clock.</param>
     /// <param name="random">The source of jitter.</param>
     /// <param name="stateChanged">Called when a connection changes its state. Must not block.</param>
-    public Subchannel(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random, Action<RpcChannelStateChange> stateChanged)
+    /// <param name="isAdditional">Whether it's one more connection for the forwarded calls of another subchannel.</param>
+    public Subchannel(
+        ITransport transport,
+        RpcChannelOptions options,
+        ILogger logger,
+        TimeProvider time,
+        Random random,
+        Action<RpcChannelStateChange> stateChanged,
+        bool isAdditional = false)
     {
+        _isAdditional = isAdditional;
+        _forwarded = new ForwardedCalls(this, options, () => new(transport, options, logger, time, random, static _ => { }, isAdditional: true));
         _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         _time = time;
         _logger = logger;
-        _connectors = new Connector[options.Connections];
+        _connectors = new Connector[isAdditional ? 1 : options.Connections];
         for (var i = 0; i < _connectors.Length; i++)
         {
             var changes = new StateChanges(stateChanged, options.EndPoint, _logger);
@@ -47,7 +59,11 @@ internal sealed partial class Subchannel : ISubchannel
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
-    public IEnumerable<ClientConnection> Connections => _connectors.Select(static c => c.Usable).OfType<ClientConnection>();
+    public IEnumerable<ClientConnection> Connections =>
+        _connectors.Select(static c => c.Usable).OfType<ClientConnection>().Concat(_forwarded.Additional.SelectMany(static s => s.Connections));
+
+    /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
+    public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
 
     public PendingConnection? StartConnecting(bool isUrgent)
     {
@@ -69,14 +85,21 @@ internal sealed partial class Subchannel : ISubchannel
         }
     }
 
-    public void Recall(Func<ICallOwner, bool> filter, string? reason) => Array.ForEach(_connectors, c => c.Recall(filter, reason));
+    public void Recall(Func<ICallOwner, bool> filter, string? reason)
+    {
+        Array.ForEach(_connectors, c => c.Recall(filter, reason));
+        _forwarded.Additional.ForEach(s => s.Recall(filter, reason));
+    }
 
     public async ValueTask CloseAsync(string? reason)
     {
+        var closing = _forwarded.CloseAsync(reason);
         foreach (var connection in _connectors)
         {
             await connection.CloseAsync(reason).ConfigureAwait(false);
         }
+
+        await closing.ConfigureAwait(false);
     }
 
     private ClientConnection? TryGetReady()
@@ -102,5 +125,9 @@ internal sealed partial class Subchannel : ISubchannel
     private ValueTask<ClientConnection> GetConnectionAsync(ICallOwner call, CancellationToken cancellationToken) =>
         call.IsOrphaned ? throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false)
         : TryGetReady() is { } ready ? new(ready)
-        : _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length].GetAsync(call.ConnectionWait, cancellationToken);
+        : _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length].GetAsync(WaitOf(call), cancellationToken);
+
+    /// <summary>The picker has waited only for the channel's own connections.</summary>
+    private ConnectionWait WaitOf(ICallOwner call) =>
+        _isAdditional && call.ConnectionWait == ConnectionWait.None ? ConnectionWait.Once : call.ConnectionWait;
 }
