@@ -34,6 +34,8 @@ internal sealed class GrpcHandlers
     private readonly RequestDelegate[] _byKind;
     private readonly RequestDelegate _refuse;
     private readonly GatewayRoutes _routes;
+    private readonly OutsideMemory _memory;
+    private readonly int _maxMessageBytes;
 
     public GrpcHandlers(IServiceProvider application, GatewayRoutes routes, TimeProvider time)
     {
@@ -41,6 +43,8 @@ internal sealed class GrpcHandlers
         var lifetime = application.GetRequiredService<IHostApplicationLifetime>();
         var container = CreateContainer(application);
         lifetime.ApplicationStopped.Register(container.Dispose);
+        _memory = application.GetRequiredService<OutsideMemory>();
+        _maxMessageBytes = container.GetRequiredService<IOptions<GrpcServiceOptions>>().Value.MaxReceiveMessageSize ?? int.MaxValue;
         var own = Build(container, DefineForwarding());
         _byKind = [.. Enum.GetValues<RpcMethodKind>().Select(kind => own[$"/{Own}/{kind}"])];
         _refuse = own[$"/{Own}/{Refuse}"];
@@ -72,13 +76,17 @@ internal sealed class GrpcHandlers
             http.Features.Set(unavailable);
         }
 
-        await (handler ?? _refuse)(http).ConfigureAwait(false);
+        var hasSeveral = http.Features.Get<Destination>() is { Method.Kind: var kind }
+            ? kind is RpcMethodKind.ClientStreaming or RpcMethodKind.Bidirectional
+            : service != Health.Descriptor.FullName;
+        using var body = new GatewayBody(http, _memory, _maxMessageBytes, hasSeveral);
+        await body.RunAsync(handler ?? _refuse).ConfigureAwait(false);
     }
 
-    private static ServerServiceDefinition DefineForwarding()
+    private ServerServiceDefinition DefineForwarding()
     {
-        UnaryServerMethod<byte[], byte[]> unary = static (request, context) => CallOf(context).UnaryAsync(request);
-        ServerStreamingServerMethod<byte[], byte[]> download = static (request, output, context) => CallOf(context).ServerStreamingAsync(request, output);
+        UnaryServerMethod<byte[], byte[]> unary = (request, context) => CallOf(context, request).UnaryAsync(request);
+        ServerStreamingServerMethod<byte[], byte[]> download = (request, output, context) => CallOf(context, request).ServerStreamingAsync(request, output);
         ClientStreamingServerMethod<byte[], byte[]> upload = static (input, context) => CallOf(context).ClientStreamingAsync(input);
         DuplexStreamingServerMethod<byte[], byte[]> duplex = static (input, output, context) => CallOf(context).DuplexAsync(input, output);
         DuplexStreamingServerMethod<byte[], byte[]> refuse = static (_, _, context) => throw context.GetHttpContext().Features.Get<RpcException>()!;
@@ -97,6 +105,24 @@ internal sealed class GrpcHandlers
     {
         var (forwarder, method) = context.GetHttpContext().Features.Get<Destination>()!;
         return forwarder.Start(method, context);
+    }
+
+    /// <summary>Counts the request, and its copy on the way to the server, until the call ends.</summary>
+    private ForwardedCall CallOf(ServerCallContext context, byte[] request)
+    {
+        try
+        {
+            if (_memory.Hold(2L * request.Length) is { } held)
+            {
+                context.GetHttpContext().Response.RegisterForDispose(held);
+            }
+        }
+        catch (RpcFaultException refusal)
+        {
+            throw GatewayBody.ToOutside(refusal);
+        }
+
+        return CallOf(context);
     }
 
     private static ServiceProvider CreateContainer(IServiceProvider application)

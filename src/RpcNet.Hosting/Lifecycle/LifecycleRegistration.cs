@@ -30,6 +30,11 @@ internal static class LifecycleRegistration
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton<LocalHost>();
         services.AddSingleton<DrainDeadline>();
+        services.AddSingleton(static provider => new OutsideMemory(
+            provider.GetRequiredService<RpcNetSettings>().Options.Server.MaxArrivingBytes,
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
+            provider.GetRequiredService<TimeProvider>(),
+            SafeLogger.Create<RpcNet.Server.RpcServer>(provider.GetRequiredService<ILoggerFactory>())));
         services.AddTransient<Disposer>();
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
             p => Create(p, budget, services.Count(static d => d.ServiceType == typeof(IHostedService)) > 1)));

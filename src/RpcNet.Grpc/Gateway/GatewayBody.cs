@@ -1,0 +1,53 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace RpcNet.Grpc.Gateway;
+
+/// <summary>The body of a request to the gateway. It reads messages before a worker has authorized their caller, so their total is limited.</summary>
+internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long maxMessageBytes, bool hasSeveral)
+    : ArrivingBody(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral), IRequestBodyPipeFeature
+{
+    /// <summary>A flag for compression, and the length.</summary>
+    private const int PrefixBytes = 5;
+
+    public PipeReader Reader => this;
+
+    public static RpcException ToOutside(RpcFaultException refusal) => new(new Status(StatusCode.Unavailable, refusal.Message));
+
+    /// <summary>Runs a handler with this body.</summary>
+    public async Task RunAsync(RequestDelegate handler)
+    {
+        var original = http.Features.Get<IRequestBodyPipeFeature>();
+        http.Features.Set<IRequestBodyPipeFeature>(this);
+        try
+        {
+            await handler(http).ConfigureAwait(false);
+        }
+        finally
+        {
+            http.Features.Set(original);
+        }
+    }
+
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await base.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcFaultException refusal)
+        {
+            throw ToOutside(refusal);
+        }
+    }
+
+    private static long? GetLength(ReadOnlySequence<byte> buffer)
+    {
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        return new SequenceReader<byte>(buffer).TryCopyTo(prefix) ? PrefixBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]) : null;
+    }
+}
