@@ -7,6 +7,7 @@ using RpcNet;
 using RpcNet.AspNetCore.OpenApi;
 using RpcNet.AspNetCore.Services;
 using RpcNet.Diagnostics;
+using RpcNet.Hosting.Authorization;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -17,7 +18,7 @@ public static partial class RpcServiceEndpointExtensions
     /// <remarks>
     /// Calls go to this process's service if it has one, or else through the contract's client. The service authorizes the HTTP caller, who never
     /// gets this process's own rights. Methods that HTTP can't carry are named in the log. Each endpoint has its <see cref="RpcMethod"/> as
-    /// metadata.
+    /// metadata, and attributes such as <c>[EnableRateLimiting]</c> from the contract and a local service's class.
     /// </remarks>
     /// <typeparam name="TService">The contract.</typeparam>
     /// <param name="endpoints">The application, or a group of its routes.</param>
@@ -48,6 +49,7 @@ public static partial class RpcServiceEndpointExtensions
 
             // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
             var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata([HttpMethods.Post]), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
+            endpoint.DisableCookieRedirect().WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
             OpenApiBridge.Describe(endpoint, model);
         }
 

@@ -32,6 +32,11 @@ internal static partial class FaultProblems
         {
             problem.Detail = fault.Message;
         }
+        else if (fault is { Status: RpcStatusCode.Unavailable, Origin: FaultOrigin.Backpressure })
+        {
+            // This can happen to many requests at once, so the limit logs it with a count.
+            problem.Detail = "The server has no room for the request. Try again later.";
+        }
         else if (problem.Status >= StatusCodes.Status500InternalServerError)
         {
             LogFailed(logger, fault.Status, fault);

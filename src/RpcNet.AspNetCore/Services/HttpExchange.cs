@@ -5,20 +5,28 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>One request to a method, and its response.</summary>
 /// <param name="http">The request.</param>
 /// <param name="model">The method.</param>
+/// <param name="limits">What the request may use.</param>
 /// <param name="time">The clock.</param>
 /// <param name="stopped">Cancelled when the host has waited long enough for streams.</param>
-internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, TimeProvider time, CancellationToken stopped) : IDisposable
+internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, RequestLimits limits, TimeProvider time, CancellationToken stopped)
+    : IDisposable
 {
     private readonly CancellationTokenSource? _ofStream =
         model.Method.Kind == RpcMethodKind.Unary ? null : CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopped);
 
     public HttpContext Http => http;
 
-    public RequestSide Request { get; } = new(http, model);
+    public RequestSide Request { get; } = new(http, model, limits);
 
     public ResponseSide Response { get; } = new(http, model, time);
 
-    /// <summary>Cancelled when the caller goes away, or when a stream must end because the host stops.</summary>
+    /// <summary>The authentication schemes that a local method asks for; none for the default.</summary>
+    public IReadOnlyList<string> Schemes { get; set; } = [];
+
+    /// <summary>
+    /// Cancelled when the caller goes away, when middleware such as a request timeout ends the request, or when a stream must end because the
+    /// host stops.
+    /// </summary>
     public CancellationToken Aborted => _ofStream?.Token ?? http.RequestAborted;
 
     public void Dispose()

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Framing;
+using RpcNet.Server;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.AspNetCore.Services;
@@ -12,11 +13,14 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 {
     public override IPEndPoint RemoteEndPoint => field ??= new(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None, exchange.Http.Connection.RemotePort);
 
-    public override bool HasUser => exchange.Http.User.Identity?.IsAuthenticated == true;
+    public override bool HasUser => exchange.Http.User.Identities.Any(static i => i.IsAuthenticated);
+
+    public override IRpcServiceScope BorrowScope() => new RequestScope(exchange.Http.RequestServices);
 
     public override async ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes)
     {
         var http = exchange.Http;
+        exchange.Schemes = schemes;
         foreach (var scheme in schemes)
         {
             if (http.RequestServices.GetService<IAuthenticationSchemeProvider>() is { } known && await known.GetSchemeAsync(scheme).ConfigureAwait(false) is not null
@@ -61,6 +65,8 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         base.End();
     }
 
+    protected override ValueTask ReceiveBodyAsync() => exchange.Request.ReceiveAsync(CancellationToken);
+
     /// <summary>A handler that waits for more of its Stream ends with its call, even if it passes no token.</summary>
     private async IAsyncEnumerable<T> ReadUntilCancelled<T>([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -69,5 +75,13 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         {
             yield return item;
         }
+    }
+
+    /// <summary>The web server disposes it, after its middleware has used it too.</summary>
+    private sealed class RequestScope(IServiceProvider services) : IRpcServiceScope
+    {
+        public IServiceProvider Services => services;
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using RpcNet.AspNetCore.Access;
 using RpcNet.AspNetCore.Problems;
 using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 
@@ -9,47 +10,20 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>Handles the HTTP requests to one method.</summary>
 internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backend, TimeProvider time, ILogger logger)
 {
-    private string LimitSetting => field ??= $"{backend.Settings.Section}:Server:MaxMessageBytes";
-
+    /// <exception cref="OperationCanceledException">
+    /// The request was aborted. Only the one who did that knows why: the web server if the caller has gone, or middleware after a timeout.
+    /// </exception>
     public async Task HandleAsync(HttpContext http)
     {
-        using var exchange = new HttpExchange(http, model, time, backend.Drain.Passed);
+        using var exchange = new HttpExchange(http, model, backend.Limits, time, backend.Drain.Passed);
         try
         {
-            await exchange.Request.ReceiveAsync(backend.Settings.Options.Server.MaxMessageBytes, LimitSetting).ConfigureAwait(false);
-            var fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
-            if (fault is not null)
-            {
-                exchange.Aborted.ThrowIfCancellationRequested();
-            }
-
-            if ((exchange.Request.StreamFailure ?? FindLimit(fault)) is { } refusal)
-            {
-                await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
-            }
-            else if (fault is not null)
-            {
-                await exchange.Response.FailAsync(CreateProblem(fault, http), fault).ConfigureAwait(false);
-            }
-            else
-            {
-                await exchange.Response.CompleteAsync().ConfigureAwait(false);
-            }
+            await RespondAsync(exchange).ConfigureAwait(false);
         }
-        catch (BadHttpRequestException refusal)
+        catch
         {
-            await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException e) when (exchange.Aborted.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
-        {
-            await exchange.Response.FailAsync(FaultProblems.Create(new BadHttpRequestException("The server is shutting down.", StatusCodes.Status503ServiceUnavailable)), e).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
-        {
-            if (!http.Response.HasStarted)
-            {
-                http.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
-            }
+            exchange.Response.BreakOff();
+            throw;
         }
         finally
         {
@@ -63,7 +37,66 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
             ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal) ? StatusCodes.Status431RequestHeaderFieldsTooLarge : StatusCodes.Status413PayloadTooLarge)
             : null;
 
-    private ProblemDetails CreateProblem(RpcFaultException fault, HttpContext http)
+    private async Task RespondAsync(HttpExchange exchange)
+    {
+        var http = exchange.Http;
+        try
+        {
+            await RequestHeaderRules.CheckAsync(http, model.TakesBytes, backend.Limits).ConfigureAwait(false);
+            var fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
+            if (fault is not null)
+            {
+                exchange.Aborted.ThrowIfCancellationRequested();
+            }
+
+            if ((exchange.Request.Failure ?? FindLimit(fault)) is { } refusal)
+            {
+                await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
+            }
+            else if (fault is null)
+            {
+                await exchange.Response.CompleteAsync(exchange.Aborted).ConfigureAwait(false);
+            }
+            else if (fault.Status != RpcStatusCode.Unauthenticated || await ChallengeAsync(exchange).ConfigureAwait(false))
+            {
+                await exchange.Response.FailAsync(CreateProblem(fault), fault).ConfigureAwait(false);
+            }
+        }
+        catch (BadHttpRequestException refusal)
+        {
+            await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (exchange.Aborted.IsCancellationRequested && !http.RequestAborted.IsCancellationRequested)
+        {
+            var stopping = new BadHttpRequestException("The server is shutting down.", StatusCodes.Status503ServiceUnavailable);
+            await exchange.Response.FailAsync(FaultProblems.Create(stopping), e).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Tells the caller how to authenticate. Returns false if one of the application's handlers has sent the response.</summary>
+    private async Task<bool> ChallengeAsync(HttpExchange exchange)
+    {
+        var response = exchange.Http.Response;
+        if (exchange.Response.HasBegun || response.Headers.WWWAuthenticate.Count > 0)
+        {
+            return true;
+        }
+
+        // A worker knows nothing of this application's schemes.
+        if (backend.Implementation is not null)
+        {
+            await Challenges.AddAsync(exchange.Http, exchange.Schemes).ConfigureAwait(false);
+        }
+
+        if (!response.HasStarted && response.Headers.WWWAuthenticate.Count == 0)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
+        }
+
+        return !response.HasStarted;
+    }
+
+    private ProblemDetails CreateProblem(RpcFaultException fault)
     {
         JsonElement? data;
         try
@@ -72,12 +105,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         }
         catch (RpcSerializationException e)
         {
-            return CreateProblem(new RpcFaultException(RpcStatusCode.Internal, $"The error {fault.ErrorName} has no JSON.", innerException: e), http);
-        }
-
-        if (fault.Status == RpcStatusCode.Unauthenticated && !http.Response.HasStarted && http.Response.Headers.WWWAuthenticate.Count == 0)
-        {
-            http.Response.Headers.WWWAuthenticate = "Bearer";
+            return CreateProblem(new RpcFaultException(RpcStatusCode.Internal, $"The error {fault.ErrorName} has no JSON.", innerException: e));
         }
 
         var invalid = fault.InnerException is Json.JsonInputException

@@ -1,6 +1,6 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Net.Http.Headers;
 using RpcNet.AspNetCore.Json;
 using RpcNet.Framing;
 using RpcNet.Serialization;
@@ -8,15 +8,14 @@ using RpcNet.Serialization;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Turns an HTTP request into the metadata, the arguments and the Stream of a call.</summary>
-internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDisposable
+internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits) : IDisposable
 {
-    private const string Json = "application/json";
-
     private readonly PooledBufferWriter _body = new();
     private readonly OutsideReads _reads = new();
+    private IDisposable? _held;
 
-    /// <summary>Why the web server stopped reading a Stream argument. The caller gets that, whatever the handler makes of it.</summary>
-    public BadHttpRequestException? StreamFailure { get; private set; }
+    /// <summary>Why the body can't be received. The caller gets that, whatever the handler makes of it.</summary>
+    public BadHttpRequestException? Failure { get; private set; }
 
     /// <exception cref="RpcFaultException">InvalidArgument: a header is malformed.</exception>
     public RpcMetadata ReadMetadata()
@@ -27,42 +26,40 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
     }
 
     /// <summary>Receives the JSON, without reading it yet.</summary>
-    /// <exception cref="BadHttpRequestException">The body has another type, is too large, or is broken.</exception>
-    public async ValueTask ReceiveAsync(int maxBytes, string setting)
+    /// <exception cref="RpcFaultException">There's no room for the body, or <see cref="Failure"/> says what's wrong with it.</exception>
+    public async ValueTask ReceiveAsync(CancellationToken cancellationToken)
     {
-        var request = http.Request;
-        CheckContentType(request);
-        for (var isComplete = model.TakesBytes; !isComplete;)
+        if (model.TakesBytes)
         {
-            CheckLength(request.ContentLength ?? 0);
-            var result = await request.BodyReader.ReadAsync(http.RequestAborted).ConfigureAwait(false);
+            return;
+        }
+
+        var request = http.Request;
+        using var reader = new ArrivingBody(
+            request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, _ => request.ContentLength, hasSeveral: false);
+        try
+        {
+            var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                CheckLength(_body.Count + result.Buffer.Length);
-                foreach (var segment in result.Buffer)
+                limits.CheckLength(result.Buffer.Length);
+                if (!result.IsCompleted || (!result.Buffer.IsEmpty && request.ContentType is null))
                 {
-                    _body.Write(segment.Span);
+                    throw result.IsCompleted ? RequestHeaderRules.CreateMissingType() : new IOException("The body was cut off.");
                 }
+
+                var length = (int)result.Buffer.Length;
+                result.Buffer.CopyTo(_body.GetSpan(length));
+                _body.Advance(length);
             }
             finally
             {
-                request.BodyReader.AdvanceTo(result.Buffer.End);
+                reader.AdvanceTo(result.Buffer.End);
             }
-
-            isComplete = result.IsCompleted;
         }
-
-        if (_body.Count > 0 && request.ContentType is null)
+        catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            throw CreateUnsupported($"The request has no Content-Type. Send {Json}.");
-        }
-
-        void CheckLength(long length)
-        {
-            if (length > maxBytes)
-            {
-                throw new BadHttpRequestException($"The request is larger than the limit of {maxBytes} bytes ({setting}).", StatusCodes.Status413PayloadTooLarge);
-            }
+            throw Fail(e);
         }
     }
 
@@ -94,15 +91,28 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
         }
     }
 
+    /// <summary>Reads the arguments, and counts their memory until the request ends. Nobody has authorized the caller yet.</summary>
+    /// <exception cref="RpcFaultException">As <see cref="Read"/>. Unavailable: there's no room for them.</exception>
+    public T ReadToForward<T>(RpcMarshaller<T> marshaller)
+    {
+        // The length of JSON says little about the size of its objects.
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var arguments = Read(marshaller);
+        _held = limits.Memory.Hold(GC.GetAllocatedBytesForCurrentThread() - before);
+        return arguments;
+    }
+
     /// <summary>Returns the body as the chunks of a Stream argument.</summary>
     public IAsyncEnumerable<T> ReadItems<T>() => (IAsyncEnumerable<T>)ReadChunksAsync();
 
     /// <summary>Stops reading the body.</summary>
     public ValueTask EndAsync() => _reads.EndAsync(static http => http.Request.BodyReader.CancelPendingRead(), http);
 
-    public void Dispose() => _body.Dispose();
-
-    private static BadHttpRequestException CreateUnsupported(string message) => new(message, StatusCodes.Status415UnsupportedMediaType);
+    public void Dispose()
+    {
+        _body.Dispose();
+        _held?.Dispose();
+    }
 
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -122,38 +132,15 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model) : IDi
         {
             return await _reads.StartAsync(() => chunks.MoveNextAsync().AsTask()).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            StreamFailure = e as BadHttpRequestException;
-            throw new RpcFaultException(RpcStatusCode.Cancelled, "The caller didn't send all of its Stream.", innerException: e);
+            throw Fail(e);
         }
     }
 
-    private void CheckContentType(HttpRequest request)
+    private RpcFaultException Fail(Exception cause)
     {
-        if (request.Headers.ContentEncoding is { Count: > 0 } encoding && encoding != "identity")
-        {
-            throw CreateUnsupported($"The Content-Encoding {encoding} isn't supported.");
-        }
-
-        if (model.TakesBytes && request.HasFormContentType)
-        {
-            throw CreateUnsupported("The Content-Type is that of a form, but the method takes the bytes themselves. Send application/octet-stream.");
-        }
-
-        if (!model.TakesBytes && request.ContentType is not (null or Json) && !(request.HasJsonContentType() && IsUtf8(request.ContentType)))
-        {
-            throw CreateUnsupported($"The Content-Type {request.ContentType} isn't supported. Send {Json} in UTF-8.");
-        }
-
-        // A browser sends these from any site without asking for CORS first.
-        if (request.Headers.Cookie.Count > 0 && request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
-            && request.ContentType?.TrimStart().StartsWith("text/plain", StringComparison.OrdinalIgnoreCase) != false)
-        {
-            throw CreateUnsupported($"A request with cookies from another site needs the Content-Type {(model.TakesBytes ? "application/octet-stream" : Json)}.");
-        }
-
-        static bool IsUtf8(string type) => HeaderUtilities.RemoveQuotes(MediaTypeHeaderValue.Parse(type).Charset) is var charset
-            && (charset.Length == 0 || charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase));
+        Failure = cause as BadHttpRequestException ?? new BadHttpRequestException("The body is incomplete or can't be decoded.", cause);
+        return new RpcFaultException(RpcStatusCode.Cancelled, "The caller didn't send all of its request.", innerException: cause);
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RpcNet.AspNetCore.Problems;
@@ -16,15 +17,17 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(5);
 
     private readonly PooledBufferWriter _unsent = new();
-    private bool _hasBegun;
 
     /// <summary>Called before a stream begins, to add the metadata that the handler has set so far.</summary>
     public Action? OnBeginning { get; set; }
 
+    /// <summary>Whether a stream has begun, so that the status and the headers are final.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <summary>Adds metadata or trailers as headers, unless the response has begun.</summary>
     public void AddHeaders(RpcMetadata? metadata)
     {
-        if (metadata is null || _hasBegun)
+        if (metadata is null || HasBegun)
         {
             return;
         }
@@ -56,6 +59,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
                 var next = enumerator.MoveNextAsync();
                 if (!(next.IsCompleted ? await next.ConfigureAwait(false) : await WaitAsync(moving = next.AsTask(), cancellationToken).ConfigureAwait(false)))
                 {
+                    // A handler may answer its cancellation by ending the stream, which then isn't complete.
+                    cancellationToken.ThrowIfCancellationRequested();
                     return;
                 }
 
@@ -81,12 +86,12 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     }
 
     /// <summary>Ends the response of a call that has succeeded.</summary>
-    public ValueTask CompleteAsync()
+    public ValueTask CompleteAsync(CancellationToken cancellationToken)
     {
         switch (model.Response)
         {
             case ResponseKind.None:
-            case ResponseKind.Bytes when !_hasBegun:
+            case ResponseKind.Bytes when !HasBegun:
                 http.Response.StatusCode = StatusCodes.Status204NoContent;
                 return ValueTask.CompletedTask;
             case ResponseKind.Json:
@@ -99,13 +104,15 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
                 break;
         }
 
-        return FlushAsync(CancellationToken.None);
+        // A result is worth sending, even if its handler has outlasted a timeout.
+        return FlushAsync(model.Response == ResponseKind.Json ? CancellationToken.None : cancellationToken);
     }
 
     /// <summary>Ends the response of a call that has failed. Bytes have no place for that, so the connection breaks instead of ending a part of a file.</summary>
+    /// <exception cref="ConnectionAbortedException">The connection was broken.</exception>
     public async Task FailAsync(ProblemDetails problem, Exception cause)
     {
-        if (!_hasBegun)
+        if (!HasBegun)
         {
             await FaultProblems.WriteAsync(http, problem, cause).ConfigureAwait(false);
         }
@@ -115,6 +122,18 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
             await FlushAsync(CancellationToken.None).ConfigureAwait(false);
         }
         else
+        {
+            BreakOff();
+
+            // Middleware such as the output cache would otherwise take the part for a whole response.
+            throw new ConnectionAbortedException("The Stream failed after its response had begun.", cause);
+        }
+    }
+
+    /// <summary>Breaks the connection if the response has begun. A close might look like the end, as it does in HTTP/1.0.</summary>
+    public void BreakOff()
+    {
+        if (HasBegun)
         {
             http.Abort();
         }
@@ -126,7 +145,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     {
         while (true)
         {
-            if (_hasBegun)
+            if (HasBegun)
             {
                 await FlushAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -148,13 +167,13 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
 
     private void Begin()
     {
-        if (_hasBegun)
+        if (HasBegun)
         {
             return;
         }
 
         OnBeginning?.Invoke();
-        _hasBegun = true;
+        HasBegun = true;
         http.Response.ContentType = model.Response == ResponseKind.Events ? "text/event-stream" : "application/octet-stream";
         http.Response.Headers.CacheControl = http.Response.Headers.CacheControl.Count > 0 ? http.Response.Headers.CacheControl : "no-cache, no-store";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();

@@ -12,7 +12,10 @@ namespace RpcNet.AspNetCore.Services;
 /// <param name="services">The application's services. They're first used after it has started, so that the start reports wrong settings.</param>
 internal sealed class ServiceBackend(string? client, IServiceProvider services)
 {
-    public RpcNetSettings Settings => field ??= services.GetRequiredService<RpcNetSettings>();
+    public RequestLimits Limits => field ??= new(services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<OutsideMemory>());
+
+    /// <summary>The class of the local service; null if calls are forwarded.</summary>
+    public Type? Implementation { get; private init; }
 
     public DrainDeadline Drain => field ??= services.GetRequiredService<DrainDeadline>();
 
@@ -24,9 +27,10 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     public static ServiceBackend Find(IRpcContract contract, string? client, IServiceProvider services)
     {
         var registration = services.GetService<RpcNetRegistration>();
-        if (client is null && registration?.Server.Members.Values.Any(code => (code as ServedObject)?.Contract == contract.ServiceType) == true)
+        var served = registration?.Server.Members.Values.OfType<ServedObject>().FirstOrDefault(code => code.Contract == contract.ServiceType);
+        if (client is null && served is not null)
         {
-            return new ServiceBackend(client: null, services);
+            return new ServiceBackend(client: null, services) { Implementation = served.FindDescriptor()?.ImplementationType ?? served.Declared };
         }
 
         var (type, names) = (contract.ServiceType.Name, registration?.Clients.Where(c => c.ServiceType == contract.ServiceType).Select(static c => c.Name).Distinct().ToList() ?? []);
@@ -39,7 +43,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     }
 
     /// <summary>Returns the fault of a call that has failed. Its trailers are among the headers already.</summary>
-    /// <exception cref="OperationCanceledException">The caller has gone.</exception>
+    /// <exception cref="OperationCanceledException">The request was aborted.</exception>
     public async ValueTask<RpcFaultException?> CallAsync(HttpExchange exchange, HttpMethodModel model)
     {
         try
@@ -47,6 +51,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             var metadata = exchange.Request.ReadMetadata();
             if (client is not null)
             {
+                await exchange.Request.ReceiveAsync(exchange.Aborted).ConfigureAwait(false);
                 Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
                 var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, OnResponseMetadata = addHeaders, OnTrailers = addHeaders };
                 await model.ForwardAsync(Channel, exchange, options).ConfigureAwait(false);

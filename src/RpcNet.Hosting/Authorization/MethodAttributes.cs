@@ -48,6 +48,14 @@ internal static class MethodAttributes
         return [.. Read(own, canOpen: declarations.Count == 1), .. Read(related.Except(own), canOpen: false), .. proxied.Where(p => !own.Contains(p.Member))];
     }
 
+    /// <summary>Returns the attributes of a contract's method that aren't about authorization, the most specific last.</summary>
+    public static object[] ReadOthers(Type contract, MethodInfo declaration, Type? implementation)
+    {
+        MemberInfo[] members = [contract, implementation ?? contract, declaration, FindTarget(implementation ?? contract, declaration)];
+        return [.. members.Distinct().SelectMany(static m => m.GetCustomAttributes(inherit: true))
+            .Where(static a => a is not (IAllowAnonymous or IAuthorizeData or IAuthorizationRequirementData))];
+    }
+
     /// <summary>Returns the attributes of a delegate's methods. A method group also has those of its class.</summary>
     /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
     public static List<PlacedAttribute> Read(Delegate handler)

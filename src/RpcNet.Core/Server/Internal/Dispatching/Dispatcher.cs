@@ -94,7 +94,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     {
         try
         {
-            call.Scope = options.CreateScope?.Invoke();
+            call.Scope = call.BorrowScope() ?? options.CreateScope?.Invoke();
             try
             {
                 var method = call.Method;
@@ -110,6 +110,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     await authorize(context).ConfigureAwait(false);
                 }
 
+                await call.ReceiveRequestAsync().ConfigureAwait(false);
                 method.ReadRequest(context);
                 call.Progress = CallProgress.Filtering;
                 await method.Pipeline(context).ConfigureAwait(false);

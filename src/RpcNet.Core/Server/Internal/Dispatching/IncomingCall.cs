@@ -69,6 +69,13 @@ internal abstract class IncomingCall
     /// <param name="schemes">The authentication schemes that the method asks for.</param>
     public virtual ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
 
+    /// <summary>Returns the scope that the door's own server has for the caller's request; null for none.</summary>
+    public virtual IRpcServiceScope? BorrowScope() => null;
+
+    /// <summary>Waits for the bytes of the request, if the door leaves them unread until the caller is authorized.</summary>
+    /// <exception cref="RpcFaultException">They don't arrive, or there's no room for them.</exception>
+    public virtual ValueTask ReceiveRequestAsync() => ValueTask.CompletedTask;
+
     /// <summary>Reads the request for the method's context.</summary>
     /// <exception cref="RpcFaultException">InvalidArgument: the payload isn't what the method takes.</exception>
     public abstract TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller);

@@ -14,6 +14,7 @@ internal abstract class LocalCall : IncomingCall
     private ITimer? _timer;
     private long _started;
     private volatile bool _isLate;
+    private bool _isAdmitted;
 
     protected LocalCall(ServerMethod method, RpcMetadata? metadata, CancellationToken callerLeft) =>
         (Method, Metadata, Serializer, _callerLeft) = (method, metadata, MessagePackRpcSerializer.Default, callerLeft);
@@ -28,15 +29,35 @@ internal abstract class LocalCall : IncomingCall
 
     public sealed override bool IsForwarded => true;
 
-    public void Begin(Dispatcher dispatcher, CancellationToken drainTimedOut)
+    /// <summary>Starts the call, or returns why there's no room for it. Only a call that has started needs <see cref="End"/>.</summary>
+    public RpcFaultException? TryBegin(Dispatcher dispatcher, CancellationToken drainTimedOut)
     {
         _dispatcher = dispatcher;
+        if (TryEnter() is { } refusal)
+        {
+            return refusal;
+        }
+
         _onCallerLeft = _callerLeft.UnsafeRegister(static call => ((LocalCall)call!).RequestCancel(), this);
         _onDrainTimedOut = drainTimedOut.UnsafeRegister(static call => ((LocalCall)call!).RequestCancel(), this);
-        if (Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
+        return null;
+    }
+
+    /// <remarks>While its body arrives, a call has no deadline and doesn't count. Otherwise slow senders could take all of the server's calls.</remarks>
+    public sealed override async ValueTask ReceiveRequestAsync()
+    {
+        var receiving = ReceiveBodyAsync();
+        if (receiving.IsCompleted)
         {
-            _started = dispatcher.Time.GetTimestamp();
-            _timer = dispatcher.Time.CreateTimer(static call => ((LocalCall)call!).OnDeadline(), this, Deadlines.Bound(timeout), Timeout.InfiniteTimeSpan);
+            await receiving.ConfigureAwait(false);
+            return;
+        }
+
+        Leave();
+        await receiving.ConfigureAwait(false);
+        if (TryEnter() is { } refusal)
+        {
+            throw refusal.Restate(refusal.Message, mayHaveExecuted: false);
         }
     }
 
@@ -47,11 +68,14 @@ internal abstract class LocalCall : IncomingCall
     {
         _onCallerLeft.Dispose();
         _onDrainTimedOut.Dispose();
-        _timer?.Dispose();
+        Leave();
         Reset();
     }
 
     public sealed override void RequestCancel() => ThreadPool.UnsafeQueueUserWorkItem(static call => call.Cancel(), this, preferLocal: false);
+
+    /// <inheritdoc cref="IncomingCall.ReceiveRequestAsync"/>
+    protected abstract ValueTask ReceiveBodyAsync();
 
     /// <summary>Cancels the handler's token, and logs what its callbacks throw.</summary>
     protected void Cancel()
@@ -63,6 +87,29 @@ internal abstract class LocalCall : IncomingCall
         catch (AggregateException e)
         {
             Dispatcher.LogCancellationFailed(_dispatcher.Logger, e);
+        }
+    }
+
+    private RpcFaultException? TryEnter()
+    {
+        var refusal = _dispatcher.Admission.TryEnter(Method);
+        _isAdmitted = refusal is null;
+        if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
+        {
+            _started = _dispatcher.Time.GetTimestamp();
+            _timer = _dispatcher.Time.CreateTimer(static call => ((LocalCall)call!).OnDeadline(), this, Deadlines.Bound(timeout), Timeout.InfiniteTimeSpan);
+        }
+
+        return refusal;
+    }
+
+    private void Leave()
+    {
+        _timer?.Dispose();
+        if (_isAdmitted)
+        {
+            _isAdmitted = false;
+            _dispatcher.Admission.Leave(Method);
         }
     }
 

@@ -12,11 +12,13 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
     /// <summary>Runs a call and lets it send its response. Returns the fault to send instead.</summary>
     public async ValueTask<RpcFaultException?> RunAsync(LocalCall call)
     {
-        var (admission, method) = (dispatcher.Admission, call.Method);
         _running.Start();
         try
         {
-            if ((admission is { DrainReason: { } reason, DrainsOwnHost: true } ? Admission.CreateClosedFault(reason) : admission.TryEnter(method)) is { } refusal)
+            var refusal = dispatcher.Admission is { DrainReason: { } reason, DrainsOwnHost: true }
+                ? Admission.CreateClosedFault(reason)
+                : call.TryBegin(dispatcher, _drainTimedOut.Token);
+            if (refusal is not null)
             {
                 RpcTelemetry.CallRefused(refusal.Status, dispatcher.Logger);
                 return refusal;
@@ -24,7 +26,6 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
 
             try
             {
-                call.Begin(dispatcher, _drainTimedOut.Token);
                 if (await dispatcher.DispatchAsync(call).ConfigureAwait(false) is { } fault)
                 {
                     return fault;
@@ -39,7 +40,6 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
             }
             finally
             {
-                admission.Leave(method);
                 call.End();
             }
         }
