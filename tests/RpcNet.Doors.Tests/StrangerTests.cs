@@ -1,0 +1,206 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Doors.Protos;
+using Microsoft.Extensions.Hosting;
+using RpcNet.Server;
+
+namespace Doors.Tests;
+
+/// <summary>Strangers get bounded resources, and users are served beside them.</summary>
+public sealed class StrangerTests
+{
+    private const int Limit = 120_000;
+    private const int Large = 3_000_000;
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.HttpLocal, true)]
+    [InlineData(Door.HttpLocal, false)]
+    [InlineData(Door.HttpForwarded, true)]
+    [InlineData(Door.GrpcWeb, true)]
+    public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
+    {
+        await using var deployment = await new Deployment { Environment = isGuarded ? Environments.Production : Environments.Development }.StartAsync();
+        var site = door == Door.HttpLocal ? deployment.Worker : deployment.Front;
+        var body = new byte[Large];
+        BinaryPrimitives.WriteInt32BigEndian(body.AsSpan(1), Large);
+        var (path, type) = door == Door.GrpcWeb ? ($"{Probe.Descriptor.FullName}/Ask", "application/grpc-web") : ("doors.v1.Contract/Ask", "application/json");
+        Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(RpcMethodKind.Unary).As("ada"))).Status);
+
+        // Half of them announce their length.
+        var strangers = await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(
+            site, path, type, i % 2 == 0 ? $"Content-Length: {Large + 5}\r\n\r\n" : $"Transfer-Encoding: chunked\r\n\r\n{Large + 5:x}\r\n", body)));
+
+        foreach (var text in (string[])["small", new('x', 1_000_000), "small"])
+        {
+            var outcome = await deployment.CallAsync(door, new Call(RpcMethodKind.Unary, text).As("ada"));
+            Assert.Equal((RpcStatusCode.Ok, text.Length), (outcome.Status, outcome.Text!.Length));
+        }
+
+        Assert.DoesNotContain(site.Log.Entries, static e => e.Text.Contains("OutOfMemory"));
+        Array.ForEach(strangers, static s => s.Dispose());
+    });
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.HttpForwarded)]
+    [InlineData(Door.GrpcWeb)]
+    public Task WholeBodies_ThatWaitForAWorker_AreRefusedBeyondATotal(Door door) => CappedProcess.RunAsync(512, async () =>
+    {
+        var waiting = 0;
+        var answering = new TaskCompletionSource();
+        await using var deployment = await new Deployment
+        {
+            // The calls wait in the front end, so that the worker in this process needs no memory for them.
+            ConfigureFront = builder => builder.Services.AddRpcClient<IContract>(Deployment.Target).AddFilter(new Filter(WaitAsync)),
+            MapFront = app =>
+            {
+                app.MapRpcService<IContract>();
+                app.MapRpcGrpcGateway(Deployment.Target, o => o.AddFilter(new Filter(WaitAsync)));
+            },
+        }.StartAsync();
+        var call = new Call(RpcMethodKind.Unary, new string('x', Large));
+        List<Task<Outcome>> calls = [];
+        Outcome? refused = null;
+        while (refused is null && calls.Count < 200)
+        {
+            calls.Add(deployment.CallAsync(door, call));
+            await Deployment.UntilAsync(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) == calls.Count);
+            refused = calls[^1].IsCompleted ? await calls[^1] : null;
+        }
+
+        Assert.Equal(RpcStatusCode.Unavailable, refused?.Status);
+        Assert.Contains("no room", refused!.Text);
+        Assert.Contains(deployment.Front.Log.Entries, static e => e.Id.Id == 1114);
+        Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(RpcMethodKind.Unary))).Status);
+        answering.SetResult();
+        await Task.WhenAll(calls);
+        await Deployment.UntilAsync(() => deployment.CallAsync(door, call).Result.Status == RpcStatusCode.Ok);
+
+        async ValueTask WaitAsync(RpcCallContext context, RpcFilterDelegate next)
+        {
+            if (!answering.Task.IsCompleted && context.Request is string { Length: Large } or ReadOnlyMemory<byte> { Length: >= Large })
+            {
+                Interlocked.Increment(ref waiting);
+                await answering.Task;
+                throw new RpcFaultException(RpcStatusCode.NotFound, "gone");
+            }
+
+            await next(context);
+        }
+    });
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.HttpLocal)]
+    [InlineData(Door.HttpForwarded)]
+    [InlineData(Door.GrpcWeb)]
+    [InlineData(Door.Gateway)]
+    public async Task LargeBodies_BeyondTheTotal_WaitOrAreRefused(Door door)
+    {
+        await using var deployment = await new Deployment { ConfigureWorker = Configure, ConfigureFront = Configure }.StartAsync();
+        var text = new string('x', 1_500_000);
+
+        var outcomes = await Task.WhenAll(DoorMatrixTests.CallsOf(door).SelectMany(static c => (Call[])[c, c]).Select(c => deployment.CallAsync(door, c with { Text = text })));
+
+        Assert.All(outcomes, outcome => Assert.True(outcome.Text == text || outcome.Text!.Contains("no room"), $"{outcome.Status}"));
+        Assert.Contains(outcomes, static o => o.Status == RpcStatusCode.Ok);
+
+        static void Configure(WebApplicationBuilder builder) => builder.Configuration["RpcNet:Server:MaxArrivingBytes"] = $"{8 << 20}";
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Stranger_AtAGuardedMethod_IsRefusedBeforeItsBodyIsRead()
+    {
+        await using var deployment = await new Deployment { Environment = Environments.Production }.StartAsync();
+        using var stranger = await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Content-Length: 100\r\n\r\n", [.. "{"u8]);
+
+        Assert.StartsWith("HTTP/1.1 401", await new StreamReader(stranger.GetStream()).ReadLineAsync());
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task UnfinishedBody_IsNotACallInFlight()
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        using var stranger = await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Expect: 100-continue\r\nContent-Length: 12\r\n\r\n", []);
+        var answer = new StreamReader(stranger.GetStream());
+
+        Assert.StartsWith("HTTP/1.1 100", await answer.ReadLineAsync());
+        await Deployment.UntilAsync(() => deployment.Worker.Services.GetRequiredService<RpcServer>().CallsInFlight == 0);
+        await stranger.GetStream().WriteAsync("""{"text":"a"}"""u8.ToArray());
+        Assert.Equal(("", "HTTP/1.1 200 OK"), (await answer.ReadLineAsync(), await answer.ReadLineAsync()));
+    }
+
+    [Fact(Timeout = Limit)]
+    public Task IdleStreams_BeyondOneConnection_LeaveOtherCallsAlone() => CappedProcess.RunAsync(512, async () =>
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        using var leave = new CancellationTokenSource();
+        var idle = await HoldAsync(deployment, Door.Gateway, RpcMethodKind.ServerStreaming, 1100, leave.Token);
+
+        await AssertServedAsync(deployment, Enum.GetValues<Door>());
+        await leave.CancelAsync();
+        await Task.WhenAll(idle);
+    });
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.ClientStreaming)]
+    [InlineData(Door.Gateway, RpcMethodKind.Unary)]
+    [InlineData(Door.Gateway, RpcMethodKind.Bidirectional)]
+    public async Task Calls_BeyondAllConnections_AreRefused_UntilOthersEnd(Door door, RpcMethodKind kind)
+    {
+        const int PerConnection = 12;
+        await using var deployment = await new Deployment
+        {
+            ConfigureWorker = static builder => builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = $"{PerConnection}",
+        }.StartAsync();
+        var server = deployment.Worker.Services.GetRequiredService<RpcServer>();
+        await AssertServedAsync(deployment, [door]);
+        var connections = server.Connections;
+        using var leave = new CancellationTokenSource();
+        var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), leave.Token);
+
+        Assert.Equal(RpcStatusCode.ResourceExhausted, (await deployment.CallAsync(door, new Call(kind))).Status);
+        await AssertServedAsync(deployment, [Door.Contract, Door.Grpc]);
+        await leave.CancelAsync();
+        await Task.WhenAll(idle);
+        await Deployment.UntilAsync(() => server.Connections == connections);
+        await AssertServedAsync(deployment, [door]);
+    }
+
+    private static async Task AssertServedAsync(Deployment deployment, Door[] doors)
+    {
+        foreach (var (door, call) in doors.SelectMany(DoorMatrixTests.CallsOf, static (door, call) => (door, call)))
+        {
+            var text = new string('x', 100_000);
+            Assert.Equal(text, (await deployment.CallAsync(door, call with { Text = text })).Text);
+        }
+    }
+
+    /// <summary>Starts calls whose handlers wait until their caller leaves.</summary>
+    private static async Task<List<Task<Outcome>>> HoldAsync(Deployment deployment, Door door, RpcMethodKind kind, int count, CancellationToken leave)
+    {
+        deployment.Script.OnCall = static (call, token) => Task.Delay(call.RequestMetadata["idle"] is null ? 0 : Timeout.Infinite, token);
+        var call = new Call(kind) { Headers = new() { ["idle"] = "1" }, Token = leave };
+        var calls = Enumerable.Range(0, count).Select(_ => deployment.CallAsync(door, call)).ToList();
+        await Deployment.UntilAsync(() => deployment.Script.Running == count);
+        return calls;
+    }
+
+    /// <summary>Sends the beginning of a request. Returns when the server has taken it, or has closed the connection.</summary>
+    private static async Task<TcpClient> BeginAsync(Site site, string path, string type, string framing, byte[] body)
+    {
+        var client = new TcpClient { SendBufferSize = 64 << 10 };
+        await client.ConnectAsync(IPAddress.Loopback, site.Http.BaseAddress!.Port);
+        var stream = client.GetStream();
+        await stream.WriteAsync(Encoding.ASCII.GetBytes($"POST /{path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: {type}\r\n{framing}"));
+        await stream.WriteAsync(body).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return client;
+    }
+
+    private sealed class Filter(Func<RpcCallContext, RpcFilterDelegate, ValueTask> invoke) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) => invoke(context, next);
+    }
+}

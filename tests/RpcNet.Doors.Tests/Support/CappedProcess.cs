@@ -1,0 +1,33 @@
+using System.Diagnostics;
+
+namespace Doors.Tests.Support;
+
+/// <summary>Runs a test in a process of its own, whose heap is limited.</summary>
+internal static class CappedProcess
+{
+    private const string Case = "RPCNET_CAPPED_CASE";
+
+    /// <summary>Starts the process for the current test, or runs the test if this is that process.</summary>
+    public static async Task RunAsync(int mebibytes, Func<Task> test)
+    {
+        var context = TestContext.Current;
+        if (Environment.GetEnvironmentVariable(Case) is { } wanted)
+        {
+            // The process runs all cases of a theory.
+            await (wanted == context.Test!.TestDisplayName ? test() : Task.CompletedTask);
+            return;
+        }
+
+        var method = $"{context.TestClass!.TestClassName}.{context.TestMethod!.MethodName}";
+        using var process = Process.Start(new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
+        {
+            Environment = { [Case] = context.Test!.TestDisplayName, ["DOTNET_GCHeapHardLimit"] = $"{(long)mebibytes << 20:x}" },
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        using var onTimeout = context.CancellationToken.Register(process.Kill);
+        var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == 0 && output.Contains("Failed: 0") && !output.Contains("Total: 0"), output);
+    }
+}
