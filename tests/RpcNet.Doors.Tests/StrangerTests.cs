@@ -3,6 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Doors.Protos;
+using Grpc.Net.Client;
+using Grpc.Net.Client.Web;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Server;
 
@@ -23,14 +25,15 @@ public sealed class StrangerTests
     {
         await using var deployment = await new Deployment { Environment = isGuarded ? Environments.Production : Environments.Development }.StartAsync();
         var site = door == Door.HttpLocal ? deployment.Worker : deployment.Front;
-        var body = new byte[Large];
-        BinaryPrimitives.WriteInt32BigEndian(body.AsSpan(1), Large);
+        byte[][] bodies = [new byte[Large], new byte[Large]];
+        BinaryPrimitives.WriteInt32BigEndian(bodies[0].AsSpan(1), Large);
+        BinaryPrimitives.WriteInt32BigEndian(bodies[1].AsSpan(1), Large - 5);
         var (path, type) = door == Door.GrpcWeb ? ($"{Probe.Descriptor.FullName}/Ask", "application/grpc-web") : ("doors.v1.Contract/Ask", "application/json");
         Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(RpcMethodKind.Unary).As("ada"))).Status);
 
-        // Half of them announce their length.
-        var strangers = await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(
-            site, path, type, i % 2 == 0 ? $"Content-Length: {Large + 5}\r\n\r\n" : $"Transfer-Encoding: chunked\r\n\r\n{Large + 5:x}\r\n", body)));
+        // Half of them announce the body's length. Half of the gRPC messages are whole, but their body doesn't end.
+        string[] framings = [$"Content-Length: {Large + 5}\r\n\r\n", $"Transfer-Encoding: chunked\r\n\r\n{Large + 5:x}\r\n"];
+        var strangers = await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(site, path, type, framings[i % 2], bodies[i / 2 % 2])));
 
         foreach (var text in (string[])["small", new('x', 1_000_000), "small"])
         {
@@ -108,6 +111,21 @@ public sealed class StrangerTests
         static void Configure(WebApplicationBuilder builder) => builder.Configuration["RpcNet:Server:MaxArrivingBytes"] = $"{8 << 20}";
     }
 
+    [Theory(Timeout = Limit)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(Large)]
+    public async Task Body_InBase64_ArrivesWhole(int length)
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        var handler = new GrpcWebHandler(GrpcWebMode.GrpcWebText, new SocketsHttpHandler { UseProxy = false });
+        using var channel = GrpcChannel.ForAddress(deployment.Front.Http.BaseAddress!, new() { HttpHandler = handler, HttpVersion = HttpVersion.Version11 });
+        var note = new Note { Text = new string('x', length) };
+
+        Assert.Equal(note, await new Probe.ProbeClient(channel).AskAsync(note));
+    }
+
     [Fact(Timeout = Limit)]
     public async Task Stranger_AtAGuardedMethod_IsRefusedBeforeItsBodyIsRead()
     {
@@ -115,6 +133,28 @@ public sealed class StrangerTests
         using var stranger = await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Content-Length: 100\r\n\r\n", [.. "{"u8]);
 
         Assert.StartsWith("HTTP/1.1 401", await new StreamReader(stranger.GetStream()).ReadLineAsync());
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData("0\r\n\r\n", "grpc-status: 0")]
+    [InlineData("1\r\nx\r\n", "grpc-status: 13")]
+    public async Task OnlyMessage_IsAnsweredWhenItsBodyEnds_OrRefusedWhenMoreFollows(string more, string status)
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        var framing = "Transfer-Encoding: chunked\r\n\r\n5\r\n";
+        using var caller = await BeginAsync(deployment.Front, $"{Probe.Descriptor.FullName}/Ask", "application/grpc-web", framing, [0, 0, 0, 0, 0, 13, 10]);
+
+        // Meanwhile, the gateway reads the message.
+        await AssertServedAsync(deployment, [Door.GrpcWeb]);
+        await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes(more));
+
+        var response = new StreamReader(caller.GetStream());
+        string? line;
+        while ((line = await response.ReadLineAsync())?.Contains("grpc-status", StringComparison.OrdinalIgnoreCase) == false)
+        {
+        }
+
+        Assert.EndsWith(status, line, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact(Timeout = Limit)]

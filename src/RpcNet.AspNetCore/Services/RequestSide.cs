@@ -35,8 +35,10 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
 
         var request = http.Request;
-        using var reader = new ArrivingBody(
-            request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, _ => request.ContentLength, hasSeveral: false);
+
+        // Middleware that decompresses the body leaves its Content-Length as it was.
+        long? GetLength(ReadOnlySequence<byte> received) => request.ContentLength > received.Length ? request.ContentLength : null;
+        using var reader = new ArrivingBody(request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, GetLength, hasSeveral: false);
         try
         {
             var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);

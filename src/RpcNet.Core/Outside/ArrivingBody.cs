@@ -22,37 +22,32 @@ internal class ArrivingBody(
 
     private OutsideMemory.Reservation? _reservation;
 
-    /// <exception cref="RpcFaultException">Unavailable: there's no room for the message.</exception>
+    /// <summary>Whether the last result is a copy, so that the body has advanced already.</summary>
+    private bool _isCopy;
+
+    /// <exception cref="RpcFaultException">Unavailable: there's no room for the message. Internal: data follows the only message.</exception>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         var result = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
-        CancellationTokenSource? either = null;
         try
         {
             while (!result.IsCompleted && !result.IsCanceled)
             {
-                var received = result.Buffer.Length;
-                var announced = getLength(result.Buffer);
-                if (received > maxBytes || announced > maxBytes || (hasSeveral && received >= announced))
+                var buffer = result.Buffer;
+                var received = buffer.Length;
+                var announced = getLength(buffer);
+                if (announced > maxBytes || (received >= announced ? hasSeveral : received > maxBytes))
                 {
                     break;
                 }
 
-                body.AdvanceTo(result.Buffer.Start, result.Buffer.End);
-                if (received > OutsideMemory.SmallBytes)
+                if (received >= announced)
                 {
-                    _reservation ??= new OutsideMemory.Reservation(connection);
-                    either ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _reservation.Ending.Token);
-                    if (received > _reservation.Bytes)
-                    {
-                        var bytes = announced >= received ? announced.Value : Math.Min(maxBytes, Math.Max(Step, 2 * received));
-                        await memory.ReserveAsync(_reservation, bytes, either.Token).ConfigureAwait(false);
-                    }
-
-                    memory.OnProgress(_reservation, received);
+                    return await AwaitEndAsync(buffer, announced.Value, cancellationToken).ConfigureAwait(false);
                 }
 
-                result = await body.ReadAsync(either?.Token ?? cancellationToken).ConfigureAwait(false);
+                body.AdvanceTo(buffer.Start, buffer.End);
+                result = await ReadMoreAsync(received, announced, cancellationToken).ConfigureAwait(false);
             }
 
             return result;
@@ -61,10 +56,6 @@ internal class ArrivingBody(
         {
             Release();
             throw memory.Refuse("it arrives too slowly, and others are waiting");
-        }
-        finally
-        {
-            either?.Dispose();
         }
     }
 
@@ -79,7 +70,12 @@ internal class ArrivingBody(
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         Release();
-        body.AdvanceTo(consumed, examined);
+        if (!_isCopy)
+        {
+            body.AdvanceTo(consumed, examined);
+        }
+
+        _isCopy = false;
     }
 
     public override void CancelPendingRead() => body.CancelPendingRead();
@@ -87,6 +83,47 @@ internal class ArrivingBody(
     public override void Complete(Exception? exception = null) => body.Complete(exception);
 
     public void Dispose() => Release();
+
+    private async ValueTask<ReadResult> ReadMoreAsync(long received, long? announced, CancellationToken cancellationToken)
+    {
+        if (received <= OutsideMemory.SmallBytes)
+        {
+            return await body.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        _reservation ??= new OutsideMemory.Reservation(connection);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _reservation.Ending.Token);
+        if (received > _reservation.Bytes)
+        {
+            var bytes = announced ?? Math.Min(maxBytes, Math.Max(Step, 2 * received));
+            await memory.ReserveAsync(_reservation, bytes, either.Token).ConfigureAwait(false);
+        }
+
+        memory.OnProgress(_reservation, received);
+        return await body.ReadAsync(either.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Keeps the only message until the body ends. Its reader would wait too, but with a decompressed message that nobody counts. It's a copy,
+    /// because gRPC-Web's reader of base64 fails if the end finds bytes that weren't consumed.
+    /// </summary>
+    private async ValueTask<ReadResult> AwaitEndAsync(ReadOnlySequence<byte> buffer, long length, CancellationToken cancellationToken)
+    {
+        var message = buffer.ToArray();
+        body.AdvanceTo(buffer.End);
+        if (message.Length == length)
+        {
+            var rest = await ReadMoreAsync(length, length, cancellationToken).ConfigureAwait(false);
+            _isCopy = rest.Buffer.IsEmpty;
+            body.AdvanceTo(rest.Buffer.End);
+            if (_isCopy)
+            {
+                return new ReadResult(new ReadOnlySequence<byte>(message), rest.IsCanceled, rest.IsCompleted);
+            }
+        }
+
+        throw new RpcFaultException(RpcStatusCode.Internal, "The request has more data after its message.");
+    }
 
     private void Release()
     {

@@ -16,7 +16,7 @@ internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long m
 
     public PipeReader Reader => this;
 
-    public static RpcException ToOutside(RpcFaultException refusal) => new(new Status(StatusCode.Unavailable, refusal.Message));
+    public static RpcException ToOutside(RpcFaultException refusal) => new(new Status((StatusCode)refusal.Status, refusal.Message));
 
     /// <summary>Runs a handler with this body.</summary>
     public async Task RunAsync(RequestDelegate handler)
