@@ -37,6 +37,9 @@ public sealed record RpcCallOptions
     /// </summary>
     internal bool IsForwarded { get; init; }
 
+    /// <summary>Returns the services of the caller's scope, for the client's filters; null once that scope has ended.</summary>
+    internal Func<IServiceProvider?>? Scope { get; init; }
+
     /// <summary>Called when a server sends its metadata ahead of the response, for any attempt and on any thread. It must not block or throw.</summary>
     internal Action<RpcMetadata>? OnEarlyMetadata { get; init; }
 }

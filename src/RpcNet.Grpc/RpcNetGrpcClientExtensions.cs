@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
 using RpcNet.Hosting;
 
@@ -79,6 +80,12 @@ public static class RpcNetGrpcClientExtensions
     {
         ArgumentNullException.ThrowIfNull(authenticate);
         GrpcClientSetup.Of(builder, nameof(AddCallCredentials)).Credentials.Add(authenticate);
-        return builder;
+        return builder.Configure(options => options.Credentials.Add(async (metadata, scope, cancellationToken) =>
+        {
+            var headers = new Metadata();
+            var context = new AuthInterceptorContext($"https://{options.Target}/rpcnet.Director", "Watch", cancellationToken);
+            await authenticate(context, headers, scope).ConfigureAwait(false);
+            metadata.AddAll(headers);
+        }));
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using RpcNet;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
@@ -7,7 +8,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 public static partial class RpcNetServiceCollectionExtensions
 {
-    /// <summary>Adds a client of a contract as a singleton.</summary>
+    /// <summary>Adds a client of a contract. Services of any lifetime can use it.</summary>
     /// <remarks>
     /// Options from code override those in <c>RpcNet:Clients:&lt;name&gt;</c>. The client connects on its first call.
     /// </remarks>
@@ -33,16 +34,8 @@ public static partial class RpcNetServiceCollectionExtensions
         }
 
         var builder = RegisterClient(services, typeof(TService), target, name);
-        var key = builder.Name;
-        if (name is null)
-        {
-            services.TryAddSingleton(provider => provider.GetRequiredService<ClientChannels>().CreateClient<TService>(key));
-        }
-        else
-        {
-            services.TryAddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<ClientChannels>().CreateClient<TService>(key));
-        }
-
+        var factory = new ClientFactory(typeof(TService), builder.Name, name, static i => RpcContracts.Get<TService>().CreateClient(i));
+        services.TryAdd(factory.Describe(ServiceLifetime.Singleton));
         return builder;
     }
 
@@ -56,7 +49,7 @@ public static partial class RpcNetServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Adds a client of a contract as a singleton, with options from code.</summary>
+    /// <summary>Adds a client of a contract, with options from code.</summary>
     /// <typeparam name="TService">The contract.</typeparam>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Sets the options. Runs after the configuration has been read.</param>
@@ -76,7 +69,11 @@ public static partial class RpcNetServiceCollectionExtensions
 
         var key = name ?? type.Name;
         AddCore(services).Clients.Add(new ClientRegistration(key, type));
-        var builder = new RpcClientBuilder(key, services);
-        return target is null ? builder : builder.Configure(options => options.Target = target);
+        if (target is not null)
+        {
+            services.Configure<RpcClientOptions>(key, options => options.Target = target);
+        }
+
+        return new RpcClientBuilder(key, services);
     }
 }

@@ -120,7 +120,7 @@ public static partial class RpcNetServiceCollectionExtensions
             return existing;
         }
 
-        var registration = new RpcNetRegistration();
+        var registration = new RpcNetRegistration { Services = services };
         services.AddSingleton(registration);
         services.AddOptions();
         services.AddSingleton<IConfigureOptions<RpcNetOptions>, TokenDefaults>();

@@ -64,12 +64,20 @@ internal sealed class DirectorResolver : IRpcResolver
     /// <summary>Whether the tags only narrow the workers.</summary>
     public bool IsAmongWorkers { get; init; }
 
+    /// <summary>Null if the client has no token.</summary>
+    public DirectorCredentials? Credentials { get; init; }
+
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var changes = Channel.CreateBounded<bool>(1);
         var options = _directors.Select(d => _configure(d)).ToList();
-        var watches = options.ConvertAll(o => new DirectorWatch(new RpcChannel(_transport, o, _loggers, _time), () => changes.Writer.TryWrite(true), _time, _logger));
+        var watches = options.ConvertAll(o =>
+            new DirectorWatch(new RpcChannel(_transport, o, _loggers, _time), () => changes.Writer.TryWrite(true), _time, _logger)
+            {
+                Credentials = Credentials,
+                SendsToken = Credentials is not null && o.Tls.SelectIdentity?.Invoke() is null,
+            });
         var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = Task.WhenAll(watches.Select(w => w.RunAsync(request, stopping.Token)));
@@ -132,17 +140,17 @@ internal sealed class DirectorResolver : IRpcResolver
         {
             foreach (var watch in followed.Watches.Where(static w => w.Workers is not null))
             {
-                _reports.Add(ReportAsync(watch.Channel, id[..id.LastIndexOf('/')], reason, followed.Stopping));
+                _reports.Add(ReportAsync(watch, id[..id.LastIndexOf('/')], reason, followed.Stopping));
             }
         }
     }
 
-    private async Task ReportAsync(RpcChannel director, string workerId, string reason, CancellationToken stopping)
+    private async Task ReportAsync(DirectorWatch director, string workerId, string reason, CancellationToken stopping)
     {
         try
         {
-            await director.CreateClient<IDirectorService>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(2) })
-                .ReportFailureAsync(workerId, reason, stopping).ConfigureAwait(false);
+            var client = await director.CreateClientAsync(TimeSpan.FromSeconds(2), stopping).ConfigureAwait(false);
+            await client.ReportFailureAsync(workerId, reason, stopping).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

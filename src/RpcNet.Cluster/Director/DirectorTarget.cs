@@ -37,7 +37,8 @@ public static class DirectorTarget
         ITransport transport,
         Func<RpcTarget, RpcChannelOptions> configure,
         ILoggerFactory? loggerFactory,
-        TimeProvider? timeProvider)
+        TimeProvider? timeProvider,
+        DirectorCredentials? credentials = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(directors);
         ArgumentNullException.ThrowIfNull(transport);
@@ -51,6 +52,10 @@ public static class DirectorTarget
         var expression = TagExpression.Parse(tags).ToString();
         return new RpcTarget(
             $"director:{string.Join(',', addresses)}{(expression.Length > 0 ? $"?{expression}" : "")}",
-            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider) { IsAmongWorkers = isAmongWorkers });
+            new DirectorResolver(addresses, expression, transport, configure, loggerFactory, timeProvider)
+            {
+                IsAmongWorkers = isAmongWorkers,
+                Credentials = credentials,
+            });
     }
 }

@@ -23,6 +23,12 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
 
     public RpcChannel Channel => channel;
 
+    /// <summary>Null if the client has no token.</summary>
+    public DirectorCredentials? Credentials { get; init; }
+
+    /// <summary>Whether calls have the token. It changes after a refusal: a director may want the certificate, or no identity.</summary>
+    public bool SendsToken { get; set; }
+
     /// <summary>The director's current list; null while it isn't followed.</summary>
     public List<DirectorWorker>? Workers => _workers;
 
@@ -34,18 +40,27 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
 
     public static bool HasHealthy(IEnumerable<DirectorWorker> workers) => workers.Any(static w => !w.IsDoubtful);
 
+    /// <summary>Creates a client for one call, with the current token.</summary>
+    public async Task<IDirectorService> CreateClientAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var metadata = SendsToken ? await Credentials!.GetAsync(time, cancellationToken).ConfigureAwait(false) : RpcMetadata.Empty;
+        return channel.CreateClient<IDirectorService>(new RpcCallOptions { Timeout = timeout, Metadata = metadata });
+    }
+
     /// <summary>Runs until it's cancelled. Never fails.</summary>
     public async Task RunAsync(DirectorRequest request, CancellationToken cancellationToken)
     {
         var random = new RandomSource(ConsistentHashBalancer.HashOf(request.SubsetKey));
         var isReported = false;
+        Exception? refusal = null;
         for (var failures = 0; !cancellationToken.IsCancellationRequested; failures++)
         {
             using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
             try
             {
-                await foreach (var view in channel.CreateClient<IDirectorService>().WithTimeout(Timeout.InfiniteTimeSpan).WatchAsync(request, ended.Token).ConfigureAwait(false))
+                var client = await CreateClientAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+                await foreach (var view in client.WatchAsync(request, ended.Token).ConfigureAwait(false))
                 {
                     if (!isReported)
                     {
@@ -63,9 +78,26 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                     }
                 }
             }
+            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unauthenticated && SendsToken && _workers is not null)
+            {
+                // The token has expired, and the next call gets a new one.
+            }
             catch (Exception e)
             {
                 var failure = silence.IsCancellationRequested ? new TimeoutException($"The director at {channel.Target} has stopped answering.") : e;
+                if (Credentials is not null && _workers is null && e is RpcFaultException { Status: not RpcStatusCode.Unavailable })
+                {
+                    SendsToken = !SendsToken;
+                    if (refusal is null)
+                    {
+                        refusal = e;
+                        continue;
+                    }
+
+                    // Both ways have failed. The one with the token says more.
+                    failure = SendsToken ? refusal : e;
+                }
+
                 if (isReported && !cancellationToken.IsCancellationRequested)
                 {
                     RoutingLog.DirectorLost(logger, channel.Target.Name, _workers?.Count ?? 0, failure.Message);
@@ -74,6 +106,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                 (_failure, isReported) = (failure, false);
             }
 
+            refusal = null;
             Interlocked.Add(ref _streams, _workers is null ? 0 : 1);
             _workers = null;
             changed();

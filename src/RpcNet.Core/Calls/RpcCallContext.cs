@@ -54,7 +54,10 @@ public abstract class RpcCallContext
         set => Items[typeof(ClaimsPrincipal)] = value;
     }
 
-    /// <summary>The services. On a server, they have the scope of the call. On a client, they're those of the channel's options, or null.</summary>
+    /// <summary>
+    /// The services. On a server, they have the scope of the call. On a client, they have the scope that the client was injected in while
+    /// that lasts. Otherwise they're those of the channel's options, or null.
+    /// </summary>
     public abstract IServiceProvider? Services { get; }
 
     /// <summary>

@@ -3,6 +3,7 @@ using Grpc.Core.Interceptors;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Clients;
+using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.Grpc.Client;
 
@@ -38,7 +39,10 @@ internal sealed class GrpcClientSetup(string name)
                 await authenticate(context, metadata, services).ConfigureAwait(false);
             }
         });
-        var invoker = new RpcCallInvoker(services.GetRequiredService<ClientChannels>().GetChannel(name), credentials, TimeProvider.System);
+        var invoker = new RpcCallInvoker(services.GetRequiredService<ClientChannels>().GetChannel(name), credentials, TimeProvider.System)
+        {
+            Scope = CallerScope.Of(services),
+        };
         return invoker.Intercept([.. Interceptors.Select(create => create(services))]);
     }
 

@@ -16,6 +16,9 @@ internal sealed class RpcCallInvoker(RpcInvoker channel, CallCredentials? creden
     private static readonly Func<object, Metadata> GetTrailers = static call => ((GrpcCall)call).GetTrailers();
     private static readonly Action<object> Cancel = static call => ((GrpcCall)call).Cancel();
 
+    /// <inheritdoc cref="RpcCallOptions.Scope"/>
+    public Func<IServiceProvider?>? Scope { get; init; }
+
     public string Target => (channel as RpcChannel)?.Target.ToString() ?? "rpcnet";
 
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
@@ -62,6 +65,7 @@ internal sealed class RpcCallInvoker(RpcInvoker channel, CallCredentials? creden
             Timeout = GrpcCall.ToTimeout(options.Deadline, time),
             Metadata = options.Headers is { Count: > 0 } headers ? new RpcMetadata().AddAll(headers) : RpcMetadata.Empty,
             WaitForReady = options.IsWaitForReady,
+            Scope = Scope,
         };
         var authentication = (credentials ?? options.Credentials) is null
             ? null

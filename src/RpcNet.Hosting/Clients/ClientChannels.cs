@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Director;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
 using RpcNet.Lifetime;
@@ -25,6 +27,7 @@ internal sealed class ClientChannels(
     private readonly Dictionary<string, RpcChannel> _byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<ChannelKey, RpcChannel> _shared = [];
     private readonly List<RpcChannel> _channels = [];
+    private readonly ConcurrentDictionary<ClientFactory, object> _clients = new();
 
     // Channels to directors are created late, perhaps while the container is being disposed.
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
@@ -32,10 +35,11 @@ internal sealed class ClientChannels(
 
     private bool SeparatesMembers => settings.Options.Certificates.SeparatesMembers;
 
-    /// <summary>Creates the client of a contract.</summary>
-    /// <param name="name">The client's name.</param>
-    public TService CreateClient<TService>(string name)
-        where TService : class => GetChannel(name).CreateClient<TService>();
+    /// <summary>Returns the client of a contract. Consumers share one object, unless its filters need their scope.</summary>
+    public object GetClient(ClientFactory factory, IServiceProvider scope) =>
+        scope != services && settings.Clients[factory.Name].Filters.Count > 0
+            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name), CallerScope.Of(scope)))
+            : _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name)), this);
 
     /// <summary>Returns the channel of a client, which this object disposes.</summary>
     /// <param name="name">The client's name.</param>
@@ -108,7 +112,9 @@ internal sealed class ClientChannels(
 
     private RpcChannel GetOrCreate(string name, RpcClientOptions client)
     {
-        var key = client.Filters.Count > 0 || client.HasCertificate ? null : ChannelKey.Of(client);
+        var hasOwnWatch = client.Credentials.Count > 0
+            && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
+        var key = client.Filters.Count > 0 || client.HasCertificate || hasOwnWatch ? null : ChannelKey.Of(client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
@@ -133,7 +139,8 @@ internal sealed class ClientChannels(
             "" => RpcTarget.Parse(text.Value),
             TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
             TargetText.Director => DirectorTarget.Create(
-                text.Directors, text.Tags, client.Parts.IsAmongWorkers, transport, director => Options(director, ForDirectors(client), name, isMember: false), loggers, time),
+                text.Directors, text.Tags, client.Parts.IsAmongWorkers, transport,
+                director => Options(director, ForDirectors(client), name, isMember: false), loggers, time, CredentialsOf(client)),
             _ => services.GetServices<IRpcTargetProvider>()
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };
@@ -142,6 +149,18 @@ internal sealed class ClientChannels(
 
     /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>
     private static RpcClientOptions ForDirectors(RpcClientOptions client) => new() { TargetHost = client.TargetHost, ConnectTimeout = client.ConnectTimeout };
+
+    private DirectorCredentials? CredentialsOf(RpcClientOptions client) =>
+        client.Credentials.Count == 0 ? null : new DirectorCredentials(client.ConnectTimeout, async cancellationToken =>
+        {
+            var metadata = new RpcMetadata();
+            foreach (var add in client.Credentials)
+            {
+                await CallerScope.RunAsync(caller: null, services, scope => add(metadata, scope, cancellationToken)).ConfigureAwait(false);
+            }
+
+            return metadata;
+        });
 
     private IEnumerable<string> Schemes() => services.GetServices<IRpcTargetProvider>().Select(static p => p.Scheme);
 

@@ -1,5 +1,6 @@
 using RpcNet;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Clients;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -13,6 +14,7 @@ public static class RpcClientBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
         builder.Services.Configure(builder.Name, configure);
+        ClientFactory.PassScope(builder);
         return builder;
     }
 
@@ -38,7 +40,7 @@ public static class RpcClientBuilderExtensions
     /// <param name="builder">The builder.</param>
     /// <param name="getToken">
     /// Returns the token, without "Bearer". It's called for each call, so it should keep the token until shortly before it expires. The services are
-    /// those of the host.
+    /// those of the scope that the client was injected in. Without one, and for questions to a director, they have a new scope.
     /// </param>
     /// <returns>The builder.</returns>
     public static IRpcClientBuilder AddBearerToken(

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Configuration;
 using RpcNet.Serialization;
 using RpcNet.Validation;
 
@@ -64,6 +66,9 @@ public sealed class RpcClientOptions
 
     internal List<Func<IServiceProvider, IRpcFilter>> Filters { get; } = [];
 
+    /// <summary>They add the client's token to the metadata of its questions to directors.</summary>
+    internal List<Func<RpcMetadata, IServiceProvider, CancellationToken, ValueTask>> Credentials { get; } = [];
+
     /// <summary>What makes up the target if <see cref="Target"/> isn't set.</summary>
     internal TargetParts Parts { get; private set; } = new();
 
@@ -93,34 +98,57 @@ public sealed class RpcClientOptions
         return this;
     }
 
-    /// <summary>Runs a filter around this client's calls. Dependency injection creates it once for the client.</summary>
+    /// <summary>Runs a filter around this client's calls.</summary>
+    /// <remarks>Dependency injection creates it once, or for each attempt in the caller's scope if it needs a scoped service.</remarks>
     /// <returns>These options.</returns>
     public RpcClientOptions AddFilter<TFilter>()
         where TFilter : class, IRpcFilter
     {
-        Filters.Add(Microsoft.Extensions.DependencyInjection.ActivatorUtilities.GetServiceOrCreateInstance<TFilter>);
+        Filters.Add(static root => CallerScope.IsNeededBy(typeof(TFilter), root.GetRequiredService<RpcNetRegistration>().Services)
+            ? new RpcInlineFilter((call, next) => CallerScope.RunAsync(call.Services, root, scope => Create(scope).InvokeAsync(call, next)))
+            : Create(root));
         return this;
+
+        static IRpcFilter Create(IServiceProvider services) => ActivatorUtilities.GetServiceOrCreateInstance<TFilter>(services);
     }
 
     /// <summary>Sends a bearer token with each call that has no "authorization" metadata of its own.</summary>
     /// <param name="getToken">
     /// Returns the token, without "Bearer". It's called for each call, so it should keep the token until shortly before it expires. The services are
-    /// those of the host.
+    /// those of the scope that the client was injected in. Without one, and for questions to a director, they have a new scope.
     /// </param>
     /// <returns>These options.</returns>
     public RpcClientOptions AddBearerToken(Func<IServiceProvider, CancellationToken, ValueTask<string>> getToken)
     {
         ArgumentNullException.ThrowIfNull(getToken);
-        Filters.Add(services => new RpcInlineFilter(async (context, next) =>
+        Credentials.Add(AddTokenAsync);
+        Filters.Add(root => new RpcInlineFilter(async (call, next) =>
         {
-            if (!context.IsForwarded && !context.RequestMetadata.TryGet("authorization", out _))
+            var caller = call.Services;
+            try
             {
-                context.RequestMetadata.Add("authorization", $"Bearer {await getToken(services, context.CancellationToken).ConfigureAwait(false)}");
+                await CallerScope.RunAsync(caller, root, AddAsync).ConfigureAwait(false);
+            }
+            catch (ObjectDisposedException) when (call.Services != caller)
+            {
+                // The caller didn't wait for the call, and its scope has ended.
+                await CallerScope.RunAsync(caller: null, root, AddAsync).ConfigureAwait(false);
             }
 
-            await next(context).ConfigureAwait(false);
+            await next(call).ConfigureAwait(false);
+
+            ValueTask AddAsync(IServiceProvider scope) =>
+                call.IsForwarded ? default : AddTokenAsync(call.RequestMetadata, scope, call.CancellationToken);
         }));
         return this;
+
+        async ValueTask AddTokenAsync(RpcMetadata metadata, IServiceProvider scope, CancellationToken cancellationToken)
+        {
+            if (!metadata.TryGet("authorization", out _))
+            {
+                metadata.Add("authorization", $"Bearer {await getToken(scope, cancellationToken).ConfigureAwait(false)}");
+            }
+        }
     }
 
     /// <summary>Uses another serializer instead of MessagePack.</summary>
@@ -141,6 +169,7 @@ public sealed class RpcClientOptions
         }
 
         Filters.AddRange(other.Filters);
+        Credentials.AddRange(other.Credentials);
         (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
     }
 

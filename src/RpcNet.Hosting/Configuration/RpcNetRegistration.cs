@@ -6,6 +6,9 @@ namespace RpcNet.Hosting.Configuration;
 /// <summary>What the application's calls to AddRpcNet and the like have gathered; complete when the host is built.</summary>
 internal sealed class RpcNetRegistration
 {
+    /// <summary>All services of the host.</summary>
+    public IServiceCollection Services { get; init; } = new ServiceCollection();
+
     /// <summary>The section to bind; null takes "RpcNet" of the host's configuration.</summary>
     public IConfiguration? Section { get; set; }
 

@@ -261,6 +261,28 @@ public sealed class BehaviorTests
     }
 
     [Fact(Timeout = Limit)]
+    public async Task Client_GetsItsTokenFromTheCallersScope()
+    {
+        await using var deployment = await new Deployment
+        {
+            ConfigureFront = static builder => builder.Services.AddScoped<List<string>>(static _ => [])
+                .AddRpcGrpcClient<Probe.ProbeClient>(Deployment.Target)
+                .AddBearerToken(static (services, _) => new(services.GetRequiredService<List<string>>().Single())),
+        }.StartAsync();
+        string? seen = null;
+        deployment.Script.OnCall = (call, _) => Task.FromResult(seen = call.User.Identity!.Name);
+        foreach (var call in DoorMatrixTests.CallsOf(Door.Grpc))
+        {
+            await using var scope = deployment.Front.Services.CreateAsyncScope();
+            scope.ServiceProvider.GetRequiredService<List<string>>().Add($"{call.Kind}");
+
+            await scope.ServiceProvider.GetRequiredService<Probe.ProbeClient>().CallAsync(call);
+
+            Assert.Equal($"{call.Kind}", seen);
+        }
+    }
+
+    [Fact(Timeout = Limit)]
     public async Task Service_InAHostWithoutAWebServer_Works()
     {
         await using var host = await RpcTestHost.StartAsync(static builder =>

@@ -95,7 +95,8 @@ internal class ClientCall : ICallOwner
     /// <summary>Forgets the earlier attempts, because a stream has made progress.</summary>
     public void OnProgress() => (_history, MayHaveExecuted) = (Advisor is null ? null : _history, true);
 
-    public CallSetup SetupOf(in Attempt attempt) => new(this, Options?.Metadata, attempt.Received) { IsForwarded = Options is { IsForwarded: true } };
+    public CallSetup SetupOf(in Attempt attempt) =>
+        new(this, Options?.Metadata, attempt.Received) { IsForwarded = Options is { IsForwarded: true }, Scope = Options?.Scope };
 
     /// <summary>Starts the first attempt, or the next one.</summary>
     public ValueTask<Attempt> PickAsync()

@@ -17,6 +17,9 @@ internal readonly record struct CallSetup(ICallOwner Owner, RpcMetadata? Metadat
 
     public bool NeedsPlace => IsForwarded && !HasPlace;
 
+    /// <inheritdoc cref="RpcCallOptions.Scope"/>
+    public Func<IServiceProvider?>? Scope { get; init; }
+
     public void Deliver(in FrameExtension extension)
     {
         if (extension.Metadata is { } metadata)

@@ -22,6 +22,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     private readonly long _deadline;
     private readonly TimeProvider _time;
     private readonly CallSetup _setup;
+    private readonly IServiceProvider? _services;
     private bool _hasResponse;
 
     public ClientCallContext(
@@ -36,7 +37,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         Method = method;
         TypedRequest = request;
         _setup = setup;
-        Services = services;
+        _services = services;
         CancellationToken = cancellationToken;
         _time = time;
         _deadline = timeout is { } t ? Deadlines.After(t, time) : long.MaxValue;
@@ -58,7 +59,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 
     public override X509Certificate2? PeerCertificate => Connection?.Transport.RemoteCertificate;
 
-    public override IServiceProvider? Services { get; }
+    public override IServiceProvider? Services => _setup.Scope?.Invoke() ?? _services;
 
     public override TimeSpan? RemainingTime
     {

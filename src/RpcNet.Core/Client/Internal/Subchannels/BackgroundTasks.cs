@@ -7,6 +7,15 @@ internal sealed class BackgroundTasks
 {
     private readonly ConcurrentDictionary<Task, byte> _running = new();
 
+    /// <summary>Starts work that all callers share, without the current caller's user and other async-local values.</summary>
+    public static Task<T> RunDetached<T>(Func<Task<T>> work)
+    {
+        using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(work);
+        }
+    }
+
     public void Add(Task task)
     {
         if (task.IsCompleted)

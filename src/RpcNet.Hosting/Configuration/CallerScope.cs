@@ -1,0 +1,64 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RpcNet.Hosting.Configuration;
+
+/// <summary>Gives a client's tokens and filters the scope of the caller, so that callers never share a scoped service.</summary>
+internal static class CallerScope
+{
+    /// <summary>Returns the <see cref="RpcCallOptions.Scope"/> for the services that a client is created from.</summary>
+    public static Func<IServiceProvider?> Of(IServiceProvider scope) => () =>
+    {
+        try
+        {
+            _ = scope.GetService<IServiceProvider>();
+            return scope;
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+    };
+
+    /// <summary>Runs code with the caller's scope, or with a new one if the caller has none.</summary>
+    public static async ValueTask RunAsync(IServiceProvider? caller, IServiceProvider root, Func<IServiceProvider, ValueTask> run)
+    {
+        if ((caller is null || caller == root ? CreateScope(root) : null) is not { } own)
+        {
+            await run(caller ?? root).ConfigureAwait(false);
+            return;
+        }
+
+        await using (own.ConfigureAwait(false))
+        {
+            await run(own.ServiceProvider).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Whether the container would put a scoped service into an object of this type.</summary>
+    public static bool IsNeededBy(Type type, IServiceCollection services, int depth = 0)
+    {
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        var found = services.LastOrDefault(d => d.ServiceType == type || d.ServiceType == definition);
+        if (found is { Lifetime: not ServiceLifetime.Transient } || depth > 8)
+        {
+            return found?.Lifetime == ServiceLifetime.Scoped;
+        }
+
+        var created = depth == 0 ? found?.ImplementationType ?? type : found?.ImplementationType;
+        var parameters = created?.GetConstructors().SelectMany(static c => c.GetParameters()) ?? [];
+        return parameters.Any(p => IsNeededBy(p.ParameterType, services, depth + 1));
+    }
+
+    private static AsyncServiceScope? CreateScope(IServiceProvider root)
+    {
+        try
+        {
+            return root.CreateAsyncScope();
+        }
+        catch (ObjectDisposedException)
+        {
+            // A service may make a last call while the container disposes it.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,154 @@
+using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Hosting.Tests.Support;
+using RpcNet.Testing;
+using static RpcNet.Hosting.Tests.Authorization.Places;
+
+namespace RpcNet.Hosting.Tests.Clients;
+
+/// <summary>Whatever adds a token to a call gets the scope of the caller.</summary>
+public sealed class CallerScopeTests
+{
+    private static readonly Dictionary<string, Action<IRpcClientBuilder>> Ways = new()
+    {
+        ["builder"] = static client => client.AddBearerToken(ReadAsync),
+        ["options"] = static client => client.Configure(static o => o.AddBearerToken(ReadAsync)),
+        ["filter"] = static client => client.AddFilter<SessionFilter>(),
+        ["scoped filter"] = static client => client.AddFilter<SessionFilter>().Services.AddScoped<SessionFilter>(),
+    };
+
+    private readonly List<string?> _seen = [];
+
+    public static TheoryData<string, string?> Cases =>
+        new(Ways.Keys.SelectMany(static way => new[] { (way, null), (way, (string?)"named") }));
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory(Timeout = 60_000)]
+    [MemberData(nameof(Cases))]
+    public async Task Token_ComesFromTheCallersScope_OrANewOne(string way, string? name)
+    {
+        await using var server = await StartServerAsync();
+        await using var host = await StartClientAsync(server, name, Ways[way]);
+        var ann = SignIn(host, "ann");
+        await using var bob = SignIn(host, "bob");
+        var ofAnn = ann.ServiceProvider.GetRequiredKeyedService<IWork>(name);
+        var ofBob = bob.ServiceProvider.GetRequiredKeyedService<IWork>(name);
+
+        Assert.Equal("Bearer ann", await CallAsync(ofAnn));
+        Assert.Equal("Bearer bob", await CallAsync(ofBob.WithCallOptions(new RpcCallOptions())));
+        Assert.Equal("Bearer nobody", await CallAsync(host.Services.GetRequiredKeyedService<IWork>(name)));
+        Assert.Equal("Bearer nobody", await CallAsync(bob.ServiceProvider.GetRequiredService<Consumer>().Client));
+        await ann.DisposeAsync();
+        Assert.Equal("Bearer nobody", await CallAsync(ofAnn));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Call_WhoseScopeEndsWhileItGetsItsToken_Succeeds()
+    {
+        var ended = new TaskCompletionSource();
+        await using var server = await StartServerAsync();
+        await using var host = await StartClientAsync(server, name: null, client => client.AddBearerToken(async (services, token) =>
+        {
+            await ended.Task;
+            return await ReadAsync(services, token);
+        }));
+        var scope = SignIn(host, "ann");
+
+        var call = scope.ServiceProvider.GetRequiredService<IWork>().UnaryAsync(Token);
+        await scope.DisposeAsync();
+        ended.SetResult();
+
+        Assert.Equal(1, await call);
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Filter_WithoutScopedServices_IsCreatedOnce_AndSeesTheCallersScope()
+    {
+        await using var server = await StartServerAsync();
+        await using var host = await StartClientAsync(server, name: null, static client => client.AddFilter<CountingFilter>());
+        await using var ann = SignIn(host, "ann");
+        await using var bob = SignIn(host, "bob");
+
+        await ann.ServiceProvider.GetRequiredService<IWork>().UnaryAsync(Token);
+        await bob.ServiceProvider.GetRequiredService<IWork>().UnaryAsync(Token);
+
+        Assert.Equal(["ann 1", "bob 2"], _seen);
+    }
+
+    [Fact]
+    public void Client_WithoutCodeOfTheApplication_StaysASingleton()
+    {
+        var services = new ServiceCollection();
+        services.AddRpcClient<IWork>("server:61000");
+        services.AddRpcClient<IGreeter>("server:61000").AddBearerToken(ReadAsync);
+
+        Assert.Equal(ServiceLifetime.Singleton, services.Single(static d => d.ServiceType == typeof(IWork)).Lifetime);
+    }
+
+    private static ValueTask<string> ReadAsync(IServiceProvider services, CancellationToken _) =>
+        new(services.GetRequiredService<Session>().User);
+
+    private static AsyncServiceScope SignIn(RpcTestHost host, string user)
+    {
+        var scope = host.Services.CreateAsyncScope();
+        scope.ServiceProvider.GetRequiredService<Session>().User = user;
+        return scope;
+    }
+
+    private static Task<RpcTestHost> StartClientAsync(RpcTestHost server, string? name, Action<IRpcClientBuilder> configure) =>
+        RpcTestHost.StartAsync(
+            builder =>
+            {
+                builder.ConfigureContainer(new DefaultServiceProviderFactory(new() { ValidateOnBuild = true, ValidateScopes = true }));
+                builder.Services.AddScoped<Session>().AddSingleton(p => new Consumer(p.GetRequiredKeyedService<IWork>(name)));
+                configure(builder.Services.AddRpcClient<IWork>($"{server.EndPoint}", name));
+            },
+            new RpcTestHostOptions { Network = server.Network },
+            Token);
+
+    private Task<RpcTestHost> StartServerAsync() => RpcTestHost.StartAsync(
+        builder => builder.Services.AddRpcNet().AddService<IWork>(new Plain()).AddFilter((call, next) =>
+        {
+            _seen.Add(call.RequestMetadata["authorization"]);
+            return next(call);
+        }),
+        cancellationToken: Token);
+
+    /// <summary>Returns the token of all kinds of call.</summary>
+    private async Task<string?> CallAsync(IWork client)
+    {
+        _seen.Clear();
+        await client.UnaryAsync(Token);
+        await client.UploadAsync(One, Token);
+        await client.DownloadAsync(Token).CountAsync(Token);
+        await client.ExchangeAsync(One, Token).CountAsync(Token);
+        return Assert.Single(_seen.Distinct());
+    }
+
+    public sealed record Consumer(IWork Client);
+
+    public sealed class Session
+    {
+        public string User { get; set; } = "nobody";
+    }
+
+    public sealed class SessionFilter(Session session) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
+        {
+            context.RequestMetadata.Add("authorization", $"Bearer {session.User}");
+            return next(context);
+        }
+    }
+
+    public sealed class CountingFilter : IRpcFilter
+    {
+        private int _calls;
+
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
+        {
+            context.RequestMetadata.Add("authorization", $"{context.Services!.GetRequiredService<Session>().User} {++_calls}");
+            return next(context);
+        }
+    }
+}
