@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Infrastructure;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Server.Internal;
 
@@ -14,7 +15,25 @@ internal sealed class EndpointAuthorization(
     private MethodRule? _rule;
     private volatile bool _isKnown;
 
+    public Type Class => served.Declared;
+
     public ValueTask AuthorizeAsync(RpcCallContext context) => _isKnown && _rule is null ? inner(context) : CheckAsync(context);
+
+    /// <summary>Whether the method has a policy, and any client certificate meets it.</summary>
+    public async Task<bool> IsMetByCertificateAsync()
+    {
+        try
+        {
+            AuthorizationPolicy[] all = [.. method.Rule.Policies, .. (await ReadRuleAsync().ConfigureAwait(false))?.Policies ?? []];
+            return all.Length > 0 && all.All(static p => p.AuthenticationSchemes.Count == 0)
+                && all.SelectMany(static p => p.Requirements).All(static r => r is DenyAnonymousAuthorizationRequirement);
+        }
+        catch (Exception e) when (e is RpcNetStartupException or InvalidOperationException)
+        {
+            // The calls fail, and the log then says why.
+            return false;
+        }
+    }
 
     private async ValueTask CheckAsync(RpcCallContext context)
     {

@@ -17,16 +17,32 @@ internal sealed class ObjectAuthorization
     private readonly MethodAuthorization _method;
     private readonly Func<MethodRules> _rules;
     private readonly ServiceDescriptor? _descriptor;
+    private readonly List<Type> _implementations;
+    private readonly InnerServices _inner;
 
     /// <summary>The class that the registration names; null for a factory.</summary>
     private readonly Type? _known;
 
-    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<MethodRules> rules)
+    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<MethodRules> rules, List<Type> implementations)
     {
+        _implementations = implementations;
+        _inner = new InnerServices(served.Contract);
         (_served, _method, _rules) = (served, method, rules);
         _descriptor = served.FindDescriptor();
         _known = served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
     }
+
+    /// <summary>The classes whose attributes demand more than the method's rule does.</summary>
+    private List<Type> Guarded => field ??= _implementations.FindAll(type => type != _known && !Covers(outer: null, type));
+
+    /// <summary>Returns the classes whose attributes a call may miss, each with a class that may pass the call to it unseen.</summary>
+    /// <param name="isServed">Whether a server of the process serves a class itself, which explains why the class exists.</param>
+    public IEnumerable<(Type Inner, Type Outer)> FindHidden(Func<Type, bool> isServed) =>
+        from inner in Guarded
+        let isKnownAlone = _known is not null && FindInnerServices(_known).Length == 0
+        from outer in _implementations.Where(_ => !isKnownAlone).Prepend(_known).OfType<Type>()
+        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isServed(inner))
+        select (inner, outer);
 
     /// <summary>Returns the attributes that are known without an object.</summary>
     /// <exception cref="InvalidOperationException">They can't be read.</exception>
@@ -108,7 +124,7 @@ internal sealed class ObjectAuthorization
 
     private async ValueTask CheckAsync(RpcCallContext context, object service, HashSet<object>? seen)
     {
-        var key = (Type: service.GetType(), IsInner: seen is not null);
+        var key = (Type: service as Type ?? service.GetType(), IsInner: seen is not null);
         if (!_classes.TryGetValue(key, out var found))
         {
             _classes[key] = found = await CreateRuleAsync(key.Type, key.IsInner).ConfigureAwait(false);
@@ -119,11 +135,14 @@ internal sealed class ObjectAuthorization
             await _method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
         }
 
-        foreach (var field in found.InnerServices)
+        foreach (var field in service is Type ? [] : found.InnerServices)
         {
-            if (field.GetValue(service) is { } inner && _served.Contract.IsInstanceOfType(inner) && (seen ??= new(ReferenceEqualityComparer.Instance)).Add(inner))
+            foreach (var inner in _inner.Read(field.GetValue(service), field.FieldType))
             {
-                await CheckAsync(context, inner, seen).ConfigureAwait(false);
+                if ((seen ??= new(ReferenceEqualityComparer.Instance)).Add(inner))
+                {
+                    await CheckAsync(context, inner, seen).ConfigureAwait(false);
+                }
             }
         }
     }
@@ -156,19 +175,24 @@ internal sealed class ObjectAuthorization
 
     private List<PlacedAttribute> Read(Type type) => MethodAttributes.Read(_served.Contract, _method.Method, type);
 
-    /// <summary>Returns the fields in which a decorator can hold another implementation of the contract.</summary>
-    private FieldInfo[] FindInnerServices(Type type)
-    {
-        var fields = new List<FieldInfo>();
-        for (var current = type; current is not null; current = current.BaseType)
-        {
-            fields.AddRange(current.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
-        }
+    /// <summary>Reading a wrapper has effects and takes time, so it's done only if a class with further rules exists.</summary>
+    private FieldInfo[] FindInnerServices(Type type) => _inner.FindFields(type, inWrappers: Guarded.Count > 0);
 
-        // In other classes than proxies, a field of type object is usually a lock.
-        return [.. fields.Where(f => f.FieldType == typeof(object)
-            ? type.IsSubclassOf(typeof(DispatchProxy))
-            : f.FieldType.IsAssignableTo(_served.Contract) || f.FieldType.IsAssignableFrom(_served.Contract))];
+    /// <summary>Whether a class, or for null the method, has all rules of another class, or cancels them.</summary>
+    private bool Covers(Type? outer, Type inner)
+    {
+        try
+        {
+            var present = outer is null ? ReadKnownAttributes() : Read(outer);
+            var wanted = Read(inner);
+            var isOpen = wanted.Exists(static a => a.Opens) || (outer is null && present.Exists(static a => a.Opens));
+            return isOpen || wanted.TrueForAll(w => present.Exists(p => p.Attribute.Equals(w.Attribute) || p.Member == w.Member));
+        }
+        catch (Exception e) when (e is InvalidOperationException or IOException or TypeLoadException)
+        {
+            // A class that can't be read mustn't stop a server that doesn't use it.
+            return true;
+        }
     }
 
     private sealed record ClassRule(MethodRule? Rule, FieldInfo[] InnerServices);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Server;
 using RpcNet.Server.Internal;
@@ -20,6 +21,9 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();
     private readonly List<MethodAuthorization> _methods = [];
     private readonly Dictionary<RpcMethod, ObjectAuthorization> _objects = [];
+    private readonly Dictionary<Type, List<Type>> _implementations = [];
+    private readonly List<EndpointAuthorization> _endpoints = [];
+    private readonly RpcNetRegistration _process = services.GetRequiredService<RpcNetRegistration>();
 
     private MethodRules Rules => field ??= new MethodRules(
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
@@ -67,6 +71,20 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         {
             throw new RpcNetStartupException([.. problems.Distinct()]);
         }
+
+        var warnings = new AuthorizationWarnings(_process, services.GetRequiredService<ILoggerFactory>());
+        warnings.ReportHiddenRules(_objects);
+        if (registration.HasServices && !_authentication.AcceptsTokens)
+        {
+            warnings.ReportUnusedHandlers();
+        }
+
+        if (clients is not null && _endpoints.Count > 0)
+        {
+            // Only then does the web server have its endpoints.
+            var started = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
+            started.Register(() => warnings.ReportCertificatesAsync(_endpoints).GetAwaiter().GetResult());
+        }
     }
 
     private Func<RpcCallContext, ValueTask> Protect(ServerMethod method)
@@ -78,9 +96,20 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             return authorization.AuthorizeAsync;
         }
 
-        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules);
+        if (!_implementations.TryGetValue(served.Contract, out var classes))
+        {
+            _implementations[served.Contract] = classes = Implementations.Find(served.Contract, _process.Services);
+        }
+
+        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules, classes);
         var check = objects.Protect(method, hasFilters: registration.Filters.Count > 0);
-        return served.FindEndpoints is null ? check : new EndpointAuthorization(served, authorization, check, () => Rules, services).AuthorizeAsync;
+        if (served.FindEndpoints is null)
+        {
+            return check;
+        }
+
+        _endpoints.Add(new EndpointAuthorization(served, authorization, check, () => Rules, services));
+        return _endpoints[^1].AuthorizeAsync;
     }
 
     private async Task<MethodRule> CreateRuleAsync(RpcMethod method)
