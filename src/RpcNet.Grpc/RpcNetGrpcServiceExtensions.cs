@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using RpcNet.Grpc.Server;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Configuration;
@@ -22,6 +23,7 @@ public static class RpcNetGrpcServiceExtensions
         var registration = RpcNetBuilder.ServerOf(builder);
         var service = new ServiceBinder<TService>();
         builder.Services.AddGrpc();
+        builder.Services.TryAddSingleton<EndpointMiddleware>();
         var served = new ServedObject(
             service.BaseClass,
             typeof(TService),
@@ -30,7 +32,7 @@ public static class RpcNetGrpcServiceExtensions
         {
             FindEndpoints = KestrelEndpoints.Find,
         };
-        registration.AddService(service.AddTo, service.MethodNames, served);
+        registration.AddService((map, services) => service.AddTo(map, registration.Name, services), service.MethodNames, served);
         registration.Served.Add((_, services) => IgnoredLimits.Report<TService>(registration.Name, services));
         return builder;
     }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Diagnostics;
+using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
 using RpcNet.Hosting.Lifecycle;
 
@@ -29,6 +30,12 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
         catch (RpcFaultException malformed)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, malformed.Message));
+        }
+
+        metadata.Add(CallHeaders.Host, http.Request.Host.Value ?? "");
+        if (http.Request.Headers.GrpcEncoding is [{ } encoding])
+        {
+            metadata.Add(CallHeaders.Encoding, encoding);
         }
 
         var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, Timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System) };

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Grpc.Calls;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -19,6 +20,11 @@ internal sealed record GatewayRoute(TargetCatalog Catalog, Forwarder Forwarder, 
     /// <summary>Whether the endpoint would admit a request that has come through another gateway's endpoint.</summary>
     public async Task<bool> AdmitsAsync(HttpContext http)
     {
+        if (!CallHeaders.IsAllowed(http.Request.Host, Metadata))
+        {
+            return false;
+        }
+
         if (Metadata.OfType<IAllowAnonymous>().Any() || http.RequestServices.GetService<IAuthorizationPolicyProvider>() is not { } policies
             || await AuthorizationPolicy.CombineAsync(policies, Metadata.OfType<IAuthorizeData>(), Metadata.OfType<AuthorizationPolicy>()).ConfigureAwait(false) is not { } policy)
         {

@@ -22,6 +22,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     private Metadata? _trailers;
     private DateTime? _deadline;
     private Task? _headersSent;
+    private volatile bool _isCancelled;
 
     /// <param name="call">The call.</param>
     /// <param name="endpoint">The stand-in's endpoint.</param>
@@ -34,14 +35,15 @@ internal sealed class GrpcServerCallContext : ServerCallContext
 
     protected override string MethodCore => field ??= $"/{_method.FullName}";
 
-    protected override string HostCore => "";
+    protected override string HostCore => CallHeaders.HostOf(_call).Value!;
 
     protected override string PeerCore => field ??= $"{(_call.RemoteEndPoint!.AddressFamily == AddressFamily.InterNetworkV6 ? "ipv6" : "ipv4")}:{_call.RemoteEndPoint}";
 
     /// <remarks>gRPC code compares it with DateTime.UtcNow, whatever clock the host has.</remarks>
     protected override DateTime DeadlineCore => _deadline ??= _call.RemainingTime is { } left ? TimeProvider.System.GetUtcNow().UtcDateTime + left : DateTime.MaxValue;
 
-    protected override Metadata RequestHeadersCore => field ??= _call.RequestMetadataOrNull.ToGrpc();
+    protected override Metadata RequestHeadersCore => field ??=
+        [.. _call.RequestMetadataOrNull.ToGrpc().Where(static e => e.Key is not (CallHeaders.Encoding or CallHeaders.Host))];
 
     protected override CancellationToken CancellationTokenCore { get; }
 
@@ -65,7 +67,12 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     /// <summary>Completes when a message can follow the headers.</summary>
     public Task BeginMessagesAsync() => _headersSent ??= _standIn?.StartAsync(_call.ResponseMetadata) ?? Task.CompletedTask;
 
-    public void Cancel() => CallOf(_call).RequestCancel();
+    public void Cancel()
+    {
+        // The token follows on another thread, perhaps after the handler has returned.
+        _isCancelled = true;
+        CallOf(_call).RequestCancel();
+    }
 
     public void Fail(RpcException error)
     {
@@ -96,7 +103,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
         }
     }
 
-    /// <exception cref="RpcFaultException">The handler has aborted the call, or has set or thrown a status other than OK.</exception>
+    /// <exception cref="RpcFaultException">The call was aborted or cancelled, or the handler has set or thrown a failure.</exception>
     public void ThrowIfFailed()
     {
         if (_standIn is { IsAborted: true })
@@ -107,6 +114,12 @@ internal sealed class GrpcServerCallContext : ServerCallContext
         if (StatusCore is { StatusCode: not StatusCode.OK } status)
         {
             throw new RpcFaultException((RpcStatusCode)status.StatusCode, status.Detail ?? "", innerException: status.DebugException);
+        }
+
+        // A handler that stops when it's cancelled returns normally, but its answer isn't complete.
+        if (_isCancelled || CancellationTokenCore.IsCancellationRequested)
+        {
+            throw new RpcFaultException(RpcStatusCode.Cancelled, $"{_method.FullName} was cancelled.");
         }
     }
 

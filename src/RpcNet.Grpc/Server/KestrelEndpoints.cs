@@ -1,4 +1,5 @@
 using Grpc.AspNetCore.Server;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -12,8 +13,10 @@ internal static class KestrelEndpoints
     public static (IEnumerable<object> Metadata, bool IsFinal) Find(RpcMethod method, IServiceProvider services)
     {
         var hasStarted = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
-        var endpoint = services.GetService<EndpointDataSource>()?.Endpoints
-            .FirstOrDefault(e => e.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.FullName == $"/{method.FullName}");
-        return (endpoint?.Metadata ?? Enumerable.Empty<object>(), hasStarted);
+        return (FindEndpoint($"/{method.FullName}", services)?.Metadata ?? Enumerable.Empty<object>(), hasStarted);
     }
+
+    public static Endpoint? FindEndpoint(string path, IServiceProvider services) =>
+        services.GetService<EndpointDataSource>()?.Endpoints
+            .FirstOrDefault(e => e.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.FullName == path);
 }

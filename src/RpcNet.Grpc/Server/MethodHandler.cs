@@ -17,12 +17,12 @@ internal sealed class MethodHandler<TService>
     private readonly Activation<TService> _service;
     private readonly InterceptorActivation[] _innermostFirst;
     private readonly IHttpContextAccessor? _accessor;
-    private readonly Endpoint _endpoint;
+    private readonly EndpointConventions _conventions;
     private readonly bool _hasDetailedErrors;
 
-    public MethodHandler(IServiceProvider services, Endpoint endpoint)
+    public MethodHandler(IServiceProvider services, EndpointConventions conventions)
     {
-        _endpoint = endpoint;
+        _conventions = conventions;
         var common = services.GetRequiredService<IOptions<GrpcServiceOptions>>().Value;
         var own = services.GetRequiredService<IOptions<GrpcServiceOptions<TService>>>().Value;
         _service = new Activation<TService>(services.GetRequiredService<IGrpcServiceActivator<TService>>());
@@ -101,7 +101,7 @@ internal sealed class MethodHandler<TService>
 
     private async ValueTask<TResponse> RespondAsync<TState, TResponse>(RpcCallContext call, TState state, Func<TState, GrpcServerCallContext, Task<TResponse>> run)
     {
-        var context = new GrpcServerCallContext(call, _endpoint, _accessor);
+        var context = new GrpcServerCallContext(call, _conventions.Endpoint, _accessor);
         TResponse? response = default;
         try
         {

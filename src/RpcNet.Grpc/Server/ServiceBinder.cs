@@ -38,9 +38,19 @@ internal sealed class ServiceBinder<TService> : ServiceBinderBase
 
     public IEnumerable<string> MethodNames => _methods.Select(static m => $"{m.Method.ServiceName}/{m.Method.Name}");
 
-    public void AddTo(RpcServiceMap map, IServiceProvider services)
+    public void AddTo(RpcServiceMap map, string? server, IServiceProvider services)
     {
-        _methods.ForEach(m => map.Add(m.Create(new MethodHandler<TService>(services, CreateEndpoint(m.Method)))));
+        var endpoints = new List<EndpointConventions>();
+        foreach (var (method, create) in _methods)
+        {
+            var conventions = new EndpointConventions(CreateEndpoint(method), server, services);
+            var served = create(new MethodHandler<TService>(services, conventions));
+            served.AroundFilters = conventions.Around;
+            map.Add(served);
+            endpoints.Add(conventions);
+        }
+
+        EndpointConventions.Watch(typeof(TService).Name, endpoints, services);
         if (!map.TryGet(ServiceListing.Method.FullName, out _))
         {
             var listing = new Lazy<string>(() => ServiceListing.Write([.. map.Methods.Select(static m => m.Descriptor).Where(static m => m.Serializer is GrpcCodec)]));

@@ -2,6 +2,7 @@ using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using RpcNet.Grpc.Calls;
 
 namespace RpcNet.Grpc.Server;
 
@@ -38,8 +39,11 @@ internal sealed class StandInHttpContext : HttpResponseFeature, IServerCallConte
         http.Request.ContentType = "application/grpc";
         foreach (var (key, value) in call.RequestMetadataOrNull ?? RpcMetadata.Empty)
         {
-            http.Request.Headers.Append(key, value.ToString());
+            http.Request.Headers.Append(key == CallHeaders.Encoding ? "grpc-encoding" : key, value.ToString());
         }
+
+        http.Request.Headers.Remove(CallHeaders.Host);
+        http.Request.Host = CallHeaders.HostOf(call);
     }
 
     public HttpContext Http { get; }

@@ -17,14 +17,25 @@ public sealed class InteropTests
     {
         ["empty_unary"] = static async (_, _, client) => Assert.Equal(0, (await client.AskAsync(new Note())).CalculateSize()),
         ["large_unary"] = static (script, _, client) => LargeUnaryAsync(script, client, headers: null),
-        ["client_compressed_unary"] = static (script, _, client) => LargeUnaryAsync(script, client, Compressed()),
+        ["client_compressed_unary"] = static async (script, _, client) =>
+        {
+            script.OnGrpcCall = ExpectCompressed;
+            await FailsAsync(StatusCode.InvalidArgument, LargeUnaryAsync(script, client, Compressed("identity")));
+            await LargeUnaryAsync(script, client, Compressed());
+        },
         ["server_compressed_unary"] = static (script, _, client) =>
         {
             script.OnGrpcCall = static context => context.WriteResponseHeadersAsync(Compressed());
             return LargeUnaryAsync(script, client, headers: null);
         },
         ["client_streaming"] = static (script, _, client) => ClientStreamingAsync(script, client, headers: null),
-        ["client_compressed_streaming"] = static (script, _, client) => ClientStreamingAsync(script, client, Compressed()),
+        ["client_compressed_streaming"] = static async (script, _, client) =>
+        {
+            script.OnGrpcCall = ExpectCompressed;
+            using var probe = client.Upload(Compressed("identity"));
+            await FailsAsync(StatusCode.InvalidArgument, probe.ResponseAsync);
+            await ClientStreamingAsync(script, client, Compressed());
+        },
         ["server_streaming"] = static (script, _, client) => ServerStreamingAsync(script, client),
         ["server_compressed_streaming"] = static (script, _, client) =>
         {
@@ -129,7 +140,11 @@ public sealed class InteropTests
 
     private static Note Sized(int size) => new() { Body = ByteString.CopyFrom(new byte[size]) };
 
-    private static Metadata Compressed() => new() { { "grpc-internal-encoding-request", "gzip" } };
+    private static Metadata Compressed(string encoding = "gzip") => new() { { "grpc-internal-encoding-request", encoding } };
+
+    private static Task ExpectCompressed(ServerCallContext context) => context.GetHttpContext().Request.Headers.GrpcEncoding == "gzip"
+        ? Task.CompletedTask
+        : throw new RpcException(new Status(StatusCode.InvalidArgument, "The request isn't compressed."));
 
     private static async Task LargeUnaryAsync(Script script, Probe.ProbeClient client, Metadata? headers)
     {
