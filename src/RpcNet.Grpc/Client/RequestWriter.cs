@@ -41,7 +41,12 @@ internal sealed class RequestWriter<T> : IClientStreamWriter<T>
 
     public Task CompleteAsync()
     {
-        _messages.Complete();
+        // Code that was waiting with the call's token may get here before the call knows that it's cancelled.
+        if (!_call.IsCancelled)
+        {
+            _messages.Complete();
+        }
+
         return Task.CompletedTask;
     }
 

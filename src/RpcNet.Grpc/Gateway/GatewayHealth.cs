@@ -30,7 +30,8 @@ internal sealed class GatewayHealth(GatewayRoutes routes, TimeProvider time, Can
             }
 
             await Task.Delay(WatchInterval, time, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (isStopping || context.CancellationToken.IsCancellationRequested)
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (isStopping)
             {
                 return;
             }

@@ -13,10 +13,10 @@ internal sealed class ResponseWriter<T>(Handoff<T> messages, GrpcServerCallConte
     public async Task WriteAsync(T message, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(message);
-        cancellationToken.ThrowIfCancellationRequested();
 
         // As in gRPC, the token of a write cancels the whole call.
         using var registration = cancellationToken.UnsafeRegister(static context => ((GrpcServerCallContext)context!).Cancel(), context);
+        cancellationToken.ThrowIfCancellationRequested();
         await context.BeginMessagesAsync().ConfigureAwait(false);
         if (!await messages.WriteAsync(message).ConfigureAwait(false))
         {
