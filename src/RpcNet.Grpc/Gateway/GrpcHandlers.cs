@@ -45,6 +45,8 @@ internal sealed class GrpcHandlers
         lifetime.ApplicationStopped.Register(container.Dispose);
         _memory = application.GetRequiredService<OutsideMemory>();
         _maxMessageBytes = container.GetRequiredService<IOptions<GrpcServiceOptions>>().Value.MaxReceiveMessageSize ?? int.MaxValue;
+        lifetime.ApplicationStarted.Register(
+            () => routes.All.ToList().ForEach(r => _ = r.Catalog.ReportHttpRulesAsync(lifetime.ApplicationStopping)));
         var own = Build(container, DefineForwarding());
         _byKind = [.. Enum.GetValues<RpcMethodKind>().Select(kind => own[$"/{Own}/{kind}"])];
         _refuse = own[$"/{Own}/{Refuse}"];

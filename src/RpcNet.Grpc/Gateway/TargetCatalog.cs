@@ -6,6 +6,7 @@ using Google.Protobuf.Reflection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Client;
+using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
 using RpcNet.Grpc.Methods;
 
@@ -24,7 +25,9 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
     private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
     private static readonly RpcCallOptions Question = new() { Timeout = TimeSpan.FromSeconds(5) };
+    private static readonly Extension<MethodOptions, ByteString> HttpRule = new(72295728, FieldCodec.ForBytes(72295728 << 3 | 2));
 
+    private readonly ConcurrentDictionary<string, bool> _withHttpRules = new();
     private readonly Lock _gate = new();
     private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(10));
 
@@ -71,6 +74,21 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         return [.. _listings];
     }
 
+    /// <summary>Asks the first server that appears, because a request for an HTTP route doesn't reach the gateway. Never fails.</summary>
+    public async Task ReportHttpRulesAsync(CancellationToken stopping)
+    {
+        try
+        {
+            var patient = new RpcCallOptions { WaitForReady = true, Timeout = Timeout.InfiniteTimeSpan };
+            var text = await channel.InvokeUnaryAsync(ServiceListing.Method, "", patient, stopping).ConfigureAwait(false);
+            ReportHttpRules(new Listing(text));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The first gRPC call asks again, and logs a failure.
+        }
+    }
+
     /// <summary>Whether a server has ever listed a service, or none has answered yet.</summary>
     public bool MayHave(string service) => !_hasAnswers || _methods.Any(m => m.Key.Service == service);
 
@@ -80,7 +98,7 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         lock (_gate)
         {
             var isRecent = _hasAnswers && time.GetElapsedTime(_refreshedAt) < MinAge && channel.Endpoints.SequenceEqual(_asked);
-            return _refresh.IsCompleted && !isRecent ? _refresh = Task.Run(AskAllAsync) : _refresh;
+            return _refresh.IsCompleted && !isRecent ? _refresh = BackgroundTasks.RunDetached(AskAllAsync) : _refresh;
         }
     }
 
@@ -129,6 +147,7 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         {
             var text = await channel.ForEndpoint(server).InvokeUnaryAsync(ServiceListing.Method, "", Question, CancellationToken.None).ConfigureAwait(false);
             var listing = _listings[server] = _listings.Values.FirstOrDefault(l => l.Text == text) ?? new Listing(text);
+            ReportHttpRules(listing);
             foreach (var entry in listing.Methods)
             {
                 // Connections know a method by its object, so that stays as long as it can.
@@ -154,6 +173,21 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         {
             return Report(server.Name, e);
         }
+    }
+
+    private void ReportHttpRules(Listing listing)
+    {
+        foreach (var service in listing.Services.Where(s => expected.Length == 0 || expected.Contains(s.FullName)))
+        {
+            if (service.Methods.Any(HasHttpRule) && _withHttpRules.TryAdd(service.FullName, true))
+            {
+                GatewayLog.HttpRulesIgnored(logger, service.FullName);
+            }
+        }
+
+        // Without its own package, google.api.http is an unknown field of the options.
+        static bool HasHttpRule(MethodDescriptor method) => MethodOptions.Parser.WithExtensionRegistry([HttpRule])
+            .ParseFrom(method.GetOptions()?.ToByteArray() ?? []).HasExtension(HttpRule);
     }
 
     private bool IsIdempotentEverywhere(ServiceListing.Entry entry) => entry.Idempotent && !_listings.Values.Distinct().Any(l => l.Methods.Contains(entry with { Idempotent = false }));

@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using Doors.Protos;
+using Grpc.Core;
+using Grpc.Health.V1;
+using Microsoft.AspNetCore.Http;
+using static Doors.Tests.GrpcCode.InteropTests;
+
+namespace Doors.Tests.Gateway;
+
+/// <summary>What the gateway asks its workers for all callers.</summary>
+public sealed class CatalogTests
+{
+    private const int Limit = 90_000;
+
+    [Fact(Timeout = Limit)]
+    public async Task HttpAnnotations_AreLoggedOnce_WithoutAGrpcCall()
+    {
+        await using var deployment = await new Deployment
+        {
+            Serve = static rpc => rpc.AddGrpcService<GrpcProbe>().AddGrpcService<GrpcShelf>(),
+            MapWorker = static _ => { },
+        }.StartAsync();
+
+        await Deployment.UntilAsync(() => deployment.Front.Log.Has(6103));
+        await FailsAsync(StatusCode.Unimplemented, new Shelf.ShelfClient(deployment.Front.Grpc).GetAsync(new Note()).ResponseAsync);
+
+        Assert.StartsWith("doors.v1.Shelf has", Assert.Single(deployment.Front.Log.Entries, static e => e.Id.Id == 6103).Text);
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Question_ThatARequestStarts_DoesNotHaveItsToken()
+    {
+        var requests = new ConcurrentQueue<HttpContext?>();
+        await using var deployment = await new Deployment
+        {
+            ConfigureFront = static builder => builder.Services.AddHttpContextAccessor(),
+            MapFront = app => app.MapRpcGrpcGateway(Deployment.Target, o => o.AddBearerToken((services, _) =>
+            {
+                requests.Enqueue(services.GetRequiredService<IHttpContextAccessor>().HttpContext);
+                return new("gateway");
+            })),
+        }.StartAsync();
+
+        Assert.Equal("hello", (await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary).As("ann"))).Text);
+
+        Assert.Null(Assert.Single(requests.Distinct()));
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Service_OfAGatewayForAnotherHost_IsNotShown()
+    {
+        await using var deployment = await new Deployment
+        {
+            MapFront = static app =>
+            {
+                app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Second");
+                app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Probe").RequireHost("internal.example");
+            },
+        }.StartAsync();
+
+        var check = new Health.HealthClient(deployment.Front.Grpc).CheckAsync(new HealthCheckRequest { Service = "doors.v1.Probe" });
+
+        await FailsAsync(StatusCode.NotFound, check.ResponseAsync);
+    }
+
+    public sealed class GrpcShelf : Shelf.ShelfBase;
+}
