@@ -14,7 +14,7 @@ public static class RpcClientBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
         builder.Services.Configure(builder.Name, configure);
-        ClientFactory.PassScope(builder);
+        ClientFactory.PassScope(builder, configure);
         return builder;
     }
 

@@ -76,13 +76,14 @@ public sealed class CallerScopeTests
     }
 
     [Fact]
-    public void Client_WithoutCodeOfTheApplication_StaysASingleton()
+    public void Client_WithoutATokenOrAFilter_StaysASingleton()
     {
         var services = new ServiceCollection();
-        services.AddRpcClient<IWork>("server:61000");
-        services.AddRpcClient<IGreeter>("server:61000").AddBearerToken(ReadAsync);
+        services.AddRpcClient<IWork>("server:61000").Configure(static o => o.Connections = 2);
+        services.AddRpcClient<IGreeter>("server:61000").Configure(static o => o.AddBearerToken(ReadAsync));
 
         Assert.Equal(ServiceLifetime.Singleton, services.Single(static d => d.ServiceType == typeof(IWork)).Lifetime);
+        Assert.Equal(ServiceLifetime.Transient, services.Single(static d => d.ServiceType == typeof(IGreeter)).Lifetime);
     }
 
     private static ValueTask<string> ReadAsync(IServiceProvider services, CancellationToken _) =>
