@@ -17,7 +17,9 @@ internal sealed class AuthorizationWarnings(RpcNetRegistration process, ILoggerF
         var served = process.Servers.Values.Append(process.Server).SelectMany(static s => s.Members.Values).OfType<ServedObject>();
         var hidden =
             from method in methods
-            from pair in method.Value.FindHidden(t => served.Any(s => s.Declared == t || s.FindDescriptor()?.ImplementationType == t))
+            from pair in method.Value.FindHidden(
+                t => served.Any(s => s.Declared == t || s.FindDescriptor()?.ImplementationType == t),
+                Implementations.Registered(process.Services).Contains)
             group (method.Key.FullName, pair.Outer) by pair.Inner;
         foreach (var found in hidden)
         {

@@ -10,13 +10,17 @@ internal static class Implementations
 {
     private static readonly ConcurrentDictionary<Type, Type[]> InAssemblies = new();
 
-    public static List<Type> Find(Type contract, IServiceCollection services)
-    {
-        var registered = services.Select(static d => d.IsKeyedService
-            ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()
-            : d.ImplementationType ?? d.ImplementationInstance?.GetType());
-        return [.. InAssemblies.GetOrAdd(contract, Scan).Union(registered.OfType<Type>().Where(t => Implements(t, contract)))];
-    }
+    public static List<Type> Find(Type contract, IServiceCollection services) =>
+        [.. InAssemblies.GetOrAdd(contract, Scan).Union(Registered(services).Where(t => Implements(t, contract)))];
+
+    /// <summary>Returns the classes that registrations name.</summary>
+    public static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
+        ? d.KeyedImplementationType ?? d.KeyedImplementationInstance?.GetType()
+        : d.ImplementationType ?? d.ImplementationInstance?.GetType()).OfType<Type>();
+
+    /// <summary>Whether the code of a class can name another class, which isn't so if that is private to a third one.</summary>
+    public static bool CanName(Type? type, Type other) =>
+        !other.IsNestedPrivate || (type is not null && (type == other.DeclaringType || CanName(type.DeclaringType, other)));
 
     private static bool Implements(Type type, Type contract) => !type.IsAbstract && type.IsAssignableTo(contract)
         && !Array.Exists(type.GetInterfaces(), static i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IRpcClient<>));

@@ -37,11 +37,13 @@ internal sealed class ObjectAuthorization
 
     /// <summary>Returns the classes whose attributes a call may miss, each with a class that may pass the call to it unseen.</summary>
     /// <param name="isServed">Whether a server of the process serves a class itself, which explains why the class exists.</param>
-    public IEnumerable<(Type Inner, Type Outer)> FindHidden(Func<Type, bool> isServed) =>
+    /// <param name="isRegistered">Whether the container provides a class.</param>
+    public IEnumerable<(Type Inner, Type Outer)> FindHidden(Func<Type, bool> isServed, Func<Type, bool> isRegistered) =>
         from inner in Guarded
         let isKnownAlone = _known is not null && FindInnerServices(_known).Length == 0
         from outer in _implementations.Where(_ => !isKnownAlone).Prepend(_known).OfType<Type>()
-        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isServed(inner))
+        let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner) && !isRegistered(inner)
+        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || isServed(inner))
         select (inner, outer);
 
     /// <summary>Returns the attributes that are known without an object.</summary>

@@ -134,8 +134,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
         var port = director.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
         var client = await StartAsync("Ngtcp2", "client", "pem", seed: null, ("RpcNet:Listen:Address", ""), ("RpcNet:Clients:IGreeter:Target", $"director:localhost:{port}?role=worker"));
         await GreetAsync(client);
-        // 2107 is about the guarded classes that other tests have for the same contract.
-        Assert.DoesNotContain(_log.Entries, static e => e.Level >= LogLevel.Warning && e.Id.Id != 2107);
+        Assert.DoesNotContain(_log.Entries, static e => e.Level >= LogLevel.Warning);
     }
 
     private static string AddressOf(IHost host) => host.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.ToString();
