@@ -104,6 +104,7 @@ public abstract class CollectionCodec<T, TItem> : MessageCodec<T>
             while (items.Count < count)
             {
                 items.Add(codec.Read(ref reader));
+                reader.CheckAllocations();
             }
         }
         catch (Exception) when (reader.Path.AddIndex(items.Count))

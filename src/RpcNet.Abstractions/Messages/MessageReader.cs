@@ -24,6 +24,9 @@ public ref struct MessageReader
 
     internal int Depth { get; private set; }
 
+    /// <summary>Whether the thread has an <see cref="AllocationLimit"/>.</summary>
+    internal bool IsLimited { get; init; }
+
     internal readonly ReadOnlyMemory<byte> Rest => _payload[_position..];
 
     internal readonly ReadOnlySpan<byte> Ahead => _bytes[_position..];
@@ -164,6 +167,17 @@ public ref struct MessageReader
         if (++Depth > MessagePath.MaxDepth)
         {
             throw MessagePath.TooDeep();
+        }
+
+        CheckAllocations();
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal readonly void CheckAllocations()
+    {
+        if (IsLimited)
+        {
+            AllocationLimit.Check();
         }
     }
 

@@ -70,7 +70,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
             return other.Deserialize<T>(ref payload);
         }
 
-        var message = new MessageReader(payload);
+        var message = new MessageReader(payload) { IsLimited = AllocationLimit.IsSet };
         try
         {
             var value = codec is null ? ReadByShape<T>(ref message) : codec.Read(ref message);

@@ -1,0 +1,39 @@
+namespace RpcNet.Messages;
+
+/// <summary>Limits the memory that this thread allocates while it creates the objects of a message, until it's disposed.</summary>
+/// <remarks>The size of a message says little about that: one byte can stand for an object with many members and initializers.</remarks>
+internal readonly ref struct AllocationLimit
+{
+    /// <summary>0 without a limit.</summary>
+    [ThreadStatic]
+    private static long _ceiling;
+
+    private readonly long _outer;
+
+    public AllocationLimit(long maxBytes)
+    {
+        _outer = _ceiling;
+        _ceiling = GC.GetAllocatedBytesForCurrentThread() + maxBytes;
+    }
+
+    public static bool IsSet => _ceiling != 0;
+
+    /// <exception cref="ExpansionException">The thread has allocated more than its limit.</exception>
+    public static void Check()
+    {
+        if (IsSet && GC.GetAllocatedBytesForCurrentThread() > _ceiling)
+        {
+            throw new ExpansionException("The objects take too much memory.", isOfObjects: true);
+        }
+    }
+
+    public void Dispose() => _ceiling = _outer;
+}
+
+/// <summary>A message has grown beyond a limit while it was converted.</summary>
+/// <param name="message">The limit, as a sentence.</param>
+/// <param name="isOfObjects">Whether it's the limit for its objects, and not for its bytes.</param>
+internal sealed class ExpansionException(string message, bool isOfObjects = false) : Exception(message)
+{
+    public bool IsOfObjects => isOfObjects;
+}
