@@ -1,58 +1,86 @@
 using System.Buffers;
+using System.ComponentModel.DataAnnotations;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Nerdbank.MessagePack;
 using RpcNet.Framing;
+using RpcNet.JsonForms;
+using RpcNet.Messages;
+using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
 
 /// <summary>The arguments of a method as an object with their names. Immutable.</summary>
 internal sealed class ArgumentsForm(JsonMember[] parameters)
 {
-    private static readonly JsonReaderOptions Options = new() { MaxDepth = Messages.MessagePath.MaxDepth };
+    /// <summary>The defaults of fewer members than this aren't worth writing the arguments twice.</summary>
+    private const int FewMembers = 256;
 
-    private readonly MemberIndex _index = new(parameters);
+    private static readonly byte[] NoArguments = [.. "{}"u8];
+
+    private readonly ObjectForm _form = new() { Members = new MemberIndex(parameters), IsArguments = true };
 
     public JsonMember[] Parameters => parameters;
 
-    /// <summary>Converts the arguments, and returns the part of the buffer that is the request. No JSON at all is an empty object.</summary>
-    /// <exception cref="JsonInputException">The JSON is malformed, or isn't what the method takes.</exception>
-    public ReadOnlyMemory<byte> Read(ReadOnlySpan<byte> body, PooledBufferWriter payload)
+    /// <summary>Returns what a caller learns when a constructor, setter or converter throws. Only some exceptions are about a value.</summary>
+    public static string ExplainRefusal(Exception error, string message) =>
+        error is ArgumentException or FormatException or OverflowException or JsonException or InvalidDataException or ValidationException
+            ? message
+            : "The value isn't valid.";
+
+    /// <summary>Creates the arguments. No JSON at all is an empty object.</summary>
+    /// <param name="isForwarded">Whether they'll be serialized again, with all the members that the JSON leaves out.</param>
+    /// <exception cref="RpcFaultException">InvalidArgument: the JSON isn't what the method takes. ResourceExhausted: it passes the limit.</exception>
+    public T Read<T>(ReadOnlyMemory<byte> body, RpcMarshaller<T> marshaller, ExpansionLimit limit, bool isForwarded)
     {
-        body = body.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
-        Span<Range> values = stackalloc Range[parameters.Length];
+        body = body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
+        var buffer = Scratch.Rent();
         try
         {
-            ReadObject(body.IsEmpty ? "{}"u8 : body, values, payload);
-        }
-        catch (JsonException e)
-        {
-            throw Malformed(e);
-        }
+            var payload = new PayloadWriter(body.IsEmpty ? NoArguments : body, JsonDialect.Http, buffer)
+            {
+                MaxBytes = limit.MaxPayloadBytes,
+                MaxObjectBytes = limit.MaxObjectBytes,
+            };
+            payload.Convert(_form);
+            T arguments;
+            using (new AllocationLimit(limit.MaxObjectBytes))
+            {
+                arguments = marshaller.Read(MessagePackRpcSerializer.Default, buffer.WrittenMemory);
+            }
 
-        if (parameters.Length <= 1)
-        {
-            return payload.WrittenMemory;
-        }
+            if (isForwarded && payload.LeftOut >= FewMembers)
+            {
+                buffer.Clear();
+                marshaller.Write(MessagePackRpcSerializer.Default, new BoundedWriter(buffer, limit.MaxPayloadBytes), arguments);
+            }
 
-        // The JSON can have any order. The buffer grows before its own bytes are copied.
-        var start = payload.Count;
-        MessagePackPrimitives.TryWriteArrayHeader(payload.GetSpan(start + 5), (uint)parameters.Length, out var length);
-        payload.Advance(length);
-        foreach (var value in values)
-        {
-            payload.Write(payload.WrittenSpan[value]);
+            return arguments;
         }
-
-        return payload.WrittenMemory[start..];
+        catch (Exception e) when (e.GetBaseException() is ExpansionException expansion)
+        {
+            throw limit.CreateFault(expansion);
+        }
+        catch (Exception e) when (e is JsonInputException or JsonException)
+        {
+            throw CreateFault(e as JsonInputException ?? Malformed(e, path: ""));
+        }
+        catch (RpcSerializationException e) when (!e.IsOutOfMemory())
+        {
+            var cause = e.GetBaseException();
+            throw CreateFault(new(ExplainRefusal(cause, RpcSerializationException.Explain(e, "The arguments can't be read")), cause));
+        }
+        finally
+        {
+            Scratch.Return(buffer);
+        }
     }
 
     /// <summary>Writes a query as the arguments' object. A list repeats its name, and an object is JSON.</summary>
-    /// <exception cref="JsonInputException">A value is malformed.</exception>
+    /// <exception cref="RpcFaultException">InvalidArgument: a value is malformed.</exception>
     public void WriteQuery(IQueryCollection query, IBufferWriter<byte> body)
     {
-        using var json = new Utf8JsonWriter(body, JsonForm.WriterOptions);
+        using var json = new Utf8JsonWriter(body, JsonDialect.Http.WriterOptions);
         json.WriteStartObject();
         foreach (var parameter in parameters.Where(p => query.ContainsKey(p.Name)))
         {
@@ -74,9 +102,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
                 }
                 catch (Exception e) when (e is JsonException or ArgumentException)
                 {
-                    var error = Malformed(e);
-                    error.AddStep(parameter.Name);
-                    throw error;
+                    throw CreateFault(Malformed(e, parameter.Name));
                 }
             }
         }
@@ -85,11 +111,11 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
 
         void WriteValue(JsonForm form, string value)
         {
-            if (form.NotNull == ScalarForms.Find(typeof(bool)) && bool.TryParse(value, out var flag))
+            if (form.NotNull == ScalarForms.Boolean && bool.TryParse(value, out var flag))
             {
                 json.WriteBooleanValue(flag);
             }
-            else if (form.IsText)
+            else if (form.IsText && (form.NotNull as LibraryForm)?.NeedsRawText(value) != true)
             {
                 json.WriteStringValue(value);
             }
@@ -119,7 +145,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
                 continue;
             }
 
-            var member = result.Length == 0 ? Array.Find(parameters, p => p.CodeName == step) : form?.NotNull.FindMember(step);
+            var member = result.Length == 0 ? Array.Find(parameters, p => p.CodeName == step) : FindMember(form?.NotNull, step);
             form = member?.Form;
             result.Append(member?.Name ?? FormBuilder.ToJsonName(step));
         }
@@ -127,56 +153,18 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
         return result.ToString();
     }
 
-    private static JsonInputException Malformed(Exception e) => new($"The JSON can't be read: {e.Message}");
-
-    private void ReadObject(ReadOnlySpan<byte> body, Span<Range> values, PooledBufferWriter payload)
+    private static JsonMember? FindMember(JsonForm? form, string name) => form switch
     {
-        var json = new Utf8JsonReader(body, Options);
-        if (!json.Read() || json.TokenType != JsonTokenType.StartObject)
-        {
-            throw JsonInputException.Unexpected(json, "an object with the arguments");
-        }
+        ObjectForm known => Array.Find(known.Members.All, m => m.CodeName == name),
+        UnionForm union => union.Cases.Select(c => FindMember(c.Form, name)).FirstOrDefault(static m => m is not null),
+        _ => null,
+    };
 
-        string? unknown = null;
-        for (var next = 0; json.Read() && json.TokenType == JsonTokenType.PropertyName;)
-        {
-            var index = _index.IsAt(json, next) ? next : _index.Find(JsonForm.GetText(json));
-            unknown ??= index < 0 ? JsonInputException.Shorten(json.ValueSpan) : null;
-            json.Read();
-            if (index < 0)
-            {
-                json.Skip();
-                continue;
-            }
+    private static JsonInputException Malformed(Exception e, string path) => new($"The JSON can't be read: {e.Message}") { Path = path };
 
-            try
-            {
-                var start = values[index].Equals(default) ? payload.Count : throw JsonInputException.Twice();
-                parameters[index].Form!.Read(ref json, payload);
-                (values[index], next) = (start..payload.Count, index + 1);
-            }
-            catch (JsonInputException e) when (e.AddStep(parameters[index].Name))
-            {
-                throw;
-            }
-        }
-
-        // It throws if anything follows the object.
-        json.Read();
-        if (unknown is not null && payload.Count == 0 && parameters.Length > 0)
+    private static RpcFaultException CreateFault(JsonInputException mistake) =>
+        new(RpcStatusCode.InvalidArgument, mistake.Path == "" ? mistake.Message : $"{mistake.Path}: {mistake.Message}", innerException: mistake)
         {
-            // The usual mistake is to send the only argument without its name.
-            throw new JsonInputException($"The method has no parameter \"{unknown}\". Send an object with {string.Join(", ", parameters.Select(static p => $"\"{p.Name}\""))}.");
-        }
-
-        for (var i = 0; i < values.Length; i++)
-        {
-            if (values[i].Equals(default))
-            {
-                var start = payload.Count;
-                payload.Write(parameters[i].Substitute ?? throw JsonInputException.Missing(parameters[i].Name));
-                values[i] = start..payload.Count;
-            }
-        }
-    }
+            ValidationErrors = new Dictionary<string, string[]> { [mistake.Path == "" ? "$" : mistake.Path] = [mistake.Message] },
+        };
 }

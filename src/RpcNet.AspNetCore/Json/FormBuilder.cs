@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -7,6 +9,7 @@ using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
 using RpcNet.Descriptions.Internal;
+using RpcNet.JsonForms;
 using RpcNet.Messages;
 using RpcNet.Serialization;
 
@@ -61,14 +64,17 @@ internal sealed class FormBuilder
     private static IEnumerable<Type> Ancestors(Type type) =>
         type.BaseType is { } parent ? Ancestors(parent).Prepend(type).Union(type.GetInterfaces()) : type.GetInterfaces().Prepend(type);
 
-    private static JsonForm OrNull(JsonForm form, bool allowsNull) => allowsNull && form is not NullableForm ? new NullableForm(form) : form;
+    private static JsonForm OrNull(JsonForm form, bool allowsNull)
+    {
+        (form as LibraryForm)?.AllowsNull = allowsNull;
+        return allowsNull && form is not NullableForm ? new NullableForm(form) : form;
+    }
 
     private static bool HasOwnConverter(IGenericCustomAttributeProvider attributes) => attributes.IsDefined<MessagePackConverterAttribute>(inherit: false);
 
     private static bool HasMemberWith<TAttribute>(Type type) => Ancestors(type).SelectMany(static t => t.GetMembers(Declared)).Any(static m => m.IsDefined(typeof(TAttribute)));
 
-    /// <summary>Only a collection class of the application can contain itself.</summary>
-    private static Type? OwnerOf(ITypeShape shape) => shape.Type.IsArray || shape.Type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true ? null : shape.Type;
+    private static Type? OwnerOf(ITypeShape shape) => SchemaBuilder.IsOwnCollection(shape.Type) ? shape.Type : null;
 
     /// <summary>Returns the types that a value can have, each with the tags before it. A derived type can have derived types itself.</summary>
     private static IEnumerable<(ITypeShape Type, string? Name, byte[] Prefix)> ListCases(ITypeShape shape, string? name, byte[] prefix)
@@ -81,21 +87,45 @@ internal sealed class FormBuilder
         var derived = union.UnionCases.SelectMany(c => c.UnionCaseType.Type == union.Type
             ? [(union.BaseType, c.Name, Extend(c))]
             : ListCases(c.UnionCaseType, c.Name, Extend(c)));
-        return union.Type.IsAbstract ? derived : derived.Append((union.BaseType, name, [.. prefix, UnionForm.Case.Header, .. Nil]));
+        return union.Type.IsAbstract ? derived : derived.Append((union.BaseType, name, UnionForm.Extend(prefix, tag: null)));
 
-        byte[] Extend(IUnionCaseShape known) => [.. prefix, UnionForm.Case.Header, .. known.IsTagSpecified ? Serialize(known.Tag) : Serialize(known.Name)];
+        byte[] Extend(IUnionCaseShape known) => UnionForm.Extend(prefix, known.IsTagSpecified ? (long)known.Tag : known.Name);
     }
 
-    /// <summary>Returns the converter that a member names. That for enums only asks for what their form does anyway.</summary>
-    private static JsonConverter? FindConverter(MemberInfo? member, Type type) =>
-        member?.GetCustomAttribute<JsonConverterAttribute>() is { } attribute && attribute.ConverterType?.Name.StartsWith(nameof(JsonStringEnumConverter), StringComparison.Ordinal) != true
-            ? attribute.ConverterType is { } named ? (JsonConverter)Activator.CreateInstance(named)! : attribute.CreateConverter(type)
-            : null;
+    /// <summary>Returns the form for the converter that a member names. That for enums only asks for what their form does anyway.</summary>
+    private static JsonForm? BuildConverted(MemberInfo? member, ITypeShape shape, bool isNotNull)
+    {
+        if (member is null || GuardedConverters.Find(member, shape.Type) is not { } converter
+            || (converter.GetType().Assembly == typeof(JsonConverter).Assembly
+                && converter.GetType().Name.StartsWith(nameof(JsonStringEnumConverter), StringComparison.Ordinal)))
+        {
+            return null;
+        }
+
+        var converted = shape is IOptionalTypeShape optional && !converter.CanConvert(shape.Type) ? optional.ElementType : shape;
+        var form = (JsonForm)converted.Invoke(new Typed(Typed.Question.LibraryForm), converter)!;
+        return OrNull(form, shape.Type.IsValueType ? shape is IOptionalTypeShape : !isNotNull);
+    }
+
+    private static EnumForm BuildEnum(Type type)
+    {
+        var range = (IntegerForm)ScalarForms.Find(type.GetEnumUnderlyingType())!;
+        var constants = type.GetFields(BindingFlags.Public | BindingFlags.Static).Select(static constant => (
+            Name: constant.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? constant.Name,
+            (Int128)Convert.ToDecimal(constant.GetRawConstantValue(), CultureInfo.InvariantCulture)));
+        var isFlags = type.IsDefined(typeof(FlagsAttribute));
+        return new EnumForm(constants.DistinctBy(static c => c.Name), isFlags) { Type = type, Least = range.Least, Most = range.Most };
+    }
 
     private JsonForm Build(ITypeShape shape, bool isNotNull, NullabilityInfo? annotations) => OrNull(Build(shape, annotations), !isNotNull && !shape.Type.IsValueType);
 
     private JsonForm Build(ITypeShape shape, NullabilityInfo? annotations)
     {
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        {
+            throw new NotSupportedException("one of its types travels as a collection of itself");
+        }
+
         shape = MessageShapes.Resolve(shape);
         if (ScalarForms.Find(shape.Type) is { } scalar)
         {
@@ -104,7 +134,7 @@ internal sealed class FormBuilder
 
         if (shape is { Kind: TypeShapeKind.Object, Type.Namespace: "System.Text.Json" or "System.Text.Json.Nodes" })
         {
-            return new AnyForm(isElement: shape.Type == typeof(JsonElement));
+            return shape.Type == typeof(JsonElement) ? AnyForm.OfElement : AnyForm.WithoutNull;
         }
 
         var isOpaque = HasOwnConverter(shape.AttributeProvider);
@@ -118,18 +148,18 @@ internal sealed class FormBuilder
 
         return shape switch
         {
-            _ when isOpaque => new AnyForm(isElement: false),
+            _ when isOpaque => AnyForm.WithoutNull,
             _ when _known.TryGetValue((shape.Type, shape is IUnionTypeShape), out var known) => known,
             IOptionalTypeShape optional => OrNull(Build(optional.ElementType, annotations), allowsNull: true),
             ISurrogateTypeShape surrogate => Build(surrogate.SurrogateType, annotations: null).NotNull,
-            IEnumTypeShape => new EnumForm(shape.Type),
+            IEnumTypeShape => BuildEnum(shape.Type),
             IUnionTypeShape union => BuildUnion(union),
             IDictionaryTypeShape dictionary => BuildDictionary(dictionary, annotations),
             IEnumerableTypeShape list => BuildList(list, annotations),
             IObjectTypeShape { IsTupleType: true } tuple =>
-                new ListForm(owner: null, isTuple: true) { Places = [.. tuple.Properties.Select(p => BuildElement(p.PropertyType, annotations))] },
+                new ListForm { Places = [.. tuple.Properties.Select(p => BuildElement(p.PropertyType, annotations))] },
             IObjectTypeShape { Properties.Count: > 0 } or IObjectTypeShape { Constructor: not null } => BuildObject((IObjectTypeShape)shape),
-            _ => new AnyForm(isElement: false),
+            _ => AnyForm.WithoutNull,
         };
     }
 
@@ -153,14 +183,14 @@ internal sealed class FormBuilder
     private ListForm BuildList(IEnumerableTypeShape shape, NullabilityInfo? annotations)
     {
         var owner = OwnerOf(shape);
-        var list = Remember(shape, new ListForm(owner, isTuple: false), owner is not null);
+        var list = Remember(shape, new ListForm { Type = owner }, owner is not null);
         var element = BuildElement(shape.ElementType, owner is null ? annotations : null);
         for (var rank = 1; rank < shape.Rank; rank++)
         {
-            element = new ListForm(owner: null, isTuple: false) { Places = [element] };
+            element = new ListForm { Items = element };
         }
 
-        list.Places = [element];
+        list.Items = element;
         return list;
     }
 
@@ -170,21 +200,21 @@ internal sealed class FormBuilder
         var keys = Build(shape.KeyType, annotations: null) is { IsText: true } text
             ? text
             : throw new NotSupportedException($"{shape.KeyType.Type.Name} can't be the name in a JSON object, so it can't be a dictionary's key");
-        var dictionary = Remember(shape, new DictionaryForm(owner, keys), owner is not null);
+        var dictionary = Remember(shape, new DictionaryForm(keys) { Type = owner }, owner is not null);
         dictionary.Values = BuildElement(shape.ValueType, owner is null ? annotations : null);
         return dictionary;
     }
 
     private UnionForm BuildUnion(IUnionTypeShape shape)
     {
-        var union = Remember(shape, new UnionForm(shape.Type, shape.Type.GetCustomAttribute<JsonPolymorphicAttribute>()?.TypeDiscriminatorPropertyName ?? "$type"));
+        var discriminator = shape.Type.GetCustomAttribute<JsonPolymorphicAttribute>()?.TypeDiscriminatorPropertyName;
+        var union = Remember(shape, new UnionForm(discriminator ?? UnionForm.DefaultDiscriminator) { Type = shape.Type });
         var names = shape.Type.GetCustomAttributes<JsonDerivedTypeAttribute>().ToLookup(static a => a.DerivedType, static a => a.TypeDiscriminator);
         union.Cases =
         [
-            .. ListCases(shape, name: null, prefix: []).Select(found => new UnionForm.Case(
-                names[found.Type.Type].FirstOrDefault() ?? found.Name,
-                found.Prefix,
-                Build(found.Type, annotations: null) as ObjectForm ?? throw new NotSupportedException($"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own"))),
+            .. ListCases(shape, name: null, prefix: []).Select(found => Build(found.Type, annotations: null) is ObjectForm members
+                ? new UnionForm.Case(names[found.Type.Type].FirstOrDefault() ?? found.Name, found.Prefix, members, members)
+                : throw new NotSupportedException($"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own")),
         ];
         return union.Cases.GroupBy(static c => c.Name).FirstOrDefault(static same => same.DistinctBy(static c => c.Form).Count() > 1) is { } twice
             ? throw new NotSupportedException($"two types that derive from {shape.Type.Name} have the name \"{twice.Key}\"")
@@ -193,7 +223,7 @@ internal sealed class FormBuilder
 
     private ObjectForm BuildObject(IObjectTypeShape shape)
     {
-        var form = Remember(shape, new ObjectForm(shape.Type));
+        var form = Remember(shape, new ObjectForm { Type = shape.Type });
         form.Members = new MemberIndex([.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(shape.Type, m.Property, m.IsRequired, m.IsNotNull))]);
         return form;
     }
@@ -209,47 +239,63 @@ internal sealed class FormBuilder
             _ => null,
         };
         var form = ignore == JsonIgnoreCondition.Always ? null
-            : FindConverter(declaration, property.PropertyType.Type) is { } converter
-                ? OrNull((JsonForm)property.PropertyType.Invoke(new Typed(Typed.Question.LibraryForm), converter)!, property.PropertyType.Type.IsValueType ? property.PropertyType is IOptionalTypeShape : !isNotNull)
+            : BuildConverted(declaration, property.PropertyType, isNotNull) is { } converted ? converted
             : !HasOwnConverter(property.AttributeProvider) ? Build(property.PropertyType, isNotNull, annotations)
             : HasMemberWith<JsonIgnoreAttribute>(property.PropertyType.Type) ? throw new NotSupportedException($"the converter of {owner.Name}.{property.Name} would show members with [JsonIgnore]")
-            : OrNull(new AnyForm(isElement: false), !isNotNull);
+            : OrNull(AnyForm.WithoutNull, !isNotNull);
         var isRead = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading);
-        var key = property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false)?.Index;
         var name = declaration?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? ToJsonName(property.Name);
         var mayBeMissing = !isRead || form is NullableForm || ignore == JsonIgnoreCondition.WhenWritingDefault;
-        return new JsonMember(name, declaration?.Name ?? property.Name, form)
+        return new JsonMember(name, WireNameOf(property), form)
         {
-            WireName = WireNameOf(property),
-            Key = key,
             IsRequired = isRead && ((isRequired && !mayBeMissing) || declaration?.IsDefined(typeof(JsonRequiredAttribute)) == true),
             IsRead = isRead,
             IsWritten = ignore is not (JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting),
-            Substitute = isRequired && mayBeMissing ? CreateEmpty(property.PropertyType, isNotNull) : null,
-            Omitted = ignore == JsonIgnoreCondition.WhenWritingNull ? Nil : ignore == JsonIgnoreCondition.WhenWritingDefault ? CreateEmpty(property.PropertyType, isNotNull: false) : null,
+            Substitute = isRequired && mayBeMissing ? CreateEmpty(property.PropertyType, isNotNull, open: []) ?? Nil : null,
+            Omitted = ignore == JsonIgnoreCondition.WhenWritingNull ? Nil
+                : ignore == JsonIgnoreCondition.WhenWritingDefault ? CreateEmpty(property.PropertyType, isNotNull: false, open: [])
+                : null,
             Declaration = declaration,
         };
     }
 
-    private static byte[] WireNameOf(IPropertyShape property) =>
-        property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false) is { } key ? Serialize(key.Index) : Serialize(property.Name);
+    private static object WireNameOf(IPropertyShape property) =>
+        property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false) is { } key ? (long)key.Index : property.Name;
 
-    /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one.</summary>
-    private static byte[] CreateEmpty(ITypeShape shape, bool isNotNull, int depth = 0) => MessageShapes.Resolve(shape) switch
+    /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one; null if each value contains another.</summary>
+    /// <param name="open">The types that the value is in.</param>
+    private static byte[]? CreateEmpty(ITypeShape shape, bool isNotNull, Type[] open) => MessageShapes.Resolve(shape) switch
     {
         _ when !isNotNull || shape.Type.IsValueType => (byte[])shape.Invoke(new Typed(Typed.Question.Default))!,
         _ when shape.Type == typeof(string) || shape.Type == typeof(Uri) => Serialize(""),
+        _ when shape.Type == typeof(Version) => Serialize("0.0"),
         _ when shape.Type == typeof(byte[]) => [MessagePackCode.Bin8, 0],
+        _ when open.Contains(shape.Type) => null,
         IEnumerableTypeShape => [MessagePackCode.MinFixArray],
-        IUnionTypeShape union when depth < MessagePath.MaxDepth && ListCases(union, name: null, prefix: []).LastOrDefault() is ({ } type, _, { } prefix) =>
-            [.. prefix, .. CreateEmpty(type, isNotNull: true, depth + 1)],
-        IObjectTypeShape members when depth < MessagePath.MaxDepth && SchemaBuilder.ListMembers(members).Where(static m => m.IsRequired).ToList() is var required =>
-        [
-            MessagePackCode.Map16, (byte)(required.Count >> 8), (byte)required.Count,
-            .. required.SelectMany(m => WireNameOf(m.Property).Concat(CreateEmpty(m.Property.PropertyType, m.IsNotNull, depth + 1))),
-        ],
-        _ => [MessagePackCode.MinFixMap],
+        ISurrogateTypeShape surrogate => CreateEmpty(surrogate.SurrogateType, isNotNull: true, [.. open, shape.Type]),
+        IUnionTypeShape union => ListCases(union, name: null, prefix: []).Reverse()
+            .Select(c => CreateObject(c.Type, [.. open, shape.Type]) is { } value ? (byte[])[.. c.Prefix, .. value] : null)
+            .FirstOrDefault(static value => value is not null),
+        var other => CreateObject(other, open),
     };
+
+    private static byte[]? CreateObject(ITypeShape shape, Type[] open)
+    {
+        var members = MessageShapes.Resolve(shape) is IObjectTypeShape known ? SchemaBuilder.ListMembers(known) : [];
+        var required = members.Where(static m => m.IsRequired).ToList();
+        List<byte> bytes = [MessagePackCode.Map16, (byte)(required.Count >> 8), (byte)required.Count];
+        foreach (var (property, _, isNotNull) in required)
+        {
+            if (CreateEmpty(property.PropertyType, isNotNull, [.. open, shape.Type]) is not { } value)
+            {
+                return null;
+            }
+
+            bytes.AddRange([.. JsonForm.PackName(WireNameOf(property)), .. value]);
+        }
+
+        return [.. bytes];
+    }
 
     /// <summary>Answers what needs a shape's type as a type argument.</summary>
     private sealed class Typed(Typed.Question question) : ITypeShapeFunc

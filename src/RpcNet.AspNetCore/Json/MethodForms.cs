@@ -3,6 +3,8 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using RpcNet.JsonForms;
+using RpcNet.Messages;
 using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
@@ -10,6 +12,9 @@ namespace RpcNet.AspNetCore.Json;
 /// <summary>The JSON of a method's arguments, result and declared errors. Immutable.</summary>
 internal sealed class MethodForms
 {
+    /// <summary>The serializer of problem details has the same limit, and the data is further down there.</summary>
+    private static readonly JsonDocumentOptions InProblem = new() { MaxDepth = MessagePath.MaxDepth - 2 };
+
     private readonly Dictionary<string, (JsonMember Json, ErrorMember Code)[]> _errors = new(StringComparer.Ordinal);
 
     /// <param name="method">The method.</param>
@@ -68,18 +73,22 @@ internal sealed class MethodForms
     /// <exception cref="RpcSerializationException">A value has no JSON.</exception>
     public JsonElement WriteErrorData(RpcFaultException fault)
     {
-        var data = new JsonObject();
-        foreach (var (json, code) in _errors.GetValueOrDefault(fault.ErrorName!, []))
+        try
         {
-            if (fault.ErrorData.TryGetValue(code.Name, out var value))
+            var data = new JsonObject();
+            foreach (var (json, code) in _errors.GetValueOrDefault(fault.ErrorName!, []).Where(m => fault.ErrorData.ContainsKey(m.Code.Name)))
             {
                 var text = new ArrayBufferWriter<byte>();
-                json.Form!.Write(code.Write(MessagePackRpcSerializer.Default, value), text);
+                json.Form!.Write(code.Write(MessagePackRpcSerializer.Default, fault.ErrorData[code.Name]), text, JsonDialect.Http);
                 data[json.Name] = JsonNode.Parse(text.WrittenSpan);
             }
-        }
 
-        return JsonElement.Parse(data.ToJsonString());
+            return JsonElement.Parse(data.ToJsonString(), InProblem);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw new RpcSerializationException($"The data can't be written as JSON: {e.Message}", e);
+        }
     }
 
     private sealed class Visitor(FormBuilder builder, Func<int, NullabilityInfo?> annotations) : IRpcPayloadVisitor

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using RpcNet.AspNetCore.Json;
 using RpcNet.AspNetCore.Problems;
 using RpcNet.AspNetCore.Services;
+using RpcNet.JsonForms;
 
 namespace RpcNet.AspNetCore.OpenApi;
 
@@ -76,11 +77,11 @@ internal sealed class OperationWriter(HttpMethodModel model)
         var (form, description) = (parameter.Form!.NotNull, new JsonObject { ["name"] = parameter.Name, ["in"] = "query", ["required"] = parameter.IsRequired });
         if (form.IsText || ArgumentsForm.IsRepeated(form))
         {
-            description["schema"] = form.Describe(Schemas);
+            description["schema"] = Schemas.Describe(form);
         }
         else
         {
-            description["content"] = Content(Json, form.Describe(Schemas));
+            description["content"] = Content(Json, Schemas.Describe(form));
         }
 
         return SchemaSet.Explain(description, CommentOf(parameter));
@@ -93,7 +94,7 @@ internal sealed class OperationWriter(HttpMethodModel model)
         {
             success["content"] = model.Response == ResponseKind.Bytes
                 ? Content(Bytes, Binary())
-                : Content(model.Response == ResponseKind.Events ? "text/event-stream" : Json, model.Forms.Result!.Describe(Schemas));
+                : Content(model.Response == ResponseKind.Events ? "text/event-stream" : Json, Schemas.Describe(model.Forms.Result!));
         }
 
         var responses = new JsonObject { [model.Response == ResponseKind.None ? "204" : "200"] = success };

@@ -108,7 +108,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
             return CreateProblem(new RpcFaultException(RpcStatusCode.Internal, $"The error {fault.ErrorName} has no JSON.", innerException: e));
         }
 
-        var invalid = fault.InnerException is Json.JsonInputException
+        var invalid = fault.InnerException is JsonForms.JsonInputException
             ? fault.ValidationErrors
             : fault.ValidationErrors.GroupBy(e => model.Forms.Arguments.Translate(e.Key)).ToDictionary(static g => g.Key, static g => g.SelectMany(static e => e.Value).ToArray());
         return FaultProblems.Create(fault, invalid, data, logger);

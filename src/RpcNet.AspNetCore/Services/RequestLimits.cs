@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using RpcNet.AspNetCore.Json;
 using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.AspNetCore.Services;
@@ -10,14 +11,17 @@ internal sealed class RequestLimits(RpcNetSettings settings, OutsideMemory memor
 
     public OutsideMemory Memory => memory;
 
+    public ExpansionLimit Expansion => new(MaxBytes, Setting);
+
+    private string Setting => field ??= $"{settings.Section}:Server:MaxMessageBytes";
+
     /// <exception cref="BadHttpRequestException">413: the body is too large.</exception>
     public void CheckLength(long length)
     {
         if (length > MaxBytes)
         {
             throw new BadHttpRequestException(
-                $"The request is larger than the limit of {MaxBytes} bytes ({settings.Section}:Server:MaxMessageBytes).",
-                StatusCodes.Status413PayloadTooLarge);
+                $"The request is larger than the limit of {MaxBytes} bytes ({Setting}).", StatusCodes.Status413PayloadTooLarge);
         }
     }
 }

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using RpcNet.AspNetCore.Json;
 using RpcNet.Framing;
-using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Services;
 
@@ -65,10 +64,9 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
     }
 
-    /// <exception cref="RpcFaultException">InvalidArgument: the JSON isn't what the method takes.</exception>
-    public T Read<T>(RpcMarshaller<T> marshaller)
+    /// <exception cref="RpcFaultException">The JSON isn't what the method takes, or expands too much.</exception>
+    public T Read<T>(RpcMarshaller<T> marshaller, bool isForwarded)
     {
-        var payload = Scratch.Rent();
         try
         {
             if (model.TakesBytes)
@@ -76,19 +74,10 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
                 model.Forms.Arguments.WriteQuery(http.Request.Query, _body);
             }
 
-            return marshaller.Read(MessagePackRpcSerializer.Default, model.Forms.Arguments.Read(_body.WrittenSpan, payload));
-        }
-        catch (JsonInputException e)
-        {
-            throw e.ToFault();
-        }
-        catch (RpcSerializationException e) when (!e.IsOutOfMemory())
-        {
-            throw JsonInputException.Refused(e.GetBaseException(), RpcSerializationException.Explain(e, "The arguments can't be read")).ToFault();
+            return model.Forms.Arguments.Read(_body.WrittenMemory, marshaller, limits.Expansion, isForwarded);
         }
         finally
         {
-            Scratch.Return(payload);
             _body.Dispose();
         }
     }
@@ -99,7 +88,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     {
         // The length of JSON says little about the size of its objects.
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var arguments = Read(marshaller);
+        var arguments = Read(marshaller, isForwarded: true);
         _held = limits.Memory.Hold(GC.GetAllocatedBytesForCurrentThread() - before);
         return arguments;
     }

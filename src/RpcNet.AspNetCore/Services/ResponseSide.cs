@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RpcNet.AspNetCore.Problems;
 using RpcNet.Framing;
+using RpcNet.JsonForms;
 using RpcNet.Serialization;
 using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 
@@ -43,7 +44,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     {
         if (model.Response == ResponseKind.Json)
         {
-            model.Forms.Result!.Write(payload, _unsent);
+            model.Forms.Result!.Write(payload, _unsent, JsonDialect.Http);
         }
     }
 
@@ -192,7 +193,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
         {
             marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
             _unsent.Write("data: "u8);
-            model.Forms.Result!.Write(payload.WrittenMemory, _unsent);
+            model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
             _unsent.Write("\n\n"u8);
         }
         catch

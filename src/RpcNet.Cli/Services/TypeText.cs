@@ -63,7 +63,7 @@ internal sealed class TypeText
 
     private string FormatNotNull(Schema schema) => schema switch
     {
-        { Names: { } names } => string.Join(" | ", names.All.Select(static n => $"\"{n}\"")),
+        { Names: { } names } => string.Join(" | ", names.Names.Select(static n => $"\"{n}\"")),
         { Values: { } values } => $"map of {(schema.Keys is { } keys ? $"{Format(keys)} to " : "")}{Format(values)}",
         { Places: { } places } => $"[{string.Join(", ", places.Select(Format))}]",
         { Type: "array" } => $"{Format(schema.Items ?? Schema.Any)}[]",

@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using RpcNet.Descriptions.Internal;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions;
 
@@ -123,9 +123,25 @@ public sealed class RpcMethodDescription
             yield break;
         }
 
+        // A Stream begins with an empty chunk. It only says something if no bytes follow: that the Stream isn't null.
+        JsonElement? empty = null;
+        var count = 0L;
         await foreach (var item in invoker.InvokeStreaming(_streaming, request, items, options, cancellationToken).ConfigureAwait(false))
         {
-            yield return ReadOutput(item);
+            var message = ReadOutput(item);
+            if (Output is { IsChunk: true } && message.ValueKind == JsonValueKind.String && message.ValueEquals(""))
+            {
+                empty = message;
+                continue;
+            }
+
+            count++;
+            yield return message;
+        }
+
+        if (count == 0 && empty is not null)
+        {
+            yield return empty.Value;
         }
     }
 
@@ -167,9 +183,11 @@ public sealed class RpcMethodDescription
         }
 
         JsonRules.Check(source);
-        var payload = new ArrayBufferWriter<byte>();
-        new PayloadWriter(payload, source).WriteArguments(parameters);
-        return payload.WrittenMemory;
+        var isGiven = arguments.ValueKind != JsonValueKind.Undefined;
+        var mayHideDefault = !isGiven && parameters is { HasDefaults: false, All: [{ Schema.AllowsNull: true }] };
+        return !mayHideDefault && parameters.IsFirstArgument(isGiven ? arguments : JsonElement.Parse("{}"))
+            ? source.Convert(new FirstArgumentForm(parameters.Form), parameters.All[0].Name, fallback: "{}"u8)
+            : source.Convert(parameters.Form, name: null, fallback: "{}"u8);
     }
 
     /// <summary>Converts a message of the client's stream to a payload.</summary>
@@ -184,33 +202,18 @@ public sealed class RpcMethodDescription
     /// <exception cref="RpcFaultException">Internal; the payload isn't what the server has described.</exception>
     public JsonElement ReadOutput(ReadOnlyMemory<byte> payload)
     {
-        if (Output is not { } schema)
+        try
         {
-            return PayloadWriter.Null;
+            return Output is not { } schema ? JsonElement.Parse("null")
+                : schema.Wire == Keywords.Raw ? JsonElement.Parse($"\"{Convert.ToBase64String(payload.Span)}\"")
+                : schema.Form.ToJson(payload);
         }
-
-        var buffer = new ArrayBufferWriter<byte>(256);
-        using (var json = new Utf8JsonWriter(buffer))
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            try
-            {
-                if (schema.Wire == Keywords.Raw)
-                {
-                    json.WriteBase64StringValue(payload.Span);
-                }
-                else
-                {
-                    new PayloadReader(json, payload).ReadAll(schema);
-                }
-            }
-            catch (Exception e) when (e is not OutOfMemoryException)
-            {
-                // The payload and its description come from a peer, and a converter can throw any exception for them.
-                throw new RpcFaultException(RpcStatusCode.Internal, $"The response of {FullName} isn't what the server describes: {e.Message}", innerException: e);
-            }
+            // The payload and its description come from a peer, and a converter can throw any exception for them.
+            var message = $"The response of {FullName} isn't what the server describes: {e.Message}";
+            throw new RpcFaultException(RpcStatusCode.Internal, message, innerException: e);
         }
-
-        return JsonElement.Parse(buffer.WrittenSpan);
     }
 
     /// <summary>Creates arguments that the method accepts, as an example for people.</summary>
@@ -232,11 +235,9 @@ public sealed class RpcMethodDescription
         {
             return json.ValueKind == JsonValueKind.String && json.TryGetBytesFromBase64(out var bytes)
                 ? bytes
-                : throw source.Error(json, name, $"expected {Scalar.Bytes.Expected}, such as \"AAE=\"");
+                : throw source.Error(json, name, $"expected {ScalarForms.Bytes.Expected}, such as \"AAE=\"");
         }
 
-        var payload = new ArrayBufferWriter<byte>();
-        new PayloadWriter(payload, source).Write(schema, json.ValueKind == JsonValueKind.Undefined ? PayloadWriter.Null : json, name);
-        return payload.WrittenMemory;
+        return source.Convert(schema.Form, name, fallback: "null"u8);
     }
 }

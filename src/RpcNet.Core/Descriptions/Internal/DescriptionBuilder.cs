@@ -86,7 +86,13 @@ internal sealed class DescriptionBuilder
     private JsonObject? DescribeValue<T>(RpcMarshaller<T> marshaller)
     {
         var payload = new Payload(_schemas);
-        return marshaller.Describe(payload) ? payload.Values.FirstOrDefault() : [];
+        var schema = marshaller.Describe(payload) ? payload.Values.FirstOrDefault() : [];
+        if (typeof(T) == typeof(RpcStreamChunk))
+        {
+            schema![Keywords.Chunks] = true;
+        }
+
+        return schema;
     }
 
     private sealed class Payload(SchemaBuilder schemas) : ISchemaVisitor

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -44,7 +43,7 @@ internal sealed class ErrorSchemas
             try
             {
                 fault.ErrorData = members.Where(m => _members.ContainsKey((name, m.Key)))
-                    .ToDictionary(static m => m.Key, object? (m) => ToJson(_members[(name, m.Key)], m.Value));
+                    .ToDictionary(static m => m.Key, object? (m) => _members[(name, m.Key)].Form.ToJson(m.Value));
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -53,16 +52,5 @@ internal sealed class ErrorSchemas
 
             throw;
         }
-    }
-
-    private static JsonElement ToJson(Schema schema, byte[] payload)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            new PayloadReader(json, payload).ReadAll(schema);
-        }
-
-        return JsonElement.Parse(buffer.WrittenSpan);
     }
 }

@@ -34,19 +34,15 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
             return null;
         }
 
-        var buffer = new ArrayBufferWriter<byte>();
         try
         {
-            using var json = new Utf8JsonWriter(buffer, Readable);
-            new PayloadReader(json, payload) { MaxJsonBytes = SoftLimit }.ReadAll(member.Schema);
+            return member.Schema.Form.ToJson(payload, SoftLimit, Readable).GetRawText();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // The default comes from a peer, and a converter can throw any exception for it.
             return null;
         }
-
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
     private void WriteValue(Schema schema)
@@ -80,7 +76,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
     {
         if (schema.Names is { } names)
         {
-            json.WriteStringValue(names.All.FirstOrDefault() ?? "0");
+            json.WriteStringValue(names.Names.FirstOrDefault() ?? "0");
         }
         else if (schema.Cases is { } cases)
         {
@@ -136,7 +132,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
                 json.WritePropertyName(member.Name);
                 WriteValue(member.Schema);
             }
-            else if (member.IsRequired)
+            else if (member.IsRequired || (member.Substitute is not null && member.Default is null))
             {
                 json.WriteNull(member.Name);
             }
@@ -162,7 +158,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
         && schema.Example is not { ValueKind: JsonValueKind.Undefined }
         && (schema.DefinitionName is not { } name || !_open.Contains(name));
 
-    private static string KeyOf(Schema schema) => schema.Names?.All.FirstOrDefault() ?? (schema.Type == "string" ? TextOf(schema) : "key");
+    private static string KeyOf(Schema schema) => schema.Names?.Names.FirstOrDefault() ?? (schema.Type == "string" ? TextOf(schema) : "key");
 
     private static string TextOf(Schema schema) => schema.Wire switch
     {

@@ -1,14 +1,13 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Unicode;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
 
 /// <summary>Refuses what JSON's grammar allows but has no single meaning, whatever the schema is (RFC 8259, sections 4 and 8).</summary>
 internal static class JsonRules
 {
-    public const string Twice = "given twice; remove one";
-
     /// <exception cref="JsonException">An object has a name twice, or a text isn't Unicode.</exception>
     public static void Check(JsonSource source) => Check(source, source.Value, []);
 
@@ -19,12 +18,14 @@ internal static class JsonRules
     {
         switch (json.ValueKind)
         {
+            case JsonValueKind.Object or JsonValueKind.Array when steps.Count >= JsonDialect.Tool.ReaderOptions.MaxDepth:
+                throw Error(json, "nested too deeply");
             case JsonValueKind.Object:
                 var names = new HashSet<string>(StringComparer.Ordinal);
                 foreach (var property in json.EnumerateObject())
                 {
                     steps.Add((Read(() => property.Name, property.Value), 0));
-                    Check(source, names.Add(property.Name) ? property.Value : throw Error(property.Value, Twice), steps);
+                    Check(source, names.Add(property.Name) ? property.Value : throw Error(property.Value, JsonDialect.Tool.Twice), steps);
                     steps.RemoveAt(steps.Count - 1);
                 }
 
@@ -52,7 +53,7 @@ internal static class JsonRules
             }
             catch (InvalidOperationException)
             {
-                throw Error(at, @"a text isn't valid Unicode; use UTF-8, and write \uD800 to \uDFFF only in pairs");
+                throw Error(at, JsonDialect.Tool.NotUnicode);
             }
         }
 

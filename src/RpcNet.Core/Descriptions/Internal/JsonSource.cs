@@ -1,20 +1,18 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using RpcNet.Framing;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
 
 /// <summary>JSON that a person wrote, and where it's from. The tool and the dashboard read all JSON with it, and its errors name the line.</summary>
 internal sealed class JsonSource
 {
-    /// <summary>A list can have the same doubt in each element.</summary>
-    private const int MaxWarnings = 3;
-
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
     private readonly Func<int, string>? _nameLine;
     private readonly int _firstLine;
-    private readonly List<string> _warnings = [];
 
     /// <summary>Takes a value that has no text of its own. An undefined one stands for no arguments.</summary>
     public JsonSource(JsonElement value) => Value = value;
@@ -24,7 +22,9 @@ internal sealed class JsonSource
     public JsonElement Value { get; }
 
     /// <summary>The values that were converted but may not be what was meant, each with its place.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
+
+    private ReadOnlySpan<byte> Text => Value.ValueKind == JsonValueKind.Undefined ? [] : JsonMarshal.GetRawUtf8Value(Value);
 
     /// <summary>Reads what was typed on a command line or into a form. Errors name a line only if there are several.</summary>
     /// <exception cref="JsonException">The text isn't JSON.</exception>
@@ -47,15 +47,29 @@ internal sealed class JsonSource
     /// <param name="at">The value.</param>
     /// <param name="path">Its place, such as "order.Lines[2]"; empty for the whole.</param>
     /// <param name="message">What's wrong, without a final period.</param>
-    public JsonException Error(JsonElement at, string path, string message) => new(Locate(at, path, message), path, lineNumber: null, bytePositionInLine: null);
+    public JsonException Error(JsonElement at, string path, string message) =>
+        Error(!Text.IsEmpty && Text.Overlaps(JsonMarshal.GetRawUtf8Value(at), out var position) ? position : 0, path, message);
 
-    /// <summary>Adds to <see cref="Warnings"/>.</summary>
-    public void Warn(JsonElement at, string path, string message)
+    /// <summary>Converts the JSON, which has passed <see cref="JsonRules"/>, to a payload.</summary>
+    /// <param name="form">Its form.</param>
+    /// <param name="name">The beginning of paths; null for none.</param>
+    /// <param name="fallback">The JSON if the value is undefined.</param>
+    /// <exception cref="JsonException">The JSON doesn't match.</exception>
+    public byte[] Convert(JsonForm form, string? name, ReadOnlySpan<byte> fallback)
     {
-        if (_warnings.Count < MaxWarnings)
+        using var buffer = new PooledBufferWriter();
+        var payload = new PayloadWriter((Text.IsEmpty ? fallback : Text).ToArray(), JsonDialect.Tool, buffer);
+        try
         {
-            _warnings.Add(Locate(at, path, message));
+            payload.Convert(form, name);
         }
+        catch (Exception e) when (e is JsonInputException or Messages.ExpansionException)
+        {
+            throw e is JsonInputException mistake ? Error(mistake.Position, mistake.Path, e.Message) : Error(0, "", e.Message);
+        }
+
+        Warnings = payload.Warnings.ConvertAll(doubt => Error(doubt.Position, doubt.Path, doubt.Message).Message);
+        return buffer.WrittenSpan.ToArray();
     }
 
     private static JsonSource Parse(string text, string name, Func<int, string>? nameLine)
@@ -89,16 +103,9 @@ internal sealed class JsonSource
         return text.Trim() is ['\'', .. var quoted, '\''] && quoted.TrimStart() is ['{' or '[' or '"', ..] ? quoted : text;
     }
 
-    private string Locate(JsonElement at, string path, string message)
+    private JsonException Error(long position, string path, string message)
     {
-        message = path.Length == 0 ? message : $"{path}: {message}";
-        if (_nameLine is null)
-        {
-            return message;
-        }
-
-        var all = JsonMarshal.GetRawUtf8Value(Value);
-        var before = all.Overlaps(JsonMarshal.GetRawUtf8Value(at), out var offset) ? all[..offset] : [];
-        return $"{_nameLine(_firstLine + before.Count((byte)'\n'))}: {message}";
+        var line = _nameLine is null ? "" : $"{_nameLine(_firstLine + Text[..(int)position].Count((byte)'\n'))}: ";
+        return new(line + (path.Length == 0 ? message : $"{path}: {message}"), path, lineNumber: null, bytePositionInLine: null);
     }
 }

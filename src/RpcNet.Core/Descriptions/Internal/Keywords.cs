@@ -1,3 +1,5 @@
+using RpcNet.JsonForms;
+
 namespace RpcNet.Descriptions.Internal;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace RpcNet.Descriptions.Internal;
 /// </summary>
 internal static class Keywords
 {
-    /// <summary>The name of a <see cref="Scalar"/>, <see cref="Arguments"/> or <see cref="Raw"/>.</summary>
+    /// <summary>The name of a <see cref="ScalarForm"/>, <see cref="Arguments"/> or <see cref="Raw"/>.</summary>
     public const string Type = "x-msgpack";
 
     /// <summary>The property's place in an array, for objects that are arrays.</summary>
@@ -24,6 +26,9 @@ internal static class Keywords
     /// <summary>On the arguments: true if each optional one has a <see cref="Default"/>. Servers of 0.2 describe optional arguments as required.</summary>
     public const string HasDefaults = "x-msgpack-defaults";
 
+    /// <summary>On the items of a stream: true if they're the parts of a Stream, which begins with an empty one.</summary>
+    public const string Chunks = "x-msgpack-chunks";
+
     /// <summary>Another name that people can write for a property.</summary>
     public const string Alias = "x-alias";
 
@@ -37,7 +42,7 @@ internal static class Keywords
     public const string Raw = "raw";
 
     /// <summary>The JSON property with the name of a derived type.</summary>
-    public const string Discriminator = "$type";
+    public const string Discriminator = UnionForm.DefaultDiscriminator;
 
     public const string Definitions = "$defs";
 

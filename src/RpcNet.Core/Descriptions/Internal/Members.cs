@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Nerdbank.MessagePack;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -8,42 +10,38 @@ internal sealed class Members
     /// <summary>An object that's an array on the wire is as long as its last key says, so a description can't choose any number.</summary>
     private const int MaxKey = 1023;
 
-    private readonly Dictionary<string, Member> _byName = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Member?> _byAnyCase = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<string, Member> _byWireName = new(StringComparer.Ordinal);
-
     public Members(JsonElement properties, JsonElement schema, Schema.Definitions definitions)
     {
         var required = schema.TryGetProperty("required", out var names) ? names.EnumerateArray().Select(static n => n.GetString()).ToHashSet() : [];
-        var all = new List<Member>();
-        foreach (var property in properties.EnumerateObject())
+        var isArguments = schema.TryGetProperty(Keywords.Type, out var wire) && wire.ValueEquals(Keywords.Arguments);
+        HasDefaults = schema.TryGetProperty(Keywords.HasDefaults, out var hasDefaults) && hasDefaults.ValueKind == JsonValueKind.True;
+        All = [.. properties.EnumerateObject().Select(Read).DistinctBy(static m => m.Name)];
+        Form = new ObjectForm { Members = new MemberIndex([.. All]), IsArguments = isArguments, Places = FindPlaces() };
+
+        Member Read(JsonProperty property)
         {
-            int? key = property.Value.TryGetProperty(Keywords.Key, out var index) ? index.GetInt32() : null;
+            var json = property.Value;
+            long? key = json.TryGetProperty(Keywords.Key, out var index) ? index.GetInt32() : null;
             if (key is < 0 or > MaxKey)
             {
                 throw new FormatException($"the key {key} of {property.Name} isn't from 0 to {MaxKey}");
             }
 
-            var member = new Member(property.Name, Schema.Read(property.Value, definitions), required.Contains(property.Name), key)
-            {
-                Default = property.Value.TryGetProperty(Keywords.Default, out var bytes) ? bytes.GetBytesFromBase64() : null,
-            };
-            if (_byName.TryAdd(member.Name, member))
-            {
-                all.Add(member);
-                _byAnyCase[member.Name] = _byAnyCase.ContainsKey(member.Name) ? null : member;
-                _byWireName.TryAdd(member.WireName, member);
-                if (property.Value.TryGetProperty(Keywords.Alias, out var alias) && alias.GetString() is { } other)
-                {
-                    _byAnyCase.TryAdd(other, member);
-                }
-            }
-        }
+            var values = Schema.Read(json, definitions);
+            var given = json.TryGetProperty(Keywords.Default, out var bytes) ? bytes.GetBytesFromBase64() : null;
+            var isOnWire = isArguments || required.Contains(property.Name);
 
-        All = all;
-        HasDefaults = schema.TryGetProperty(Keywords.HasDefaults, out var hasDefaults) && hasDefaults.ValueKind == JsonValueKind.True;
-        HasKeys = all.Count > 0 && all.TrueForAll(static m => m.Key is not null);
-        ArrayLength = HasKeys ? all.Max(static m => m.Key!.Value) + 1 : 0;
+            // Null would replace a default that the parameter may have.
+            var hidesDefault = isArguments && !HasDefaults;
+            var substitute = (isArguments ? given : null) ?? (isOnWire && values.AllowsNull && !hidesDefault ? [MessagePackCode.Nil] : null);
+            return new Member(property.Name, (object?)key ?? property.Name, values, hidesDefault)
+            {
+                Default = given,
+                Substitute = substitute,
+                IsRequired = isOnWire && substitute is null,
+                Alias = json.TryGetProperty(Keywords.Alias, out var alias) ? alias.GetString() : null,
+            };
+        }
     }
 
     public IReadOnlyList<Member> All { get; }
@@ -51,29 +49,53 @@ internal sealed class Members
     /// <summary>Whether arguments without a <see cref="Member.Default"/> are known to have none.</summary>
     public bool HasDefaults { get; }
 
-    /// <summary>Whether the object can be an array on the wire.</summary>
-    public bool HasKeys { get; }
+    public ObjectForm Form { get; }
 
-    public int ArrayLength { get; }
+    /// <summary>The first argument can stand alone if no other is required, so a command keeps working when optional ones are added.</summary>
+    public bool IsFirstArgument(JsonElement json)
+    {
+        if (All is not [var first, ..] || All.Skip(1).Any(static p => p.Default is null))
+        {
+            return false;
+        }
 
-    /// <summary>Finds what a person means. C# and JSON often differ in the case of names, so it only matters if two members do.</summary>
-    public Member? Find(string name) => _byName.GetValueOrDefault(name) ?? _byAnyCase.GetValueOrDefault(name);
+        var takesObject = first.Schema.IsAny || first.Schema.Resolved.Type == "object";
+        var places = json.ValueKind == JsonValueKind.Object ? json.EnumerateObject().Select(p => Form.Members.Find(p.Name)).ToList() : null;
+        return places switch
+        {
+            null => true,
+            [] => takesObject && first.Default is null,
+            _ when places.Contains(0) => false,
+            _ when first.Default is not null && !places.Contains(-1) => false,
+            _ => takesObject || first.Schema.Resolved.Cases is not null || All.Count == 1,
+        };
+    }
 
-    /// <summary>Finds a member by its name or key on the wire.</summary>
-    public Member? FindOnWire(string name) => _byWireName.GetValueOrDefault(name);
+    private int[]? FindPlaces()
+    {
+        if (All.Count == 0 || All.Any(static m => m.Wire is not long))
+        {
+            return null;
+        }
 
-    public override string ToString() => string.Join(", ", All.Select(static m => m.Name));
+        int[] places = [.. Enumerable.Repeat(-1, (int)All.Max(static m => (long)m.Wire) + 1)];
+        foreach (var (index, member) in All.Index().Reverse())
+        {
+            places[(long)member.Wire] = index;
+        }
+
+        return places;
+    }
 }
 
-/// <summary>A property or an argument.</summary>
-/// <param name="Name">Its name in JSON.</param>
-/// <param name="Schema">Its values.</param>
-/// <param name="IsRequired">Whether it must be on the wire.</param>
-/// <param name="Key">Its place, if the object is an array on the wire.</param>
-internal sealed record Member(string Name, Schema Schema, bool IsRequired, int? Key)
+/// <summary>A property or an argument of a description.</summary>
+/// <param name="HidesDefault">Whether it's an argument whose server doesn't say if it's optional.</param>
+internal sealed record Member(string Name, object Wire, Schema Schema, bool HidesDefault) : JsonMember(Name, Wire, Schema.Form)
 {
     /// <summary>The MessagePack of an optional argument's default value.</summary>
     public byte[]? Default { get; init; }
 
-    public string WireName { get; } = Key is { } key ? FormattableString.Invariant($"{key}") : Name;
+    public override string Expected => !HidesDefault ? base.Expected
+        : $"{(Schema.IsAny ? "a value" : base.Expected)}{(Schema.AllowsNull ? ", or null" : "")}. "
+            + "The server doesn't say its default values, so give every argument, or update RpcNet there";
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -17,6 +18,7 @@ internal sealed class Schema
 
     private Schema(JsonElement json, Definitions definitions)
     {
+        Form = new SchemaForm(this);
         foreach (var (keyword, value) in json.EnumerateObject().Select(static k => (k.Name, k.Value)))
         {
             switch (keyword)
@@ -66,10 +68,14 @@ internal sealed class Schema
                     Cases = [.. value.EnumerateArray().Select(c => new Case(c, Read(c, definitions)))];
                     break;
                 case Keywords.Enum:
-                    Names = new EnumNames(value, isFlags: !json.TryGetProperty("enum", out _));
+                    var constants = value.EnumerateObject().Select(static c => (c.Name, (Int128)c.Value.GetDecimal()));
+                    Names = new EnumForm(constants, isFlags: !json.TryGetProperty("enum", out _));
                     break;
                 case Keywords.Examples:
                     Example = value.EnumerateArray().FirstOrDefault();
+                    break;
+                case Keywords.Chunks:
+                    IsChunk = value.ValueKind == JsonValueKind.True;
                     break;
                 case Keywords.Tag:
                     _tag = value;
@@ -84,14 +90,17 @@ internal sealed class Schema
             definitions.Add(this);
         }
 
-        Scalar = Scalar.Find(Wire) ?? Type switch
+        Scalar = ScalarForms.Find(Wire) ?? Type switch
         {
-            "integer" => Scalar.Find(Maximum > long.MaxValue ? "unsigned" : "integer"),
-            "number" when Format == "float" => Scalar.Find("single"),
-            "number" or "boolean" => Scalar.Find(Type),
+            "integer" => ScalarForms.Find(Maximum > long.MaxValue ? "unsigned" : "integer"),
+            "number" when Format == "float" => ScalarForms.Find("single"),
+            "number" or "boolean" => ScalarForms.Find(Type),
             _ => null,
         };
     }
+
+    /// <summary>Converts the values.</summary>
+    public SchemaForm Form { get; }
 
     /// <summary>The type, without null: "object", "string" and so on; null for any value.</summary>
     public string? Type { get; }
@@ -99,6 +108,9 @@ internal sealed class Schema
     public bool AllowsNull { get; }
 
     public bool IsAny { get; }
+
+    /// <summary>Whether the value is a part of a Stream.</summary>
+    public bool IsChunk { get; }
 
     /// <summary>The name of the definition that this refers to.</summary>
     public string? Reference { get; }
@@ -116,10 +128,10 @@ internal sealed class Schema
     public decimal? Maximum { get; }
 
     /// <summary>Converts the value, if it's a number, a boolean, or a text that MessagePack has in another form.</summary>
-    public Scalar? Scalar { get; }
+    public ScalarForm? Scalar { get; }
 
     /// <summary>The names of an enum.</summary>
-    public EnumNames? Names { get; }
+    public EnumForm? Names { get; }
 
     /// <summary>The properties of an object or the arguments of a call.</summary>
     public Members? Members { get; }
@@ -159,17 +171,19 @@ internal sealed class Schema
             Name = json.TryGetProperty("properties", out var properties) && properties.TryGetProperty(Keywords.Discriminator, out var type)
                 ? type.GetProperty("const").GetString()
                 : null;
-            Tag = schema._tag.ValueKind is JsonValueKind.Number or JsonValueKind.String or JsonValueKind.Null ? schema._tag : throw new FormatException("a derived type has no tag");
+            Tag = schema._tag.ValueKind switch
+            {
+                JsonValueKind.Number => schema._tag.GetInt64(),
+                JsonValueKind.String or JsonValueKind.Null => schema._tag.GetString(),
+                _ => throw new FormatException("a derived type has no tag"),
+            };
         }
 
         /// <summary>Its name in JSON; null for the base type.</summary>
         public string? Name { get; }
 
-        /// <summary>What stands before the value on the wire: an integer, a text or null.</summary>
-        public JsonElement Tag { get; }
-
-        /// <summary>The tag as text.</summary>
-        public string? WireTag => Tag.ValueKind == JsonValueKind.Null ? null : Tag.ToString();
+        /// <summary>What stands before the value on the wire: a long, a string or null.</summary>
+        public object? Tag { get; }
 
         public Schema Schema { get; }
     }

@@ -1,10 +1,9 @@
 using System.Globalization;
-using System.Numerics;
-using System.Text;
 using System.Text.Json.Nodes;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
+using RpcNet.JsonForms;
 using RpcNet.Messages;
 
 namespace RpcNet.Descriptions.Internal;
@@ -15,41 +14,10 @@ namespace RpcNet.Descriptions.Internal;
 /// </summary>
 internal sealed class SchemaBuilder
 {
-    private static readonly Dictionary<Type, Func<JsonObject>> Simple = new()
-    {
-        [typeof(bool)] = static () => new() { ["type"] = "boolean" },
-        [typeof(string)] = static () => new() { ["type"] = "string" },
-        [typeof(sbyte)] = static () => Integer(sbyte.MinValue, sbyte.MaxValue),
-        [typeof(byte)] = static () => Integer(byte.MinValue, byte.MaxValue),
-        [typeof(short)] = static () => Integer(short.MinValue, short.MaxValue),
-        [typeof(ushort)] = static () => Integer(ushort.MinValue, ushort.MaxValue),
-        [typeof(int)] = static () => Integer(int.MinValue, int.MaxValue),
-        [typeof(uint)] = static () => Integer(uint.MinValue, uint.MaxValue),
-        [typeof(long)] = static () => Integer(long.MinValue, long.MaxValue),
-        [typeof(ulong)] = static () => Integer(ulong.MinValue, ulong.MaxValue),
-        [typeof(float)] = static () => new() { ["type"] = "number", ["format"] = "float" },
-        [typeof(double)] = static () => new() { ["type"] = "number" },
-        [typeof(Half)] = static () => Scalar("number", "half"),
-        [typeof(decimal)] = static () => Scalar("number", "decimal"),
-        [typeof(BigInteger)] = static () => Scalar("integer", "bigint"),
-        [typeof(Int128)] = static () => Scalar("integer", "int128"),
-        [typeof(UInt128)] = static () => Scalar("integer", "uint128"),
-        [typeof(char)] = static () => Scalar("string", "char"),
-        [typeof(Rune)] = static () => Scalar("string", "rune"),
-        [typeof(DateTime)] = static () => Scalar("string", "timestamp", "date-time"),
-        [typeof(DateTimeOffset)] = static () => Scalar("string", "timestamp-offset", "date-time"),
-        [typeof(TimeSpan)] = static () => Scalar("string", "duration"),
-        [typeof(TimeOnly)] = static () => Scalar("string", "time"),
-        [typeof(DateOnly)] = static () => Scalar("string", "date", "date"),
-        [typeof(Guid)] = static () => Scalar("string", "uuid", "uuid"),
-        [typeof(Uri)] = static () => new() { ["type"] = "string", ["format"] = "uri-reference" },
-        [typeof(Version)] = static () => new() { ["type"] = "string", ["format"] = "version" },
-        [typeof(byte[])] = Binary,
-        [typeof(Memory<byte>)] = Binary,
-        [typeof(ReadOnlyMemory<byte>)] = Binary,
-    };
-
     private readonly Dictionary<(Type Type, bool IsUnion), string> _names = [];
+
+    /// <summary>The types with a surrogate that are being described, since the last type with a definition.</summary>
+    private HashSet<Type> _unnamed = [];
 
     /// <summary>The types that schemas refer to, by name.</summary>
     public JsonObject Definitions { get; } = [];
@@ -76,11 +44,17 @@ internal sealed class SchemaBuilder
         }
     }
 
-    private static JsonObject Integer<T>(T least, T most)
-        where T : struct, IFormattable => new() { ["type"] = "integer", ["minimum"] = JsonValue.Create(Number(least)), ["maximum"] = JsonValue.Create(Number(most)) };
+    /// <summary>Whether a collection is a class of the application. Only those can contain themselves.</summary>
+    public static bool IsOwnCollection(Type type) => !type.IsArray && !$"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
 
-    private static decimal Number<T>(T value)
-        where T : struct, IFormattable => decimal.Parse(value.ToString(null, CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+    private static JsonObject Describe(ScalarForm scalar) => scalar switch
+    {
+        IntegerForm whole => new() { ["type"] = "integer", ["minimum"] = (decimal)whole.Least, ["maximum"] = (decimal)whole.Most },
+        { Name: "boolean" or "string" or "number" } => new() { ["type"] = scalar.Kind },
+        { Name: "single" or "uri-reference" or "version" } => new() { ["type"] = scalar.Kind, ["format"] = scalar.ApiFormat ?? scalar.Name },
+        { Name: "binary" } => new() { ["type"] = "string", ["contentEncoding"] = "base64", [Keywords.Type] = scalar.Name },
+        _ => Scalar(scalar.Kind, scalar.Name, scalar.ApiFormat is "date-time" or "date" or "uuid" ? scalar.ApiFormat : null),
+    };
 
     private static JsonObject Scalar(string type, string name, string? format = null)
     {
@@ -93,8 +67,6 @@ internal sealed class SchemaBuilder
         schema[Keywords.Type] = name;
         return schema;
     }
-
-    private static JsonObject Binary() => new() { ["type"] = "string", ["contentEncoding"] = "base64", [Keywords.Type] = "binary" };
 
     /// <summary>A type with a converter of its own: any value, whose JSON has the form of its MessagePack.</summary>
     private static JsonObject Unknown(Type type) => new() { ["description"] = $"{type.Name}, in a format of its own" };
@@ -124,16 +96,16 @@ internal sealed class SchemaBuilder
             return new() { ["description"] = "Any JSON", [Keywords.Type] = Keywords.Json };
         }
 
-        if (Simple.TryGetValue(shape.Type, out var simple))
+        if (ScalarForms.Find(shape.Type) is { } scalar)
         {
-            return simple();
+            return Describe(scalar);
         }
 
         return shape switch
         {
             _ when HasOwnConverter(shape.AttributeProvider) || shape.Invoke(Attributed.Instance) is true => Unknown(shape.Type),
             IOptionalTypeShape optional => Describe(optional, isNotNull: false),
-            ISurrogateTypeShape surrogate => Describe(surrogate.SurrogateType),
+            ISurrogateTypeShape surrogate => DescribeSurrogate(surrogate),
             IEnumTypeShape @enum => Refer(shape, () => DescribeEnum(@enum)),
             IUnionTypeShape union => Refer(shape, () => DescribeUnion(union)),
             IDictionaryTypeShape dictionary => ReferIfOwn(shape, () => DescribeDictionary(dictionary)),
@@ -146,9 +118,20 @@ internal sealed class SchemaBuilder
 
     private static bool HasOwnConverter(IGenericCustomAttributeProvider attributes) => attributes.IsDefined<MessagePackConverterAttribute>(inherit: false);
 
-    /// <summary>Only a collection class of the application can contain itself.</summary>
-    private JsonObject ReferIfOwn(ITypeShape shape, Func<JsonObject> describe) =>
-        shape.Type.IsArray || shape.Type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true ? describe() : Refer(shape, describe);
+    private JsonObject ReferIfOwn(ITypeShape shape, Func<JsonObject> describe) => IsOwnCollection(shape.Type) ? Refer(shape, describe) : describe();
+
+    /// <summary>A type that travels as a list of itself has no definition that could end the recursion.</summary>
+    private JsonObject DescribeSurrogate(ISurrogateTypeShape shape)
+    {
+        if (!_unnamed.Add(shape.Type))
+        {
+            return Unknown(shape.Type);
+        }
+
+        var schema = Describe(shape.SurrogateType);
+        _unnamed.Remove(shape.Type);
+        return schema;
+    }
 
     /// <summary>Adds a definition before it's described, so that a type can refer to itself.</summary>
     private JsonObject Refer(ITypeShape shape, Func<JsonObject> describe)
@@ -165,7 +148,10 @@ internal sealed class SchemaBuilder
 
             _names[key] = name;
             Definitions[name] = null;
+            var outer = _unnamed;
+            _unnamed = [];
             Definitions[name] = describe();
+            _unnamed = outer;
         }
 
         return new JsonObject { [Keywords.Reference] = Keywords.ReferencePrefix + name };
@@ -235,7 +221,7 @@ internal sealed class SchemaBuilder
             // The names in JSON are texts, whatever the keys are.
             if (key["type"]?.GetValue<string>() is { } type && type != "string")
             {
-                key = Scalar("string", key[Keywords.Type]?.GetValue<string>() ?? type);
+                key = Scalar("string", key[Keywords.Type]?.GetValue<string>() ?? (dictionary.KeyType.Type == typeof(ulong) ? "unsigned" : type));
             }
 
             schema["propertyNames"] = key;

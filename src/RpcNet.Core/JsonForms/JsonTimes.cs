@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using RpcNet.Input;
 
-namespace RpcNet.Descriptions.Internal;
+namespace RpcNet.JsonForms;
 
 /// <summary>
 /// Reads the dates and times of arguments. .NET's parsers guess the order of day and month, and take missing parts from the clock. So they only

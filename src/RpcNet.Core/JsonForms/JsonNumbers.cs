@@ -3,7 +3,7 @@ using System.Numerics;
 using System.Text.RegularExpressions;
 using RpcNet.Input;
 
-namespace RpcNet.Descriptions.Internal;
+namespace RpcNet.JsonForms;
 
 /// <summary>Reads the numbers of arguments. A number has JSON's form, also in a text, so a comma is refused. So is a number that its type would change.</summary>
 internal static partial class JsonNumbers

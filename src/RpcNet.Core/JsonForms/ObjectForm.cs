@@ -1,0 +1,173 @@
+using System.Text.Json;
+using Nerdbank.MessagePack;
+using RpcNet.Messages;
+
+namespace RpcNet.JsonForms;
+
+/// <summary>A class, record or struct, or the arguments of a method.</summary>
+internal sealed class ObjectForm : JsonForm
+{
+    private const int MaxOnStack = 128;
+
+    public MemberIndex Members { get; set; } = null!;
+
+    /// <summary>Whether the members are arguments. On the wire, one is the value itself, and several are an array.</summary>
+    public bool IsArguments { get; init; }
+
+    /// <summary>The index of the member for each key, or -1, if an object with all its members is an array on the wire.</summary>
+    public int[]? Places { get; init; }
+
+    public override void Read(ref Utf8JsonReader json, PayloadWriter payload) => Read(ref json, payload, skipped: null);
+
+    /// <param name="skipped">A property that isn't meant for a member.</param>
+    public void Read(ref Utf8JsonReader json, PayloadWriter payload, string? skipped)
+    {
+        if (json.TokenType != JsonTokenType.StartObject)
+        {
+            throw payload.Unexpected(json, IsArguments ? payload.Dialect.Arguments(Members.Names) : Expected);
+        }
+
+        var members = Members.All;
+        var values = members.Length <= MaxOnStack ? stackalloc Range[members.Length] : new Range[members.Length];
+        var position = json.TokenStartIndex;
+        var start = payload.Buffer.Count;
+        string? unknown = null;
+        for (var next = 0; json.Read() && json.TokenType == JsonTokenType.PropertyName;)
+        {
+            var index = Members.IsAt(json, next) ? next : Find(json, payload, skipped);
+            unknown ??= index < 0 && IsArguments ? JsonDialect.Shorten(json.ValueSpan) : null;
+            json.Read();
+            if (index < 0 || !members[index].IsRead)
+            {
+                json.Skip();
+                continue;
+            }
+
+            payload.Enter(members[index].Name);
+            var first = values[index].Equals(default) ? payload.Buffer.Count : throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);
+            members[index].Form!.Read(ref json, payload);
+            values[index] = first..payload.Buffer.Count;
+            payload.Leave();
+            next = index + 1;
+        }
+
+        if (unknown is not null && payload.Dialect.IgnoresUnknownMembers && payload.Buffer.Count == start && members.Length > 0)
+        {
+            // The usual mistake is to send the only argument without its name.
+            throw payload.Error(position, payload.Dialect.UnknownName(unknown, Members.Names));
+        }
+
+        Arrange(values, start, position, payload);
+    }
+
+    /// <summary>Replaces the values that were written since <paramref name="start"/>, in the order of the JSON, with the object.</summary>
+    /// <param name="values">Where each member's value is; empty if the JSON hasn't given it.</param>
+    /// <param name="position">The object's place in the JSON.</param>
+    public void Arrange(scoped Span<Range> values, int start, long position, PayloadWriter payload)
+    {
+        var members = Members.All;
+        var count = members.Length;
+        for (var i = 0; i < members.Length; i++)
+        {
+            if (values[i].Equals(default))
+            {
+                var member = members[i];
+                var first = payload.Buffer.Count;
+                payload.Buffer.Write(member.IsRequired
+                    ? throw payload.Error(position, payload.Dialect.Missing(member.Expected), $".{member.Name}")
+                    : member.Substitute);
+                values[i] = member.Substitute is null ? default : first..payload.Buffer.Count;
+                count -= member.Substitute is null ? 1 : 0;
+            }
+        }
+
+        payload.LeftOut += members.Length - count;
+        if (IsArguments && count <= 1)
+        {
+            return;
+        }
+
+        var end = payload.Buffer.Count;
+
+        // A member can be left out of a map, but not out of an array.
+        var places = count == members.Length && !IsArguments ? Places : null;
+        var isMap = places is null && !IsArguments;
+        payload.InsertHeader(end, isMap ? MessagePackType.Map : MessagePackType.Array, places?.Length ?? count);
+        for (var i = 0; i < (places?.Length ?? members.Length); i++)
+        {
+            var index = places?[i] ?? i;
+            if (index < 0)
+            {
+                payload.Buffer.Write([MessagePackCode.Nil]);
+            }
+            else if (!values[index].Equals(default))
+            {
+                payload.Buffer.Write(isMap ? members[index].PackedName : null);
+                payload.Repeat(values[index]);
+            }
+        }
+
+        payload.Remove(start, end);
+    }
+
+    public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
+    {
+        json.WriteStartObject();
+        WriteMembers(ref payload, json, dialect, taken: null);
+        json.WriteEndObject();
+    }
+
+    /// <summary>Writes the properties without the braces around them.</summary>
+    /// <param name="taken">A name that the object has already.</param>
+    public void WriteMembers(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect, string? taken)
+    {
+        payload.Enter();
+        var isMap = payload.NextType == MessagePackType.Map;
+        var count = payload.ReadHeader(isMap);
+        for (var i = 0; i < count; i++)
+        {
+            var member = ReadMember(ref payload, i, isMap, out var name);
+            var isGap = !isMap && payload.NextCode == MessagePackCode.Nil;
+            if (member is null && !dialect.IgnoresUnknownMembers && !isGap)
+            {
+                json.WritePropertyName(Format(name));
+                WireForm.Instance.Write(ref payload, json, dialect);
+            }
+            else if (member is { IsWritten: true } && member.Name != taken && !(member.Omitted is { } omitted && payload.Ahead.StartsWith(omitted)))
+            {
+                json.WritePropertyName(member.Utf8Name);
+                member.Form!.Write(ref payload, json, dialect);
+            }
+            else
+            {
+                payload.Skip();
+            }
+        }
+
+        payload.Leave();
+    }
+
+    private int Find(in Utf8JsonReader json, PayloadWriter payload, string? skipped)
+    {
+        var name = payload.GetText(json);
+        var index = name == skipped ? -1 : Members.Find(name);
+        return index >= 0 || payload.Dialect.IgnoresUnknownMembers || name == UnionForm.DefaultDiscriminator
+            ? index
+            : throw payload.Error(json.TokenStartIndex, payload.Dialect.UnknownName(name, Members.Names), $".{name}");
+    }
+
+    /// <summary>Names usually have their order and their shortest form. Returns null for an unknown one.</summary>
+    private JsonMember? ReadMember(ref MessageReader payload, int index, bool isMap, out object name)
+    {
+        var usual = index < Members.All.Length ? Members.All[index] : null;
+        if (usual is not null && (isMap ? payload.Ahead.StartsWith(usual.PackedName) : usual.Wire is long key && key == index))
+        {
+            payload.Advance(isMap ? usual.PackedName.Length : 0);
+            name = usual.Wire;
+            return usual;
+        }
+
+        name = isMap ? ReadName(ref payload) ?? "" : (long)index;
+        return Members.FindOnWire(name);
+    }
+}

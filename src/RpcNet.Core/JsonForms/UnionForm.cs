@@ -1,0 +1,123 @@
+using System.Text.Json;
+using Nerdbank.MessagePack;
+using RpcNet.Messages;
+
+namespace RpcNet.JsonForms;
+
+/// <summary>A type with derived types. A property, in any place, names the one that an object has.</summary>
+/// <param name="discriminator">The name of that property.</param>
+internal sealed class UnionForm(string discriminator) : JsonForm
+{
+    public const string DefaultDiscriminator = "$type";
+
+    public string Discriminator => discriminator;
+
+    public Case[] Cases { get; set; } = [];
+
+    private string Names => string.Join(" or ", Cases.Where(static c => c.Name is not null).Select(static c => $"\"{c.Name}\"").Distinct());
+
+    /// <summary>Returns the MessagePack before a value, with one more level: the header of an array of two, and a tag.</summary>
+    public static byte[] Extend(byte[] prefix, object? tag) => [.. prefix, MessagePackCode.MinFixArray + 2, .. PackName(tag)];
+
+    public override void Read(ref Utf8JsonReader json, PayloadWriter payload)
+    {
+        payload.Require(json, JsonTokenType.StartObject, Expected);
+        var found = FindCase(json, payload, out var hasNamesake)
+            ?? Array.Find(Cases, static c => c.Name is null)
+            ?? throw payload.Error(json.TokenStartIndex, payload.Dialect.MissingType(Names), $".{discriminator}");
+        payload.Buffer.Write(found.Prefix);
+        if (hasNamesake && found.Form is ObjectForm members)
+        {
+            members.Read(ref json, payload, skipped: discriminator);
+        }
+        else
+        {
+            found.Form.Read(ref json, payload);
+        }
+    }
+
+    public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
+    {
+        var found = ReadCase(ref payload);
+        if (found.Members is null || payload.NextType is not (MessagePackType.Map or MessagePackType.Array))
+        {
+            found.Form.Write(ref payload, json, dialect);
+            return;
+        }
+
+        json.WriteStartObject();
+        if (found.Mark is int number)
+        {
+            json.WriteNumber(discriminator, number);
+        }
+        else if (found.Mark is string name)
+        {
+            json.WriteString(discriminator, name);
+        }
+
+        found.Members.WriteMembers(ref payload, json, dialect, taken: found.Mark is null ? null : discriminator);
+        json.WriteEndObject();
+    }
+
+    private Case ReadCase(ref MessageReader payload)
+    {
+        foreach (var known in Cases)
+        {
+            if (payload.Ahead.StartsWith(known.Prefix))
+            {
+                payload.Advance(known.Prefix.Length);
+                return known;
+            }
+        }
+
+        // A peer needn't write tags in their shortest form.
+        for (byte[] prefix = []; ;)
+        {
+            var tag = payload.ReadHeader(isMap: false) == 2 ? ReadName(ref payload) : throw new RpcSerializationException("A derived type has no tag.");
+            prefix = Extend(prefix, tag);
+            var found = Array.Find(Cases, c => c.Prefix.StartsWith(prefix))
+                ?? throw new RpcSerializationException($"No derived type has the tag '{tag}'.");
+            if (found.Prefix.Length == prefix.Length)
+            {
+                return found;
+            }
+        }
+    }
+
+    /// <summary>Reads ahead with a copy of the reader. Returns null without the property.</summary>
+    /// <param name="hasNamesake">Whether another property has the same name in another case. That one is a member.</param>
+    private Case? FindCase(Utf8JsonReader json, PayloadWriter payload, out bool hasNamesake)
+    {
+        Case? found = null;
+        hasNamesake = false;
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            var property = payload.GetText(json);
+            json.Read();
+            if (property == discriminator)
+            {
+                payload.Enter(discriminator);
+                var name = found is null ? payload.GetText(json) : throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);
+                found = Array.Find(Cases, c => c.Name == name) ?? throw payload.Unexpected(json, Names, reason: "");
+                payload.Leave();
+            }
+            else
+            {
+                hasNamesake |= property.Equals(discriminator, StringComparison.OrdinalIgnoreCase);
+            }
+
+            json.Skip();
+        }
+
+        return found;
+    }
+
+    /// <param name="Mark">The text or number that names it in JSON; null for the base type.</param>
+    /// <param name="Prefix">The MessagePack before its value.</param>
+    /// <param name="Form">Its value.</param>
+    /// <param name="Members">Its members; null if a description says that it has another form.</param>
+    internal sealed record Case(object? Mark, byte[] Prefix, JsonForm Form, ObjectForm? Members)
+    {
+        public string? Name { get; } = Mark is null ? null : Format(Mark);
+    }
+}
