@@ -22,7 +22,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
 
     public JsonMember[] Parameters => parameters;
 
-    /// <summary>Returns what a caller learns when a constructor, setter or converter throws. Only some exceptions are about a value.</summary>
+    /// <summary>Returns what a caller learns when the application's code throws. Only some exceptions are about a value.</summary>
     public static string ExplainRefusal(Exception error, string message) =>
         error is ArgumentException or FormatException or OverflowException or JsonException or InvalidDataException or ValidationException
             ? message
@@ -30,7 +30,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
 
     /// <summary>Creates the arguments. No JSON at all is an empty object.</summary>
     /// <param name="isForwarded">Whether they'll be serialized again, with all the members that the JSON leaves out.</param>
-    /// <exception cref="RpcFaultException">InvalidArgument: the JSON isn't what the method takes. ResourceExhausted: it passes the limit.</exception>
+    /// <exception cref="RpcFaultException">The JSON isn't what the method takes, or it passes the limit.</exception>
     public T Read<T>(ReadOnlyMemory<byte> body, RpcMarshaller<T> marshaller, ExpansionLimit limit, bool isForwarded)
     {
         body = body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
@@ -42,7 +42,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
                 MaxBytes = limit.MaxPayloadBytes,
                 MaxObjectBytes = limit.MaxObjectBytes,
             };
-            payload.Convert(_form);
+            payload.Convert(_form.Read);
             T arguments;
             using (new AllocationLimit(limit.MaxObjectBytes))
             {
@@ -163,7 +163,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
     private static JsonInputException Malformed(Exception e, string path) => new($"The JSON can't be read: {e.Message}") { Path = path };
 
     private static RpcFaultException CreateFault(JsonInputException mistake) =>
-        new(RpcStatusCode.InvalidArgument, mistake.Path == "" ? mistake.Message : $"{mistake.Path}: {mistake.Message}", innerException: mistake)
+        new(RpcStatusCode.InvalidArgument, $"{mistake.Path}{(mistake.Path == "" ? "" : ": ")}{mistake.Message}", innerException: mistake)
         {
             ValidationErrors = new Dictionary<string, string[]> { [mistake.Path == "" ? "$" : mistake.Path] = [mistake.Message] },
         };

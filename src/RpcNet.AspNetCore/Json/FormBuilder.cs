@@ -214,7 +214,8 @@ internal sealed class FormBuilder
         [
             .. ListCases(shape, name: null, prefix: []).Select(found => Build(found.Type, annotations: null) is ObjectForm members
                 ? new UnionForm.Case(names[found.Type.Type].FirstOrDefault() ?? found.Name, found.Prefix, members, members)
-                : throw new NotSupportedException($"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own")),
+                : throw new NotSupportedException(
+                    $"{found.Type.Type.Name}, which derives from {shape.Type.Name}, has a format of its own")),
         ];
         return union.Cases.GroupBy(static c => c.Name).FirstOrDefault(static same => same.DistinctBy(static c => c.Form).Count() > 1) is { } twice
             ? throw new NotSupportedException($"two types that derive from {shape.Type.Name} have the name \"{twice.Key}\"")
@@ -262,7 +263,7 @@ internal sealed class FormBuilder
     private static object WireNameOf(IPropertyShape property) =>
         property.AttributeProvider.GetCustomAttribute<KeyAttribute>(inherit: false) is { } key ? (long)key.Index : property.Name;
 
-    /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one; null if each value contains another.</summary>
+    /// <summary>Returns a type's default value or, where that's a forbidden null, an empty one; null if none is finite.</summary>
     /// <param name="open">The types that the value is in.</param>
     private static byte[]? CreateEmpty(ITypeShape shape, bool isNotNull, Type[] open) => MessageShapes.Resolve(shape) switch
     {

@@ -15,7 +15,7 @@ internal interface IGuardedConverter
     bool HasKeys { get; }
 }
 
-/// <summary>Wraps the application's converters, so that one that calls itself through the serializer fails a call and not the process.</summary>
+/// <summary>Wraps the application's converters, so that one that calls itself fails a call and not the process.</summary>
 /// <param name="named">The converter of a member; null for those that types name.</param>
 internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConverterFactory
 {
@@ -23,11 +23,11 @@ internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConve
     private static int _depth;
 
     /// <summary>Creates the converter that a member or a type names; null if it names none.</summary>
-    public static JsonConverter? Find(MemberInfo owner, Type type) => owner.GetCustomAttribute<JsonConverterAttribute>(owner is not System.Type) switch
-    {
-        { ConverterType: { } converter } => (JsonConverter)Activator.CreateInstance(converter)!,
-        var attribute => attribute?.CreateConverter(type),
-    };
+    public static JsonConverter? Find(MemberInfo owner, Type type) =>
+        owner.GetCustomAttribute<JsonConverterAttribute>(inherit: owner is not System.Type) is var attribute
+        && attribute?.ConverterType is { } own
+            ? (JsonConverter)Activator.CreateInstance(own)!
+            : attribute?.CreateConverter(type);
 
     public override bool CanConvert(Type typeToConvert) =>
         named?.CanConvert(typeToConvert) ?? typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false);
@@ -51,7 +51,7 @@ internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConve
             AllocationLimit.Check();
             _depth = _depth < MessagePath.MaxDepth
                 ? _depth + 1
-                : throw new InvalidOperationException($"Converters are nested more than {MessagePath.MaxDepth} levels deep. One may call itself.");
+                : throw new InvalidOperationException($"A converter calls itself, or more than {MessagePath.MaxDepth} are nested.");
             return default;
         }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -72,7 +71,9 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         }
         else
         {
-            payload.Buffer.Write(AllowsNull && !isKey ? [MessagePackCode.Nil] : throw payload.Error(position, "Expected a value, but found null."));
+            payload.Buffer.Write(AllowsNull && !isKey
+                ? [MessagePackCode.Nil]
+                : throw payload.Error(position, "Expected a value, but found null."));
         }
     }
 
@@ -81,6 +82,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         var text = Scratch.Rent();
         try
         {
+            // It throws unless the converter has written exactly one value.
             json.WriteRawValue(Serialize(Deserialize(ref payload), text, dialect));
         }
         finally
@@ -89,7 +91,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         }
     }
 
-    /// <summary>A key is the value's text. If the value isn't a text, it's what the converter writes for keys, or else the value's JSON.</summary>
+    /// <summary>A value that isn't a text becomes what the converter writes for keys, or else its JSON.</summary>
     public override void WriteKey(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
     {
         using var text = new PooledBufferWriter();
@@ -118,7 +120,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         return value;
     }
 
-    /// <summary>A converter can write anything, so the caller checks that it's one value. A line break would end a server-sent event.</summary>
+    /// <summary>A converter can write anything. A line break would end a server-sent event.</summary>
     private ReadOnlySpan<byte> Serialize(T? value, PooledBufferWriter text, JsonDialect dialect)
     {
         using (var json = new Utf8JsonWriter(text, dialect.WriterOptions))
@@ -159,7 +161,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         {
             if (form != KeyForm.PropertyName)
             {
-                value = JsonSerializer.Deserialize(form == KeyForm.Text ? JsonSerializer.SerializeToUtf8Bytes(text) : Encoding.UTF8.GetBytes(text), _info);
+                value = JsonSerializer.Deserialize(form == KeyForm.Text ? JsonSerializer.Serialize(text) : text, _info);
                 return null;
             }
 

@@ -26,7 +26,8 @@ internal static class LibraryOptions
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { FollowMembers } },
     };
 
-    private static JsonSchemaExporterOptions Schemas { get; } = new() { TreatNullObliviousAsNonNullable = true, TransformSchemaNode = FollowForms };
+    private static JsonSchemaExporterOptions Schemas { get; } =
+        new() { TreatNullObliviousAsNonNullable = true, TransformSchemaNode = FollowForms };
 
     /// <param name="converter">The converter that a member names; null for the type's own.</param>
     public static JsonTypeInfo<T> GetTypeInfo<T>(JsonConverter? converter)

@@ -76,7 +76,8 @@ internal sealed class MethodForms
         try
         {
             var data = new JsonObject();
-            foreach (var (json, code) in _errors.GetValueOrDefault(fault.ErrorName!, []).Where(m => fault.ErrorData.ContainsKey(m.Code.Name)))
+            var members = _errors.GetValueOrDefault(fault.ErrorName!, []);
+            foreach (var (json, code) in members.Where(m => fault.ErrorData.ContainsKey(m.Code.Name)))
             {
                 var text = new ArrayBufferWriter<byte>();
                 json.Form!.Write(code.Write(MessagePackRpcSerializer.Default, fault.ErrorData[code.Name]), text, JsonDialect.Http);

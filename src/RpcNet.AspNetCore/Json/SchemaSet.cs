@@ -20,7 +20,7 @@ internal sealed class SchemaSet
     }
 
     /// <summary>Returns the JSON Schema of a form.</summary>
-    /// <remarks>A wide integer is only a string. If it could also be an integer, Kiota would expect one, and read the text as null.</remarks>
+    /// <remarks>If a wide integer could also be a number, Kiota would expect one, and read the text as null.</remarks>
     public JsonObject Describe(JsonForm form) => Refer(form.Type, () => form switch
     {
         NullableForm => OrNull(Describe(form.NotNull)),
@@ -118,7 +118,8 @@ internal sealed class SchemaSet
             return new JsonObject { ["anyOf"] = new JsonArray(cases) };
         }
 
-        var mapping = new JsonObject(distinct.Zip(cases, static (c, reference) => KeyValuePair.Create(c.Name!, reference["$ref"]!.DeepClone()))!);
+        var mapping =
+            new JsonObject(distinct.Zip(cases, static (c, reference) => KeyValuePair.Create(c.Name!, reference["$ref"]!.DeepClone()))!);
         return new JsonObject
         {
             ["oneOf"] = new JsonArray(cases),

@@ -34,7 +34,8 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         return HasUser ? new DoorUser(http.User, ticket?.AuthenticationScheme, ticket?.Properties.ExpiresUtc) : null;
     }
 
-    public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) => exchange.Request.Read(marshaller, isForwarded: false);
+    public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) =>
+        exchange.Request.Read(marshaller, isForwarded: false);
 
     public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => UntilExpired(ReadUntilCancelled<T>());
 

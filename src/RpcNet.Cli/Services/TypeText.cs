@@ -1,4 +1,5 @@
 using RpcNet.Descriptions.Internal;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Cli.Services;
 
@@ -42,7 +43,7 @@ internal sealed class TypeText
         }
     }
 
-    public void WriteMembers(Members members, TextWriter output)
+    public void WriteMembers(SchemaMembers members, TextWriter output)
     {
         var width = members.All.Max(static m => (int?)m.Name.Length) ?? 0;
         foreach (var member in members.All)
@@ -63,16 +64,17 @@ internal sealed class TypeText
 
     private string FormatNotNull(Schema schema) => schema switch
     {
-        { Names: { } names } => string.Join(" | ", names.Names.Select(static n => $"\"{n}\"")),
-        { Values: { } values } => $"map of {(schema.Keys is { } keys ? $"{Format(keys)} to " : "")}{Format(values)}",
-        { Places: { } places } => $"[{string.Join(", ", places.Select(Format))}]",
-        { Type: "array" } => $"{Format(schema.Items ?? Schema.Any)}[]",
+        { NotNull: EnumForm names } => string.Join(" | ", names.Names.Select(static n => $"\"{n}\"")),
+        { NotNull: DictionaryForm { Values: Schema values } map } =>
+            $"map of {(map.Keys is Schema keys ? $"{Format(keys)} to " : "")}{Format(values)}",
+        { NotNull: ListForm { Places: { } places } } => $"[{string.Join(", ", places.Cast<Schema>().Select(Format))}]",
+        { NotNull: ListForm { Items: Schema items } } => $"{Format(items)}[]",
         { Wire: "binary" or Keywords.Raw } => "bytes in base64",
         { Wire: "timestamp" or "timestamp-offset" } => "date and time",
-        { Type: "string", Wire: { } other } => other,
+        { Kind: "string", Wire: { } other } => other,
         { IsAny: true } => "any value",
-        { Type: "integer", Minimum: <= int.MinValue, Maximum: >= int.MaxValue } => "integer",
-        { Type: "integer", Minimum: { } least, Maximum: { } most } => $"integer from {least} to {most}",
-        _ => schema.Type ?? "object",
+        { NotNull: IntegerForm whole } when whole.Least > int.MinValue || whole.Most < int.MaxValue =>
+            $"integer from {whole.Least} to {whole.Most}",
+        _ => schema.Kind ?? "object",
     };
 }

@@ -30,7 +30,7 @@ public sealed class RpcMethodDescription
         var kind = Kind == RpcMethodKind.Unary ? RpcMethodKind.ServerStreaming : Kind;
         _streaming = new(ServiceName, Name, kind, RpcMarshaller.Raw, RpcMarshaller.Raw, RpcMarshaller.Raw, Idempotent, Timeout);
 
-        Schema? Read(string message) => json.TryGetProperty(message, out var schema) ? Schema.Read(schema, definitions) : null;
+        Schema? Read(string message) => json.TryGetProperty(message, out var schema) ? new Schema(schema, definitions) : null;
     }
 
     /// <summary>The full name: "service/method".</summary>
@@ -124,12 +124,13 @@ public sealed class RpcMethodDescription
         }
 
         // A Stream begins with an empty chunk. It only says something if no bytes follow: that the Stream isn't null.
+        var isStream = Output?.Find(Keywords.Chunks)?.ValueKind == JsonValueKind.True;
         JsonElement? empty = null;
         var count = 0L;
         await foreach (var item in invoker.InvokeStreaming(_streaming, request, items, options, cancellationToken).ConfigureAwait(false))
         {
             var message = ReadOutput(item);
-            if (Output is { IsChunk: true } && message.ValueKind == JsonValueKind.String && message.ValueEquals(""))
+            if (isStream && message.ValueKind == JsonValueKind.String && message.ValueEquals(""))
             {
                 empty = message;
                 continue;
@@ -182,12 +183,12 @@ public sealed class RpcMethodDescription
             return WriteValue(schema, source, "request");
         }
 
-        JsonRules.Check(source);
+        source.Convert(JsonRules.Check, name: null, fallback: "null"u8);
         var isGiven = arguments.ValueKind != JsonValueKind.Undefined;
         var mayHideDefault = !isGiven && parameters is { HasDefaults: false, All: [{ Schema.AllowsNull: true }] };
         return !mayHideDefault && parameters.IsFirstArgument(isGiven ? arguments : JsonElement.Parse("{}"))
-            ? source.Convert(new FirstArgumentForm(parameters.Form), parameters.All[0].Name, fallback: "{}"u8)
-            : source.Convert(parameters.Form, name: null, fallback: "{}"u8);
+            ? source.Convert(parameters.Form.ReadFirst, parameters.All[0].Name, fallback: "{}"u8)
+            : source.Convert(parameters.Form.Read, name: null, fallback: "{}"u8);
     }
 
     /// <summary>Converts a message of the client's stream to a payload.</summary>
@@ -206,7 +207,7 @@ public sealed class RpcMethodDescription
         {
             return Output is not { } schema ? JsonElement.Parse("null")
                 : schema.Wire == Keywords.Raw ? JsonElement.Parse($"\"{Convert.ToBase64String(payload.Span)}\"")
-                : schema.Form.ToJson(payload);
+                : schema.ToJson(payload);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -229,15 +230,15 @@ public sealed class RpcMethodDescription
 
     private static ReadOnlyMemory<byte> WriteValue(Schema schema, JsonSource source, string name)
     {
-        JsonRules.Check(source);
+        source.Convert(JsonRules.Check, name: null, fallback: "null"u8);
         var json = source.Value;
         if (schema.Wire == Keywords.Raw)
         {
             return json.ValueKind == JsonValueKind.String && json.TryGetBytesFromBase64(out var bytes)
                 ? bytes
-                : throw source.Error(json, name, $"expected {ScalarForms.Bytes.Expected}, such as \"AAE=\"");
+                : throw source.Error(position: 0, name, $"expected {ScalarForms.Bytes.Expected}, such as \"AAE=\"");
         }
 
-        return source.Convert(schema.Form, name, fallback: "null"u8);
+        return source.Convert(schema.Read, name, fallback: "null"u8);
     }
 }

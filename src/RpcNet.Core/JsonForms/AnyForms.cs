@@ -11,6 +11,8 @@ internal sealed class AnyForm(byte[]? nullValue) : JsonForm
     /// <summary>Nil would mean that a nullable member has no JSON at all.</summary>
     public static AnyForm OfElement { get; } = new([MessagePackCode.FixExt4, (byte)JsonFormat.TextType, .. "null"u8]);
 
+    public static AnyForm WithNil { get; } = new([MessagePackCode.Nil]);
+
     public static AnyForm WithoutNull { get; } = new(nullValue: null);
 
     public override void Read(ref Utf8JsonReader json, PayloadWriter payload)
@@ -114,5 +116,17 @@ internal sealed class WireForm : JsonForm
         json.WriteNumber("extension", type);
         json.WriteBase64String("data", data);
         json.WriteEndObject();
+    }
+
+    public override void WriteKey(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect)
+    {
+        if (payload.NextType == MessagePackType.String)
+        {
+            json.WritePropertyName(payload.ReadUtf8());
+        }
+        else
+        {
+            base.WriteKey(ref payload, json, dialect);
+        }
     }
 }

@@ -11,12 +11,13 @@ internal sealed class BoundedWriter(IBufferWriter<byte> output, long maxBytes) :
     /// <exception cref="ExpansionException">The output has passed the limit.</exception>
     public void Advance(int count)
     {
-        output.Advance(count);
         _count += count;
         if (_count > maxBytes)
         {
             throw new ExpansionException($"It has more than {maxBytes >> 20} MiB after its conversion.");
         }
+
+        output.Advance(count);
     }
 
     public Memory<byte> GetMemory(int sizeHint = 0) => output.GetMemory(sizeHint);

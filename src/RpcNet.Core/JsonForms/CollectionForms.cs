@@ -63,6 +63,8 @@ internal sealed class ListForm : JsonForm
 /// <summary>An object whose names are a dictionary's keys, as they are.</summary>
 internal sealed class DictionaryForm(JsonForm keys) : JsonForm
 {
+    public JsonForm Keys => keys;
+
     public JsonForm Values { get; set; } = WireForm.Instance;
 
     public override JsonForm Element => Values;

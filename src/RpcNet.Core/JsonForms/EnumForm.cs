@@ -49,7 +49,9 @@ internal sealed class EnumForm : JsonForm
 
     public override void Read(ref Utf8JsonReader json, PayloadWriter payload)
     {
-        var text = IsString(json) || json.TokenType == JsonTokenType.Number ? payload.GetText(json) : throw payload.Unexpected(json, Expected);
+        var text = IsString(json) || json.TokenType == JsonTokenType.Number
+            ? payload.GetText(json)
+            : throw payload.Unexpected(json, Expected);
         payload.WriteInteger(TryParse(text, out var number) ? number : throw payload.Unexpected(json, Expected, reason: ""));
     }
 

@@ -15,7 +15,7 @@ internal sealed class JsonDialect
     /// <param name="isOfRightKind">Whether only the content of a text or a number is wrong.</param>
     public delegate string Quoter(in Utf8JsonReader json, bool isOfRightKind);
 
-    /// <summary>For programs, as in ASP.NET Core. They can be newer than the server, and JavaScript would round their large integers.</summary>
+    /// <summary>For programs, as in ASP.NET Core. They can be newer than the server, and JavaScript rounds large integers.</summary>
     public static JsonDialect Http { get; } = new()
     {
         ReaderOptions = new() { MaxDepth = MessagePath.MaxDepth },
@@ -47,7 +47,8 @@ internal sealed class JsonDialect
     /// <summary>For people. An unknown name in what they write is a mistake, and they want to see all that a server sends.</summary>
     public static JsonDialect Tool { get; } = new()
     {
-        ReaderOptions = new() { MaxDepth = 2 * MessagePath.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip },
+        ReaderOptions =
+            new() { MaxDepth = 2 * MessagePath.MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip },
         KeyOf = static value => value.ToString(),
         KeyStep = static key => $"[\"{key}\"]",
         Quote = static (in json, isOfRightKind) =>

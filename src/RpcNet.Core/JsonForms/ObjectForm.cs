@@ -44,7 +44,12 @@ internal sealed class ObjectForm : JsonForm
             }
 
             payload.Enter(members[index].Name);
-            var first = values[index].Equals(default) ? payload.Buffer.Count : throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);
+            if (!values[index].Equals(default))
+            {
+                throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);
+            }
+
+            var first = payload.Buffer.Count;
             members[index].Form!.Read(ref json, payload);
             values[index] = first..payload.Buffer.Count;
             payload.Leave();
@@ -60,10 +65,19 @@ internal sealed class ObjectForm : JsonForm
         Arrange(values, start, position, payload);
     }
 
+    /// <summary>Converts JSON that's only the first member. The others are left out.</summary>
+    public void ReadFirst(ref Utf8JsonReader json, PayloadWriter payload)
+    {
+        var values = new Range[Members.All.Length];
+        Members.All[0].Form!.Read(ref json, payload);
+        values[0] = ..payload.Buffer.Count;
+        Arrange(values, start: 0, position: 0, payload);
+    }
+
     /// <summary>Replaces the values that were written since <paramref name="start"/>, in the order of the JSON, with the object.</summary>
     /// <param name="values">Where each member's value is; empty if the JSON hasn't given it.</param>
     /// <param name="position">The object's place in the JSON.</param>
-    public void Arrange(scoped Span<Range> values, int start, long position, PayloadWriter payload)
+    private void Arrange(scoped Span<Range> values, int start, long position, PayloadWriter payload)
     {
         var members = Members.All;
         var count = members.Length;
@@ -128,12 +142,13 @@ internal sealed class ObjectForm : JsonForm
         {
             var member = ReadMember(ref payload, i, isMap, out var name);
             var isGap = !isMap && payload.NextCode == MessagePackCode.Nil;
+            var isOmitted = member?.Omitted is { } omitted && payload.Ahead.StartsWith(omitted);
             if (member is null && !dialect.IgnoresUnknownMembers && !isGap)
             {
                 json.WritePropertyName(Format(name));
                 WireForm.Instance.Write(ref payload, json, dialect);
             }
-            else if (member is { IsWritten: true } && member.Name != taken && !(member.Omitted is { } omitted && payload.Ahead.StartsWith(omitted)))
+            else if (member is { IsWritten: true } && member.Name != taken && !isOmitted)
             {
                 json.WritePropertyName(member.Utf8Name);
                 member.Form!.Write(ref payload, json, dialect);

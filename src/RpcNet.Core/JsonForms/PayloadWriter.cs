@@ -16,6 +16,9 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
 
     private readonly List<(string? Name, int Index)> _path = [];
 
+    /// <inheritdoc cref="JsonForm.Read"/>
+    public delegate void Reader(ref Utf8JsonReader json, PayloadWriter payload);
+
     public JsonDialect Dialect => dialect;
 
     public PooledBufferWriter Buffer => buffer;
@@ -40,17 +43,17 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
         JsonForm.IsString(json) ? json.GetString()! : Encoding.UTF8.GetString(json.ValueSpan);
 
     /// <summary>Converts the whole JSON.</summary>
-    /// <param name="form">Its form.</param>
+    /// <param name="read">Converts its value.</param>
     /// <param name="name">The beginning of paths; null for none.</param>
     /// <exception cref="JsonInputException">The JSON doesn't have the form.</exception>
     /// <exception cref="JsonException">It isn't JSON.</exception>
     /// <exception cref="ExpansionException">It passes a limit.</exception>
-    public void Convert(JsonForm form, string? name = null)
+    public void Convert(Reader read, string? name = null)
     {
         var json = new Utf8JsonReader(source.Span, dialect.ReaderOptions);
         json.Read();
         Enter(name ?? "");
-        form.Read(ref json, this);
+        read(ref json, this);
         Leave();
 
         // It throws if anything follows the value.

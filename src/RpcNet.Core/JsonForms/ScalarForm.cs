@@ -6,7 +6,7 @@ using RpcNet.Messages;
 
 namespace RpcNet.JsonForms;
 
-/// <summary>A type whose JSON is a text, a number or a boolean. Usual spellings take a short way, and the others one that explains refusals.</summary>
+/// <summary>A type whose JSON is a text, a number or a boolean. Its usual spellings are read without a string.</summary>
 /// <param name="name">Its name in descriptions.</param>
 /// <param name="kind">Its type in JSON Schema.</param>
 /// <param name="format">Its format in OpenAPI; null for none.</param>
@@ -45,7 +45,8 @@ internal abstract class ScalarForm(string name, string kind, string? format, str
         var reading = Parse(payload.GetText(json), payload);
         if (!reading.IsValid)
         {
-            throw payload.Unexpected(json, expected, reading.Problem == "" && kind == "number" ? payload.Dialect.NumberAdvice : reading.Problem);
+            var advice = kind == "number" ? payload.Dialect.NumberAdvice : "";
+            throw payload.Unexpected(json, expected, reading.Problem == "" ? advice : reading.Problem);
         }
 
         if (reading.Warning is { } warning)

@@ -18,7 +18,8 @@ internal static class ScalarForms
     public static readonly ScalarForm Bytes = new BytesForm();
     public static readonly ScalarForm Boolean = new BooleanForm();
     public static readonly ScalarForm Int32 = new IntegerForm(int.MinValue, int.MaxValue, "int32");
-    public static readonly ScalarForm Single = new Of<float>("single", "number", "float", "a number", JsonNumbers.ReadFloat<float>, WriteFloat);
+    public static readonly ScalarForm Single =
+        new Of<float>("single", "number", "float", "a number", JsonNumbers.ReadFloat<float>, WriteFloat);
     public static readonly ScalarForm Double = new DoubleForm();
 
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
@@ -45,9 +46,11 @@ internal static class ScalarForms
         [typeof(Half)] = new Of<Half>(
             "half", "number", "float", "a number", JsonNumbers.ReadFloat<Half>, static (json, value) => WriteFloat(json, (double)value)),
         [typeof(decimal)] = new Of<decimal>(
-            "decimal", "number", "decimal", "a number", JsonNumbers.ReadDecimal, static (json, value) => json.WriteNumberValue(value), TryGetDecimal),
+            "decimal", "number", "decimal", "a number",
+            JsonNumbers.ReadDecimal, static (json, value) => json.WriteNumberValue(value), TryGetDecimal),
         [typeof(char)] = new Of<char>(
-            "char", "string", format: null, "one character", static text => new(char.Parse(text)), static (json, value) => json.WriteStringValue([value])),
+            "char", "string", format: null, "one character",
+            static text => new(char.Parse(text)), static (json, value) => json.WriteStringValue([value])),
         [typeof(Rune)] = new Of<Rune>(
             "rune", "string", format: null, "one character", ReadRune, static (json, value) => json.WriteStringValue(value.ToString())),
         [typeof(DateTime)] = new Of<DateTime>(
@@ -64,7 +67,8 @@ internal static class ScalarForms
             JsonTimes.ReadTimeOfDay, static (json, value) => json.WriteStringValue(value.ToString("O", Invariant))),
         [typeof(DateOnly)] = new Of<DateOnly>(
             "date", "string", "date", "a date such as \"2026-01-31\"",
-            static text => new(DateOnly.ParseExact(text, "O", Invariant)), static (json, value) => json.WriteStringValue(value.ToString("O", Invariant))),
+            static text => new(DateOnly.ParseExact(text, "O", Invariant)),
+            static (json, value) => json.WriteStringValue(value.ToString("O", Invariant))),
         [typeof(Guid)] = new Of<Guid>(
             "uuid", "string", "uuid", "a UUID such as \"0f8fad5b-d9cb-469f-a165-70867728950e\"",
             static text => new(Guid.Parse(text)), static (json, value) => json.WriteStringValue(value), TryGetGuid),
@@ -106,7 +110,8 @@ internal static class ScalarForms
     private static bool TryGetWithOffset(in Utf8JsonReader json, out DateTimeOffset value)
     {
         value = default;
-        return json is { TokenType: JsonTokenType.String, ValueSpan: [.., (byte)'Z'] or [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _] }
+        return json.TokenType == JsonTokenType.String
+            && json.ValueSpan is [.., (byte)'Z'] or [.., (byte)'+' or (byte)'-', _, _, (byte)':', _, _]
             && json.TryGetDateTimeOffset(out value);
     }
 
@@ -136,7 +141,8 @@ internal static class ScalarForms
     /// <param name="tryGet">Reads the spellings of System.Text.Json.</param>
     private class Of<T>(
         string name, string kind, string? format, string expected,
-        Func<string, Reading<T>> parse, Action<Utf8JsonWriter, T> write, TryGet<T>? tryGet = null) : ScalarForm(name, kind, format, expected)
+        Func<string, Reading<T>> parse, Action<Utf8JsonWriter, T> write, TryGet<T>? tryGet = null)
+        : ScalarForm(name, kind, format, expected)
     {
         public override Reading<bool> Parse(string text, PayloadWriter payload)
         {
@@ -150,7 +156,8 @@ internal static class ScalarForms
             }
         }
 
-        public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) => write(json, Deserialize(ref payload));
+        public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) =>
+            write(json, Deserialize(ref payload));
 
         protected virtual T Deserialize(ref MessageReader payload)
         {
@@ -170,7 +177,8 @@ internal static class ScalarForms
             tryGet is not null && payload.Dialect.ReadsLikeSystemTextJson && tryGet(json, out var value) && Serialize(value, payload);
     }
 
-    private sealed class DoubleForm() : Of<double>("number", "number", "double", "a number", JsonNumbers.ReadFloat<double>, WriteFloat, TryGetExact)
+    private sealed class DoubleForm() : Of<double>(
+        "number", "number", "double", "a number", JsonNumbers.ReadFloat<double>, WriteFloat, TryGetExact)
     {
         private const int ExactDigits = 15;
 
@@ -193,7 +201,8 @@ internal static class ScalarForms
     }
 
     private sealed class BooleanForm() : Of<bool>(
-        "boolean", "boolean", format: null, "true or false", static text => new(bool.Parse(text)), static (json, value) => json.WriteBooleanValue(value))
+        "boolean", "boolean", format: null, "true or false",
+        static text => new(bool.Parse(text)), static (json, value) => json.WriteBooleanValue(value))
     {
         protected override bool Deserialize(ref MessageReader payload) => payload.ReadBoolean();
 
@@ -209,7 +218,8 @@ internal static class ScalarForms
 
     /// <summary>An integer whose range only its type knows.</summary>
     private sealed class Huge<T>(string name, string expected) : Of<T>(
-        name, "integer", format: null, expected, static text => new(T.Parse(text, Invariant)), static (json, value) => json.WriteRawValue(Digits(value)))
+        name, "integer", format: null, expected,
+        static text => new(T.Parse(text, Invariant)), static (json, value) => json.WriteRawValue(Digits(value)))
         where T : IBinaryInteger<T>
     {
         public override Reading<bool> Parse(string text, PayloadWriter payload) =>
@@ -234,9 +244,11 @@ internal static class ScalarForms
 
     private sealed class TextForm(string name, string? format) : ScalarForm(name, "string", format, "a text")
     {
-        public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) => json.WriteStringValue(payload.ReadUtf8());
+        public override void WriteValue(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) =>
+            json.WriteStringValue(payload.ReadUtf8());
 
-        public override void WriteKey(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) => json.WritePropertyName(payload.ReadUtf8());
+        public override void WriteKey(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect) =>
+            json.WritePropertyName(payload.ReadUtf8());
 
         protected override bool TryReadUsual(in Utf8JsonReader json, PayloadWriter payload)
         {

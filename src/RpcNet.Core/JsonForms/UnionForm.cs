@@ -73,7 +73,9 @@ internal sealed class UnionForm(string discriminator) : JsonForm
         // A peer needn't write tags in their shortest form.
         for (byte[] prefix = []; ;)
         {
-            var tag = payload.ReadHeader(isMap: false) == 2 ? ReadName(ref payload) : throw new RpcSerializationException("A derived type has no tag.");
+            var tag = payload.ReadHeader(isMap: false) == 2
+                ? ReadName(ref payload)
+                : throw new RpcSerializationException("A derived type has no tag.");
             prefix = Extend(prefix, tag);
             var found = Array.Find(Cases, c => c.Prefix.StartsWith(prefix))
                 ?? throw new RpcSerializationException($"No derived type has the tag '{tag}'.");

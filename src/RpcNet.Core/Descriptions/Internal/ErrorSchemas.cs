@@ -14,7 +14,7 @@ internal sealed class ErrorSchemas
         {
             foreach (var member in error.GetProperty("members").EnumerateObject())
             {
-                _members[(error.GetProperty("name").GetString(), member.Name)] = Schema.Read(member.Value, definitions);
+                _members[(error.GetProperty("name").GetString(), member.Name)] = new Schema(member.Value, definitions);
             }
         }
     }
@@ -43,7 +43,7 @@ internal sealed class ErrorSchemas
             try
             {
                 fault.ErrorData = members.Where(m => _members.ContainsKey((name, m.Key)))
-                    .ToDictionary(static m => m.Key, object? (m) => _members[(name, m.Key)].Form.ToJson(m.Value));
+                    .ToDictionary(static m => m.Key, object? (m) => _members[(name, m.Key)].ToJson(m.Value));
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -36,7 +37,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
 
         try
         {
-            return member.Schema.Form.ToJson(payload, SoftLimit, Readable).GetRawText();
+            return member.Schema.ToJson(payload, SoftLimit, Readable).GetRawText();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -74,45 +75,44 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
 
     private void WriteNotNull(Schema schema)
     {
-        if (schema.Names is { } names)
+        switch (schema.NotNull)
         {
-            json.WriteStringValue(names.Names.FirstOrDefault() ?? "0");
-        }
-        else if (schema.Cases is { } cases)
-        {
-            var derived = cases.FirstOrDefault(c => CanOpen(c.Schema)) ?? cases[0];
-            WriteObject(derived.Schema.Resolved.Members, derived.Name);
-        }
-        else if (schema.Values is { } values)
-        {
-            json.WriteStartObject();
-            if (CanOpen(values))
-            {
-                json.WritePropertyName(schema.Keys is { } keys ? KeyOf(keys.Resolved) : "key");
-                WriteValue(values);
-            }
+            case UnionForm union:
+                var derived = Array.Find(union.Cases, c => CanOpen((Schema)c.Form)) ?? union.Cases.FirstOrDefault();
+                WriteObject((derived?.Form as Schema)?.Resolved.Members, derived?.Name);
+                break;
+            case DictionaryForm { Values: Schema values } dictionary:
+                json.WriteStartObject();
+                if (CanOpen(values))
+                {
+                    json.WritePropertyName(dictionary.Keys is Schema { Resolved: { Kind: "string" } keys } ? TextOf(keys) : "key");
+                    WriteValue(values);
+                }
 
-            json.WriteEndObject();
-        }
-        else if (schema.Type == "object")
-        {
-            WriteObject(schema.Members, discriminator: null);
-        }
-        else if (schema.Type == "array")
-        {
-            WriteArray(schema);
-        }
-        else if (schema.Type == "string")
-        {
-            json.WriteStringValue(TextOf(schema));
-        }
-        else
-        {
-            json.WriteRawValue(TextOf(schema));
+                json.WriteEndObject();
+                break;
+            case ListForm list:
+                json.WriteStartArray();
+                foreach (var place in list.Places ?? (CanOpen((Schema)list.Items) ? [list.Items] : []))
+                {
+                    WriteValue((Schema)place);
+                }
+
+                json.WriteEndArray();
+                break;
+            case not null when schema.Kind == "object":
+                WriteObject(schema.Members, discriminator: null);
+                break;
+            case not null when schema.Kind == "string" || schema.NotNull is EnumForm:
+                json.WriteStringValue(TextOf(schema));
+                break;
+            default:
+                json.WriteRawValue(TextOf(schema));
+                break;
         }
     }
 
-    private void WriteObject(Members? members, string? discriminator)
+    private void WriteObject(SchemaMembers? members, string? discriminator)
     {
         json.WriteStartObject();
         if (discriminator is not null)
@@ -141,27 +141,15 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
         json.WriteEndObject();
     }
 
-    private void WriteArray(Schema schema)
-    {
-        json.WriteStartArray();
-        foreach (var place in schema.Places ?? (schema.Items is { } items && CanOpen(items) ? [items] : []))
-        {
-            WriteValue(place);
-        }
-
-        json.WriteEndArray();
-    }
-
     /// <summary>Whether the value can be written: its type isn't being written already, and there's room.</summary>
     private bool CanOpen(Schema schema) =>
         json.BytesPending + json.BytesCommitted < SoftLimit
         && schema.Example is not { ValueKind: JsonValueKind.Undefined }
         && (schema.DefinitionName is not { } name || !_open.Contains(name));
 
-    private static string KeyOf(Schema schema) => schema.Names?.Names.FirstOrDefault() ?? (schema.Type == "string" ? TextOf(schema) : "key");
-
     private static string TextOf(Schema schema) => schema.Wire switch
     {
+        _ when schema.NotNull is EnumForm choice => choice.Names.FirstOrDefault() ?? "0",
         "binary" or Keywords.Raw => "AAE=",
         "char" or "rune" => "a",
         "timestamp" => "2026-01-31T12:00:00Z",
@@ -171,14 +159,14 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
         "date" => "2026-01-31",
         "uuid" => "0f8fad5b-d9cb-469f-a165-70867728950e",
         "decimal" => "9.99",
-        _ => (schema.Scalar?.Name ?? schema.Format ?? schema.Type) switch
+        _ => (schema.NotNull as ScalarForm)?.Name switch
         {
             "boolean" => "true",
             "number" or "single" or "half" => "1.5",
             "integer" or "unsigned" or "bigint" or "int128" or "uint128" => "1",
-            "uri-reference" => "https://example.com",
-            "version" => "1.2.3",
-            "string" => "text",
+            "string" when schema.Find("format")?.ToString() is "uri-reference" => "https://example.com",
+            "string" when schema.Find("format")?.ToString() is "version" => "1.2.3",
+            "string" when schema.Kind == "string" => "text",
             _ => "null",
         },
     };

@@ -1,6 +1,4 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Text.Unicode;
 using RpcNet.JsonForms;
 
 namespace RpcNet.Descriptions.Internal;
@@ -8,56 +6,35 @@ namespace RpcNet.Descriptions.Internal;
 /// <summary>Refuses what JSON's grammar allows but has no single meaning, whatever the schema is (RFC 8259, sections 4 and 8).</summary>
 internal static class JsonRules
 {
-    /// <exception cref="JsonException">An object has a name twice, or a text isn't Unicode.</exception>
-    public static void Check(JsonSource source) => Check(source, source.Value, []);
-
-    /// <param name="source">The whole JSON.</param>
-    /// <param name="json">The value to check.</param>
-    /// <param name="steps">The way to the value: names, and indexes where there's no name.</param>
-    private static void Check(JsonSource source, JsonElement json, List<(string? Name, int Index)> steps)
+    /// <exception cref="JsonInputException">An object has a name twice, or a text isn't Unicode.</exception>
+    public static void Check(ref Utf8JsonReader json, PayloadWriter place)
     {
-        switch (json.ValueKind)
+        if (json.TokenType == JsonTokenType.String)
         {
-            case JsonValueKind.Object or JsonValueKind.Array when steps.Count >= JsonDialect.Tool.ReaderOptions.MaxDepth:
-                throw Error(json, "nested too deeply");
-            case JsonValueKind.Object:
-                var names = new HashSet<string>(StringComparer.Ordinal);
-                foreach (var property in json.EnumerateObject())
-                {
-                    steps.Add((Read(() => property.Name, property.Value), 0));
-                    Check(source, names.Add(property.Name) ? property.Value : throw Error(property.Value, JsonDialect.Tool.Twice), steps);
-                    steps.RemoveAt(steps.Count - 1);
-                }
-
-                break;
-            case JsonValueKind.Array:
-                var index = 0;
-                foreach (var item in json.EnumerateArray())
-                {
-                    steps.Add((null, index++));
-                    Check(source, item, steps);
-                    steps.RemoveAt(steps.Count - 1);
-                }
-
-                break;
-            case JsonValueKind.String when JsonMarshal.GetRawUtf8Value(json) is var raw && (raw.Contains((byte)'\\') || !Utf8.IsValid(raw)):
-                Read(json.GetString, json);
-                break;
+            place.GetText(json);
         }
 
-        string? Read(Func<string?> read, JsonElement at)
+        var names = json.TokenType == JsonTokenType.StartObject ? new HashSet<string>(StringComparer.Ordinal) : null;
+        var hasParts = names is not null || json.TokenType == JsonTokenType.StartArray;
+        for (var index = 0; hasParts && json.Read() && json.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray); index++)
         {
-            try
+            if (names is null)
             {
-                return read();
+                place.Enter(index);
             }
-            catch (InvalidOperationException)
+            else
             {
-                throw Error(at, JsonDialect.Tool.NotUnicode);
+                var name = place.GetText(json);
+                place.Enter(name);
+                json.Read();
+                if (!names.Add(name))
+                {
+                    throw place.Error(json.TokenStartIndex, place.Dialect.Twice);
+                }
             }
-        }
 
-        JsonException Error(JsonElement at, string message) => source.Error(
-            at, string.Concat(steps.Select(static s => s.Name is null ? FormattableString.Invariant($"[{s.Index}]") : $".{s.Name}")).TrimStart('.'), message);
+            Check(ref json, place);
+            place.Leave();
+        }
     }
 }

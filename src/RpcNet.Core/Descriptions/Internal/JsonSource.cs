@@ -43,25 +43,18 @@ internal sealed class JsonSource
         return string.IsNullOrWhiteSpace(Clean(text)) ? null : Parse(text, name, _ => name);
     }
 
-    /// <summary>Creates the error for a value of this JSON.</summary>
-    /// <param name="at">The value.</param>
-    /// <param name="path">Its place, such as "order.Lines[2]"; empty for the whole.</param>
-    /// <param name="message">What's wrong, without a final period.</param>
-    public JsonException Error(JsonElement at, string path, string message) =>
-        Error(!Text.IsEmpty && Text.Overlaps(JsonMarshal.GetRawUtf8Value(at), out var position) ? position : 0, path, message);
-
-    /// <summary>Converts the JSON, which has passed <see cref="JsonRules"/>, to a payload.</summary>
-    /// <param name="form">Its form.</param>
+    /// <summary>Converts the JSON to a payload.</summary>
+    /// <param name="read">Converts its value.</param>
     /// <param name="name">The beginning of paths; null for none.</param>
     /// <param name="fallback">The JSON if the value is undefined.</param>
     /// <exception cref="JsonException">The JSON doesn't match.</exception>
-    public byte[] Convert(JsonForm form, string? name, ReadOnlySpan<byte> fallback)
+    public byte[] Convert(PayloadWriter.Reader read, string? name, ReadOnlySpan<byte> fallback)
     {
         using var buffer = new PooledBufferWriter();
         var payload = new PayloadWriter((Text.IsEmpty ? fallback : Text).ToArray(), JsonDialect.Tool, buffer);
         try
         {
-            payload.Convert(form, name);
+            payload.Convert(read, name);
         }
         catch (Exception e) when (e is JsonInputException or Messages.ExpansionException)
         {
@@ -103,7 +96,11 @@ internal sealed class JsonSource
         return text.Trim() is ['\'', .. var quoted, '\''] && quoted.TrimStart() is ['{' or '[' or '"', ..] ? quoted : text;
     }
 
-    private JsonException Error(long position, string path, string message)
+    /// <summary>Creates the error for a value of this JSON.</summary>
+    /// <param name="position">The number of bytes before the value.</param>
+    /// <param name="path">Its place, such as "order.Lines[2]"; empty for the whole.</param>
+    /// <param name="message">What's wrong, without a final period.</param>
+    public JsonException Error(long position, string path, string message)
     {
         var line = _nameLine is null ? "" : $"{_nameLine(_firstLine + Text[..(int)position].Count((byte)'\n'))}: ";
         return new(line + (path.Length == 0 ? message : $"{path}: {message}"), path, lineNumber: null, bytePositionInLine: null);

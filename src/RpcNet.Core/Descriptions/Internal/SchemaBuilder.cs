@@ -51,7 +51,8 @@ internal sealed class SchemaBuilder
     {
         IntegerForm whole => new() { ["type"] = "integer", ["minimum"] = (decimal)whole.Least, ["maximum"] = (decimal)whole.Most },
         { Name: "boolean" or "string" or "number" } => new() { ["type"] = scalar.Kind },
-        { Name: "single" or "uri-reference" or "version" } => new() { ["type"] = scalar.Kind, ["format"] = scalar.ApiFormat ?? scalar.Name },
+        { Name: "single" or "uri-reference" or "version" } =>
+            new() { ["type"] = scalar.Kind, ["format"] = scalar.ApiFormat ?? scalar.Name },
         { Name: "binary" } => new() { ["type"] = "string", ["contentEncoding"] = "base64", [Keywords.Type] = scalar.Name },
         _ => Scalar(scalar.Kind, scalar.Name, scalar.ApiFormat is "date-time" or "date" or "uuid" ? scalar.ApiFormat : null),
     };
@@ -118,7 +119,8 @@ internal sealed class SchemaBuilder
 
     private static bool HasOwnConverter(IGenericCustomAttributeProvider attributes) => attributes.IsDefined<MessagePackConverterAttribute>(inherit: false);
 
-    private JsonObject ReferIfOwn(ITypeShape shape, Func<JsonObject> describe) => IsOwnCollection(shape.Type) ? Refer(shape, describe) : describe();
+    private JsonObject ReferIfOwn(ITypeShape shape, Func<JsonObject> describe) =>
+        IsOwnCollection(shape.Type) ? Refer(shape, describe) : describe();
 
     /// <summary>A type that travels as a list of itself has no definition that could end the recursion.</summary>
     private JsonObject DescribeSurrogate(ISurrogateTypeShape shape)
@@ -221,7 +223,8 @@ internal sealed class SchemaBuilder
             // The names in JSON are texts, whatever the keys are.
             if (key["type"]?.GetValue<string>() is { } type && type != "string")
             {
-                key = Scalar("string", key[Keywords.Type]?.GetValue<string>() ?? (dictionary.KeyType.Type == typeof(ulong) ? "unsigned" : type));
+                var plain = dictionary.KeyType.Type == typeof(ulong) ? "unsigned" : type;
+                key = Scalar("string", key[Keywords.Type]?.GetValue<string>() ?? plain);
             }
 
             schema["propertyNames"] = key;

@@ -5,12 +5,12 @@ using RpcNet.JsonForms;
 namespace RpcNet.Descriptions.Internal;
 
 /// <summary>The properties of an object, or the arguments of a call, in their order on the wire. Immutable.</summary>
-internal sealed class Members
+internal sealed class SchemaMembers
 {
     /// <summary>An object that's an array on the wire is as long as its last key says, so a description can't choose any number.</summary>
     private const int MaxKey = 1023;
 
-    public Members(JsonElement properties, JsonElement schema, Schema.Definitions definitions)
+    public SchemaMembers(JsonElement properties, JsonElement schema, Schema.Definitions definitions)
     {
         var required = schema.TryGetProperty("required", out var names) ? names.EnumerateArray().Select(static n => n.GetString()).ToHashSet() : [];
         var isArguments = schema.TryGetProperty(Keywords.Type, out var wire) && wire.ValueEquals(Keywords.Arguments);
@@ -27,13 +27,14 @@ internal sealed class Members
                 throw new FormatException($"the key {key} of {property.Name} isn't from 0 to {MaxKey}");
             }
 
-            var values = Schema.Read(json, definitions);
+            var values = new Schema(json, definitions);
             var given = json.TryGetProperty(Keywords.Default, out var bytes) ? bytes.GetBytesFromBase64() : null;
             var isOnWire = isArguments || required.Contains(property.Name);
 
             // Null would replace a default that the parameter may have.
             var hidesDefault = isArguments && !HasDefaults;
-            var substitute = (isArguments ? given : null) ?? (isOnWire && values.AllowsNull && !hidesDefault ? [MessagePackCode.Nil] : null);
+            var substitute = (isArguments ? given : null)
+                ?? (isOnWire && values.AllowsNull && !hidesDefault ? [MessagePackCode.Nil] : null);
             return new Member(property.Name, (object?)key ?? property.Name, values, hidesDefault)
             {
                 Default = given,
@@ -59,7 +60,7 @@ internal sealed class Members
             return false;
         }
 
-        var takesObject = first.Schema.IsAny || first.Schema.Resolved.Type == "object";
+        var takesObject = first.Schema.IsAny || first.Schema.Resolved.Kind == "object";
         var places = json.ValueKind == JsonValueKind.Object ? json.EnumerateObject().Select(p => Form.Members.Find(p.Name)).ToList() : null;
         return places switch
         {
@@ -90,7 +91,7 @@ internal sealed class Members
 
 /// <summary>A property or an argument of a description.</summary>
 /// <param name="HidesDefault">Whether it's an argument whose server doesn't say if it's optional.</param>
-internal sealed record Member(string Name, object Wire, Schema Schema, bool HidesDefault) : JsonMember(Name, Wire, Schema.Form)
+internal sealed record Member(string Name, object Wire, Schema Schema, bool HidesDefault) : JsonMember(Name, Wire, Schema)
 {
     /// <summary>The MessagePack of an optional argument's default value.</summary>
     public byte[]? Default { get; init; }
