@@ -12,6 +12,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     private readonly PooledBufferWriter _body = new();
     private readonly OutsideReads _reads = new();
     private IDisposable? _held;
+    private bool _hasTurn;
 
     /// <summary>Why the body can't be received. The caller gets that, whatever the handler makes of it.</summary>
     public BadHttpRequestException? Failure { get; private set; }
@@ -50,6 +51,12 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
                 }
 
                 var length = (int)result.Buffer.Length;
+                if (length > OutsideMemory.SmallBytes)
+                {
+                    await limits.Memory.Turns.WaitAsync(cancellationToken).ConfigureAwait(false);
+                    _hasTurn = true;
+                }
+
                 result.Buffer.CopyTo(_body.GetSpan(length));
                 _body.Advance(length);
             }
@@ -78,7 +85,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
         finally
         {
-            _body.Dispose();
+            ReleaseBody();
         }
     }
 
@@ -101,8 +108,18 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     public void Dispose()
     {
-        _body.Dispose();
+        ReleaseBody();
         _held?.Dispose();
+    }
+
+    private void ReleaseBody()
+    {
+        _body.Dispose();
+        if (_hasTurn)
+        {
+            _hasTurn = false;
+            limits.Memory.Turns.Release();
+        }
     }
 
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)

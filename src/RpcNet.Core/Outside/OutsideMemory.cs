@@ -23,6 +23,8 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     /// <summary>What Kestrel reads of a body that waits.</summary>
     private const long WaitingBytes = 1 << 20;
 
+    private const long BytesPerTurn = 256 << 20;
+
     /// <summary>A body has stalled if this part of its reservation takes longer than <see cref="StallTime"/>.</summary>
     private const int SlowestPart = 32;
 
@@ -38,6 +40,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private readonly LogLimiter _log = new(time, TimeSpan.FromSeconds(1));
     private long _arriving;
     private long _forwarded;
+
+    /// <summary>A large body needs a turn to become objects. Nobody knows their size until then, and it can be twenty times that of the body.</summary>
+    public SemaphoreSlim Turns { get; } = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, 1024));
 
     /// <summary>Waits until a body may have that many bytes. A single body always may.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other bodies have the memory.</exception>
