@@ -34,7 +34,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
     public T Read<T>(ReadOnlyMemory<byte> body, RpcMarshaller<T> marshaller, ExpansionLimit limit, bool isForwarded)
     {
         body = body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
-        var buffer = Scratch.Rent();
+        using var buffer = new PooledBufferWriter { MaxPooledBytes = 4 << 20 };
         try
         {
             var payload = new PayloadWriter(body.IsEmpty ? NoArguments : body, JsonDialect.Http, buffer)
@@ -69,10 +69,6 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
         {
             var cause = e.GetBaseException();
             throw CreateFault(new(ExplainRefusal(cause, RpcSerializationException.Explain(e, "The arguments can't be read")), cause));
-        }
-        finally
-        {
-            Scratch.Return(buffer);
         }
     }
 

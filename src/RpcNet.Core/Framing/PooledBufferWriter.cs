@@ -11,6 +11,9 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     /// <summary>The smallest size to rent.</summary>
     public int InitialCapacity { get; set; } = initialCapacity;
 
+    /// <summary>A power of two. Larger buffers aren't pooled, because the pool keeps one of each size for each thread.</summary>
+    public int MaxPooledBytes { get; init; } = int.MaxValue;
+
     public int Count => _count;
 
     /// <summary>Memory in use.</summary>
@@ -72,12 +75,7 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     /// <summary>Returns the memory to the pool. The writer can still be used afterwards.</summary>
     public void Dispose()
     {
-        if (_buffer.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = [];
-        }
-
+        Replace([]);
         _count = 0;
     }
 
@@ -89,13 +87,19 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
             return;
         }
 
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(_buffer.Length * 2L, Array.MaxLength)));
+        var size = Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(_buffer.Length * 2L, Array.MaxLength));
+        var larger = size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         _buffer.AsSpan(0, _count).CopyTo(larger);
-        if (_buffer.Length > 0)
+        Replace(larger);
+    }
+
+    private void Replace(byte[] other)
+    {
+        if (_buffer.Length > 0 && _buffer.Length <= MaxPooledBytes)
         {
             ArrayPool<byte>.Shared.Return(_buffer);
         }
 
-        _buffer = larger;
+        _buffer = other;
     }
 }
