@@ -43,7 +43,7 @@ internal sealed class ObjectForm : JsonForm
                 continue;
             }
 
-            payload.Enter(members[index].Name);
+            payload.Enter(members[index].Name, index);
             if (!values[index].Equals(default))
             {
                 throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);

@@ -15,6 +15,7 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
     private const int KeyIndex = -1;
 
     private readonly List<(string? Name, int Index)> _path = [];
+    private readonly List<(int[] Indexes, JsonInputException Doubt)> _warnings = [];
 
     /// <inheritdoc cref="JsonForm.Read"/>
     public delegate void Reader(ref Utf8JsonReader json, PayloadWriter payload);
@@ -32,8 +33,10 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
     /// <summary>The number of members that neither the JSON nor the MessagePack has. Their objects decide what they are.</summary>
     public long LeftOut { get; set; }
 
-    /// <summary>The values that were converted but may not be what was meant.</summary>
-    public List<JsonInputException> Warnings => field ??= [];
+    /// <summary>The values that were converted but may not be what was meant, in the order of the members.</summary>
+    public IEnumerable<JsonInputException> Warnings =>
+        _warnings.OrderBy(static w => w.Indexes, Comparer<int[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)))
+            .Select(static w => w.Doubt);
 
     /// <summary>What forms have learned about this JSON.</summary>
     public Dictionary<JsonForm, int> Hints => field ??= [];
@@ -60,7 +63,7 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
         json.Read();
     }
 
-    public void Enter(string member) => _path.Add((member, 0));
+    public void Enter(string member, int index = 0) => _path.Add((member, index));
 
     public void Enter(int index) => _path.Add((null, index));
 
@@ -120,9 +123,10 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
 
     public void Warn(in Utf8JsonReader json, string doubt)
     {
-        if (Warnings.Count < MaxWarnings)
+        if (_warnings.Count < MaxWarnings)
         {
-            Warnings.Add(Error(json.TokenStartIndex, $"{dialect.Quote(json, isOfRightKind: true)} {doubt}"));
+            var warning = Error(json.TokenStartIndex, $"{dialect.Quote(json, isOfRightKind: true)} {doubt}");
+            _warnings.Add(([.. _path.Select(static step => step.Index)], warning));
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class JsonSource
             throw e is JsonInputException mistake ? Error(mistake.Position, mistake.Path, e.Message) : Error(0, "", e.Message);
         }
 
-        Warnings = payload.Warnings.ConvertAll(doubt => Error(doubt.Position, doubt.Path, doubt.Message).Message);
+        Warnings = [.. payload.Warnings.Select(doubt => Error(doubt.Position, doubt.Path, doubt.Message).Message)];
         return buffer.WrittenSpan.ToArray();
     }
 
