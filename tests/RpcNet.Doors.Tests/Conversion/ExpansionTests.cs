@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Doors.Tests.Conversion;
 
 /// <summary>The tests count what the whole process allocates, so no others run beside them.</summary>
@@ -67,15 +65,16 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     private async Task AssertRefusedAsync(string json, bool isForwarded)
     {
         var before = GC.GetTotalAllocatedBytes();
-        var clock = Stopwatch.StartNew();
+        var started = Environment.CpuUsage.TotalTime;
 
         var (status, body) = await ShelfFixture.PostAsync(SiteOf(isForwarded), "Count", json);
 
         var allocated = GC.GetTotalAllocatedBytes() - before;
-        output.WriteLine($"{allocated >> 20} MiB, {clock.ElapsedMilliseconds} ms");
+        var work = Environment.CpuUsage.TotalTime - started;
+        output.WriteLine($"{allocated >> 20} MiB, {work.TotalSeconds:F1} s of processor time");
         Assert.Equal(413, status);
         Assert.Contains("RpcNet:Server:MaxMessageBytes", body);
         Assert.InRange(allocated, 0, MaxAllocatedBytes);
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(30));
+        Assert.InRange(work, TimeSpan.Zero, TimeSpan.FromSeconds(20));
     }
 }
