@@ -13,7 +13,7 @@ namespace RpcNet;
 /// <param name="maxBytes">The length of the largest message.</param>
 /// <param name="getLength">Returns the announced length of the message at the start of a buffer; null if it's unknown.</param>
 /// <param name="hasSeveral">Whether more messages can follow. Otherwise a message is whole only when the body has ended.</param>
-internal class ArrivingBody(
+internal sealed class ArrivingBody(
     PipeReader body, string connection, OutsideMemory memory, long maxBytes, Func<ReadOnlySequence<byte>, long?> getLength, bool hasSeveral)
     : PipeReader, IDisposable
 {
@@ -24,6 +24,9 @@ internal class ArrivingBody(
 
     /// <summary>Whether the last result is a copy, so that the body has advanced already.</summary>
     private bool _isCopy;
+
+    /// <summary>Creates the exception that the door's reader understands; null to throw the fault itself.</summary>
+    public Func<RpcFaultException, Exception>? ConvertFault { get; init; }
 
     /// <exception cref="RpcFaultException">Unavailable: there's no room for the message. Internal: data follows the only message.</exception>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
@@ -55,7 +58,12 @@ internal class ArrivingBody(
         catch (OperationCanceledException) when (_reservation is { Ending.IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
             Release();
-            throw memory.Refuse("it arrives too slowly, and others are waiting");
+            var refusal = memory.Refuse("it arrives too slowly, and others are waiting");
+            throw ConvertFault?.Invoke(refusal) ?? refusal;
+        }
+        catch (RpcFaultException refusal) when (ConvertFault is not null)
+        {
+            throw ConvertFault(refusal);
         }
     }
 

@@ -9,12 +9,15 @@ namespace RpcNet.Grpc.Gateway;
 
 /// <summary>The body of a request to the gateway. It reads messages before a worker has authorized their caller, so their total is limited.</summary>
 internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long maxMessageBytes, bool hasSeveral)
-    : ArrivingBody(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral), IRequestBodyPipeFeature
+    : IRequestBodyPipeFeature, IDisposable
 {
     /// <summary>A flag for compression, and the length.</summary>
     private const int PrefixBytes = 5;
 
-    public PipeReader Reader => this;
+    private readonly ArrivingBody _reader =
+        new(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral) { ConvertFault = ToOutside };
+
+    public PipeReader Reader => _reader;
 
     public static RpcException ToOutside(RpcFaultException refusal) => new(new Status((StatusCode)refusal.Status, refusal.Message));
 
@@ -33,17 +36,7 @@ internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long m
         }
     }
 
-    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            return await base.ReadAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcFaultException refusal)
-        {
-            throw ToOutside(refusal);
-        }
-    }
+    public void Dispose() => _reader.Dispose();
 
     private static long? GetLength(ReadOnlySequence<byte> buffer)
     {
