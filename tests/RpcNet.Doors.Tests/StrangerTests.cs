@@ -102,13 +102,28 @@ public sealed class StrangerTests
     {
         await using var deployment = await new Deployment { ConfigureWorker = Configure, ConfigureFront = Configure }.StartAsync();
         var text = new string('x', 1_500_000);
+        var calls = DoorMatrixTests.CallsOf(door).Select(c => c with { Text = text }).SelectMany(static c => (Call[])[c, c]);
 
-        var outcomes = await Task.WhenAll(DoorMatrixTests.CallsOf(door).SelectMany(static c => (Call[])[c, c]).Select(c => deployment.CallAsync(door, c with { Text = text })));
+        var outcomes = await Task.WhenAll(calls.Select(CallAsync));
 
         Assert.All(outcomes, outcome => Assert.True(outcome.Text == text || outcome.Text!.Contains("no room"), $"{outcome.Status}"));
         Assert.Contains(outcomes, static o => o.Status == RpcStatusCode.Ok);
 
         static void Configure(WebApplicationBuilder builder) => builder.Configuration["RpcNet:Server:MaxArrivingBytes"] = $"{8 << 20}";
+
+        // If any server answers while grpc-dotnet's client writes to a stream, the client can send data after its own reset.
+        // Kestrel then closes the connection, with the other calls on it.
+        async Task<Outcome> CallAsync(Call call)
+        {
+            if (door != Door.Gateway || call.Kind is RpcMethodKind.Unary or RpcMethodKind.ServerStreaming)
+            {
+                return await deployment.CallAsync(door, call);
+            }
+
+            using var handler = new SocketsHttpHandler { UseProxy = false };
+            using var own = GrpcChannel.ForAddress(deployment.Front.Http2Address, new() { HttpHandler = handler });
+            return await new Probe.ProbeClient(own).CallAsync(call);
+        }
     }
 
     [Theory(Timeout = Limit)]
