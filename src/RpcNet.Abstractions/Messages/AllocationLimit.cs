@@ -18,10 +18,11 @@ internal readonly ref struct AllocationLimit
 
     public static bool IsSet => _ceiling != 0;
 
-    /// <exception cref="ExpansionException">The thread has allocated more than its limit.</exception>
-    public static void Check()
+    /// <param name="planned">The bytes that the caller is about to allocate.</param>
+    /// <exception cref="ExpansionException">The thread allocates more than its limit.</exception>
+    public static void Check(long planned = 0)
     {
-        if (IsSet && GC.GetAllocatedBytesForCurrentThread() > _ceiling)
+        if (IsSet && GC.GetAllocatedBytesForCurrentThread() + planned > _ceiling)
         {
             throw new ExpansionException("The objects take too much memory.", isOfObjects: true);
         }

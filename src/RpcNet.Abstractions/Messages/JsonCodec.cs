@@ -44,16 +44,10 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
             return default!;
         }
 
-        // The text is only parsed again, so it needs no escapes for HTML.
-        var text = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(text, new() { Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-        {
-            JsonFormat.Read(ref reader, json);
-        }
-
-        object? value = typeof(T) == typeof(JsonElement) ? JsonElement.Parse(text.WrittenSpan)
-            : typeof(T) == typeof(JsonDocument) ? JsonDocument.Parse(text.WrittenMemory)
-            : JsonNode.Parse(text.WrittenSpan, documentOptions: new() { AllowDuplicateProperties = false });
+        var text = JsonFormat.ReadText(ref reader);
+        object? value = typeof(T) == typeof(JsonElement) ? JsonElement.Parse(text)
+            : typeof(T) == typeof(JsonDocument) ? JsonDocument.Parse(text.ToArray())
+            : JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false });
         return value is null or T ? (T)value! : throw new InvalidDataException($"The JSON isn't a {typeof(T).Name}");
     }
 

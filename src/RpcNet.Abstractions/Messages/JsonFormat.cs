@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Nerdbank.MessagePack;
 
@@ -9,6 +11,15 @@ namespace RpcNet.Messages;
 internal static class JsonFormat
 {
     public const sbyte TextType = 20;
+
+    private const int MaxKeptBytes = 16 << 10;
+
+    /// <summary>The text is only parsed again, so it needs no escapes for HTML.</summary>
+    private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>A message can have many small values, and a writer is larger than each of them.</summary>
+    [ThreadStatic]
+    private static (ArrayBufferWriter<byte> Text, Utf8JsonWriter Json)? _kept;
 
     public static void Write(ref MessageWriter writer, JsonElement json)
     {
@@ -45,6 +56,20 @@ internal static class JsonFormat
                 writer.Write(json.GetString());
                 break;
         }
+    }
+
+    /// <summary>Returns the JSON of the next value. It's valid until this thread reads another one.</summary>
+    public static ReadOnlySpan<byte> ReadText(ref MessageReader reader)
+    {
+        var text = _kept?.Text ?? new ArrayBufferWriter<byte>();
+        var json = _kept?.Json ?? new Utf8JsonWriter(text, Options);
+        _kept = null;
+        text.ResetWrittenCount();
+        json.Reset();
+        Read(ref reader, json);
+        json.Flush();
+        _kept = text.Capacity <= MaxKeptBytes ? (text, json) : null;
+        return text.WrittenSpan;
     }
 
     public static void Read(ref MessageReader reader, Utf8JsonWriter json)

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.ComponentModel;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace RpcNet.Messages;
 
@@ -9,9 +11,12 @@ namespace RpcNet.Messages;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public struct MessageItems<T>
 {
+    /// <summary>The pool would keep a larger buffer of each size for each type and thread.</summary>
+    private const int MaxPooledBytes = 1 << 20;
+
     private T[]? _buffer;
 
-    internal MessageItems(int capacity) => _buffer = ArrayPool<T>.Shared.Rent(capacity);
+    internal MessageItems(int capacity) => _buffer = Rent(capacity);
 
     internal MessageItems(ReadOnlySpan<T> items)
         : this(items.Length)
@@ -26,6 +31,9 @@ public struct MessageItems<T>
     internal readonly bool IsNull => _buffer is null;
 
     internal readonly ReadOnlySpan<T> Span => new(_buffer, 0, Count);
+
+    /// <summary>A power of two, like the sizes in the pool.</summary>
+    private static int MaxPooledItems => 1 << BitOperations.Log2((uint)Math.Max(16, MaxPooledBytes / Unsafe.SizeOf<T>()));
 
     /// <summary>Copies the items.</summary>
     public readonly T[] ToArray() => Span.ToArray();
@@ -70,7 +78,7 @@ public struct MessageItems<T>
     {
         if (Count == _buffer!.Length)
         {
-            var larger = ArrayPool<T>.Shared.Rent(Math.Max(16, checked(2 * Count)));
+            var larger = Rent(Math.Max(16, checked(2 * Count)));
             Span.CopyTo(larger);
             Release();
             _buffer = larger;
@@ -82,11 +90,22 @@ public struct MessageItems<T>
     /// <summary>Returns the buffer to the pool. No copy of this value may be used afterwards.</summary>
     internal readonly void Release()
     {
-        if (_buffer is not null)
+        if (_buffer is not null && _buffer.Length <= MaxPooledItems)
         {
             Array.Clear(_buffer, 0, Count);
             ArrayPool<T>.Shared.Return(_buffer);
         }
+    }
+
+    private static T[] Rent(int capacity)
+    {
+        if (capacity <= MaxPooledItems)
+        {
+            return ArrayPool<T>.Shared.Rent(capacity);
+        }
+
+        AllocationLimit.Check(planned: (long)capacity * Unsafe.SizeOf<T>());
+        return GC.AllocateUninitializedArray<T>(capacity);
     }
 
     private readonly bool AddAll<TCollection>(TCollection collection, Action<TCollection, T> add, bool backwards)

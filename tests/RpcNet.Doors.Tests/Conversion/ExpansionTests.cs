@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Doors.Tests.Conversion;
 
 /// <summary>The tests count what the whole process allocates, so no others run beside them.</summary>
@@ -10,29 +12,34 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     /// <summary>Garbage counts too, so the heap needs less.</summary>
     private const long MaxAllocatedBytes = 256 << 20;
 
-    public static MatrixTheoryData<string, bool> Shapes => new(
-        [
-            """ "required":[#{}#] """,
-            """ "optional":[#{}#] """,
-            """ "hidden":[#{}#] """,
-            """ "initialized":[#{}#] """,
-            """ "nested":[#[{},{}]#] """,
-            """ "byKey":{#"$":{}#} """,
-            """ "maps":[#{}#] """,
-            """ "structs":[#null#] """,
-            """ "library":{"parts":[#{}#]} """,
-            """ "extensible":[#{}#] """,
-        ],
-        Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? [false, true] : [true]);
+    private static readonly string[] Shapes =
+    [
+        """ "required":[#{}#] """,
+        """ "optional":[#{}#] """,
+        """ "hidden":[#{}#] """,
+        """ "initialized":[#{}#] """,
+        """ "nested":[#[{},{}]#] """,
+        """ "byKey":{#"$":{}#} """,
+        """ "maps":[#{}#] """,
+        """ "structs":[#null#] """,
+        """ "library":{"parts":[#{}#]} """,
+        """ "extensible":[#{}#] """,
+    ];
 
-    [Theory]
-    [MemberData(nameof(Shapes))]
-    public Task Request_ThatExpands_IsRefusedEarly(string shape, bool isForwarded) =>
-        AssertRefusedAsync(Fill(shape, MaxMessageBytes), isForwarded);
+    /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
+    [Theory(Timeout = 300_000)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Requests_ThatExpand_AreRefusedEarly_AndLeaveNothingBehind(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
+    {
+        foreach (var shape in Shapes)
+        {
+            output.WriteLine(shape);
+            await AssertRefusedAsync(Fill(shape, MaxMessageBytes), isForwarded);
+        }
 
-    [Fact]
-    public Task Request_ThatExpandsForALocalService_IsRefusedEarly() =>
-        AssertRefusedAsync(Fill(""" "required":[#{}#] """, MaxMessageBytes), isForwarded: false);
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true), 0, 80 << 20);
+    });
 
     /// <summary>The objects share the text, but a forwarded message would have it in each.</summary>
     [Fact]
@@ -48,6 +55,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     [InlineData(""" "numbers":[#0#] """, MaxMessageBytes, false)]
     [InlineData(""" "required":[#{"first":"a"}#] """, 1 << 20, false)]
     [InlineData(""" "points":[#{"x":$}#] """, 2 << 20, true)]
+    [InlineData(""" "values":[#"item $"#] """, 3 << 20, false)]
     public async Task Request_ThatGrowsModerately_IsAccepted(string shape, int bytes, bool isForwarded) =>
         Assert.Equal(200, (await ShelfFixture.PostAsync(SiteOf(isForwarded), "Count", Fill(shape, bytes))).Status);
 
@@ -57,7 +65,9 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         var parts = shape.Split('#');
         var count = (bytes - 100) / (parts[1].Replace("$", "123456").Length + 1);
         var items = Enumerable.Range(0, count).Select(i => parts[1].Replace("$", $"{i}"));
-        return $$"""{"many":{ {{parts[0]}}{{string.Join(',', items)}}{{parts[2]}} } }""";
+
+        // Interpolation would leave its buffers in the pool.
+        return new StringBuilder("""{"many":{""").Append(parts[0]).AppendJoin(',', items).Append(parts[2]).Append("}}").ToString();
     }
 
     private Site SiteOf(bool isForwarded) => isForwarded ? shelf.Deployment.Front : shelf.Deployment.Worker;

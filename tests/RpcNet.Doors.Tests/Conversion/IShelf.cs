@@ -188,6 +188,8 @@ public sealed class Many
     public double[]? Numbers { get; set; }
 
     public List<Point>? Points { get; set; }
+
+    public List<JsonElement>? Values { get; set; }
 }
 
 public sealed record Wide(
