@@ -17,6 +17,8 @@ public static class RpcProblemDetailsExtensions
     public static IApplicationBuilder UseRpcProblemDetails(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
-        return app.Use(next => new ProblemMiddleware(next, SafeLogger.Create<ProblemMiddleware>(app.ApplicationServices.GetRequiredService<ILoggerFactory>())).InvokeAsync);
+        var logger = SafeLogger.Create<ProblemMiddleware>(app.ApplicationServices.GetRequiredService<ILoggerFactory>());
+        var time = app.ApplicationServices.GetService<TimeProvider>() ?? TimeProvider.System;
+        return app.Use(next => new ProblemMiddleware(next, logger, time).InvokeAsync);
     }
 }

@@ -216,7 +216,10 @@ public sealed class StrangerTests
         using var leave = new CancellationTokenSource();
         var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), leave.Token);
 
-        Assert.Equal(RpcStatusCode.ResourceExhausted, (await deployment.CallAsync(door, new Call(kind))).Status);
+        var refused = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => deployment.CallAsync(door, new Call(kind))));
+
+        Assert.All(refused, static outcome => Assert.Equal(RpcStatusCode.ResourceExhausted, outcome.Status));
+        Assert.InRange(deployment.Front.Log.Entries.Count(static e => e.Id.Id == 6001), door.IsHttp() ? 1 : 0, refused.Length / 2);
         await AssertServedAsync(deployment, [Door.Contract, Door.Grpc]);
         await leave.CancelAsync();
         await Task.WhenAll(idle);

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 
 namespace RpcNet.AspNetCore.Problems;
@@ -16,8 +15,9 @@ internal static partial class FaultProblems
     /// <param name="fault">The fault.</param>
     /// <param name="invalid">Its invalid members, as the caller names them.</param>
     /// <param name="data">The members of its declared error; null without one.</param>
-    /// <param name="logger">The log.</param>
-    public static ProblemDetails Create(RpcFaultException fault, IReadOnlyDictionary<string, string[]> invalid, JsonElement? data, ILogger logger)
+    /// <param name="log">The log.</param>
+    public static ProblemDetails Create(
+        RpcFaultException fault, IReadOnlyDictionary<string, string[]> invalid, JsonElement? data, ProblemLog log)
     {
         var problem = invalid.Count > 0 ? new HttpValidationProblemDetails(invalid) : new ProblemDetails();
         problem.Status = HttpStatusOf(fault.Status);
@@ -37,13 +37,9 @@ internal static partial class FaultProblems
             // This can happen to many requests at once, so the limit logs it with a count.
             problem.Detail = "The server has no room for the request. Try again later.";
         }
-        else if (problem.Status >= StatusCodes.Status500InternalServerError)
-        {
-            LogFailed(logger, fault.Status, fault);
-        }
         else
         {
-            LogRefused(logger, fault.Status, fault.Message);
+            log.Write(fault);
         }
 
         return Complete(problem);
@@ -95,12 +91,6 @@ internal static partial class FaultProblems
         RpcStatusCode.DeadlineExceeded => StatusCodes.Status504GatewayTimeout,
         _ => StatusCodes.Status500InternalServerError,
     };
-
-    [LoggerMessage(6000, LogLevel.Error, "An HTTP request failed because a call ended with {Status}")]
-    private static partial void LogFailed(ILogger logger, RpcStatusCode status, Exception exception);
-
-    [LoggerMessage(6001, LogLevel.Information, "An HTTP request was refused because a call ended with {Status}: {Reason}")]
-    private static partial void LogRefused(ILogger logger, RpcStatusCode status, string reason);
 
     [JsonSerializable(typeof(ProblemDetails))]
     [JsonSerializable(typeof(HttpValidationProblemDetails))]

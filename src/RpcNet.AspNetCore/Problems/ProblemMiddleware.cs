@@ -9,8 +9,10 @@ using Microsoft.Extensions.Options;
 namespace RpcNet.AspNetCore.Problems;
 
 /// <summary>Writes the problem details of a fault that an endpoint didn't catch.</summary>
-internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger logger)
+internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger logger, TimeProvider time)
 {
+    private readonly ProblemLog _log = new(logger, time);
+
     public async Task InvokeAsync(HttpContext context)
     {
         try
@@ -20,7 +22,7 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger lo
         catch (Exception e) when (!context.Response.HasStarted && RpcFaultException.Of(e) is { } fault)
         {
             var json = context.RequestServices.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
-            var problem = FaultProblems.Create(fault, fault.ValidationErrors, fault.ErrorName is null ? null : DataOf(fault, json), logger);
+            var problem = FaultProblems.Create(fault, fault.ValidationErrors, fault.ErrorName is null ? null : DataOf(fault, json), _log);
             context.Response.Clear();
             await FaultProblems.WriteAsync(context, problem, e).ConfigureAwait(false);
         }

@@ -10,6 +10,8 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>Handles the HTTP requests to one method.</summary>
 internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backend, TimeProvider time, ILogger logger)
 {
+    private readonly ProblemLog _log = new(logger, time);
+
     /// <exception cref="OperationCanceledException">
     /// The request was aborted. Only the one who did that knows why: the web server if the caller has gone, or middleware after a timeout.
     /// </exception>
@@ -111,6 +113,6 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         var invalid = fault.InnerException is JsonForms.JsonInputException
             ? fault.ValidationErrors
             : fault.ValidationErrors.GroupBy(e => model.Forms.Arguments.Translate(e.Key)).ToDictionary(static g => g.Key, static g => g.SelectMany(static e => e.Value).ToArray());
-        return FaultProblems.Create(fault, invalid, data, logger);
+        return FaultProblems.Create(fault, invalid, data, _log);
     }
 }
