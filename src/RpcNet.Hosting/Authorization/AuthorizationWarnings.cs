@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Configuration;
@@ -12,18 +13,21 @@ internal sealed class AuthorizationWarnings(RpcNetRegistration process, ILoggerF
     private static readonly string[] NotForTokens =
         ["CookieAuthenticationHandler", "CertificateAuthenticationHandler", "PolicySchemeHandler"];
 
-    public void ReportHiddenRules(Dictionary<RpcMethod, ObjectAuthorization> methods)
+    private readonly ConcurrentDictionary<(RpcMethod, Type), bool> _reported = new();
+
+    /// <summary>Whether a server of the process serves a class itself, which explains why the class exists.</summary>
+    public bool IsServed(Type type) => process.Servers.Values.Append(process.Server).SelectMany(static s => s.Members.Values)
+        .OfType<ServedObject>().Any(s => s.Declared == type || s.FindDescriptor()?.ImplementationType == type);
+
+    public bool IsRegistered(Type type) => Implementations.Registered(process.Services).Contains(type);
+
+    /// <summary>Reports each method of an inner class once. Can be called concurrently.</summary>
+    public void ReportHiddenRules(List<(RpcMethod Method, Type Inner, Type Outer)> hidden)
     {
-        var served = process.Servers.Values.Append(process.Server).SelectMany(static s => s.Members.Values).OfType<ServedObject>();
-        var hidden =
-            from method in methods
-            from pair in method.Value.FindHidden(
-                t => served.Any(s => s.Declared == t || s.FindDescriptor()?.ImplementationType == t),
-                Implementations.Registered(process.Services).Contains)
-            group (method.Key.FullName, pair.Outer) by pair.Inner;
-        foreach (var found in hidden)
+        hidden.RemoveAll(h => !_reported.TryAdd((h.Method, h.Inner), true));
+        foreach (var found in hidden.GroupBy(static h => h.Inner))
         {
-            var names = string.Join(", ", found.Select(static f => f.FullName).Distinct());
+            var names = string.Join(", ", found.Select(static f => f.Method.FullName));
             AuthorizationLog.RulesHidden(LoggerOf(found.Key), found.Key.Name, found.First().Outer.Name, names, CategoryOf(found.Key));
         }
     }

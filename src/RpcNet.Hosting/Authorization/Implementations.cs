@@ -5,13 +5,18 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.Hosting.Authorization;
 
-/// <summary>Finds the application's classes that implement a contract, including those that only a factory or a method creates.</summary>
-internal static class Implementations
+/// <summary>The application's classes that implement a contract, including those that only a factory or a method creates.</summary>
+/// <param name="Classes">The classes that exist at the start.</param>
+/// <param name="Interceptors">The classes that can get the calls of a proxy that's generated at run time.</param>
+internal sealed record Implementations(List<Type> Classes, List<Type> Interceptors)
 {
     private static readonly ConcurrentDictionary<Type, Type[]> InAssemblies = new();
 
-    public static List<Type> Find(Type contract, IServiceCollection services) =>
-        [.. InAssemblies.GetOrAdd(contract, Scan).Union(Registered(services).Where(t => Implements(t, contract)))];
+    public static Implementations Find(Type contract, IServiceCollection services)
+    {
+        var types = InAssemblies.GetOrAdd(contract, Scan).Union(Registered(services)).ToList();
+        return new(types.FindAll(t => Implements(t, contract)), types.FindAll(IsInterceptor));
+    }
 
     /// <summary>Returns the classes that registrations name.</summary>
     public static IEnumerable<Type> Registered(IServiceCollection services) => services.Select(static d => d.IsKeyedService
@@ -24,6 +29,9 @@ internal static class Implementations
 
     private static bool Implements(Type type, Type contract) => !type.IsAbstract && type.IsAssignableTo(contract)
         && !Array.Exists(type.GetInterfaces(), static i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IRpcClient<>));
+
+    private static bool IsInterceptor(Type type) => !type.IsAbstract && !type.Assembly.IsDynamic
+        && (type.IsSubclassOf(typeof(DispatchProxy)) || type.GetInterface("Castle.DynamicProxy.IInterceptor") is not null);
 
     private static Type[] Scan(Type contract)
     {
@@ -38,7 +46,7 @@ internal static class Implementations
             var knowsContract = assembly == contract.Assembly || references?.Any(r => r.Name == own) != false;
             if (knowsContract && seen.Add(assembly))
             {
-                found.AddRange(GetTypes(assembly).Where(t => Implements(t, contract)));
+                found.AddRange(GetTypes(assembly).Where(t => Implements(t, contract) || IsInterceptor(t)));
 
                 // An assembly that only a factory uses isn't loaded yet.
                 references?.Where(IsOfApplication).Select(Load).OfType<Assembly>().ToList().ForEach(pending.Push);

@@ -47,6 +47,14 @@ internal sealed class InnerServices(Type contract)
         return !isNamed && (hasSource || (!isDecorator && (!needsEvidence || readable.Length > 0)));
     }
 
+    /// <summary>Whether an interceptor of any contracts has a delegate or a container that can give it a service of this one.</summary>
+    public bool MayFetch(Type interceptor) => GetFields(interceptor).Select(static f => f.FieldType).Any(type => IsContainer(type)
+        || (ResultOf(type) is { } result && (result.IsGenericParameter || result.IsAssignableFrom(contract))));
+
+    private static bool IsContainer(Type type) => type.IsAssignableTo(typeof(IServiceProvider)) || type == typeof(IServiceScopeFactory);
+
+    private static Type? ResultOf(Type type) => type.IsSubclassOf(typeof(Delegate)) ? type.GetMethod("Invoke")?.ReturnType : null;
+
     private static IEnumerable<FieldInfo> GetFields(Type? type) => type is null ? [] : type.GetFields(Own).Concat(GetFields(type.BaseType));
 
     /// <summary>In other classes than proxies, a field of type object is usually a lock.</summary>
@@ -60,7 +68,7 @@ internal sealed class InnerServices(Type contract)
 
     /// <summary>Whether a class can get a service from an object of this type that <see cref="Read"/> doesn't find.</summary>
     private bool IsSource(Type type, int depth) =>
-        type.IsSubclassOf(typeof(Delegate)) || type.IsAssignableTo(typeof(IServiceProvider)) || type == typeof(IServiceScopeFactory)
+        type.IsSubclassOf(typeof(Delegate)) || IsContainer(type)
         || (depth > 0 && !IsDirect(type) && (ContentOf(type) is { } content ? IsSource(content, depth - 1)
             : type.GetMethods().Select(static m => m.ReturnType).Concat(GetFields(type).Select(static f => f.FieldType))
                 .Any(t => CanRead(t, MaxDepth) || t.GenericTypeArguments.Any(IsDirect))));
@@ -69,7 +77,7 @@ internal sealed class InnerServices(Type contract)
     {
         if (type.IsSubclassOf(typeof(Delegate)))
         {
-            return type.GetMethod("Invoke")?.ReturnType is { IsAbstract: false } result && result.IsAssignableTo(contract) ? result : null;
+            return ResultOf(type) is { IsAbstract: false } result && result.IsAssignableTo(contract) ? result : null;
         }
 
         var wrapper = type.GetInterfaces().Prepend(type).FirstOrDefault(static t => t.IsGenericType && t.GetGenericTypeDefinition() is var d

@@ -17,14 +17,17 @@ internal sealed class ObjectAuthorization
     private readonly MethodAuthorization _method;
     private readonly Func<MethodRules> _rules;
     private readonly ServiceDescriptor? _descriptor;
-    private readonly List<Type> _implementations;
+    private readonly Implementations _implementations;
+    private readonly AuthorizationWarnings _warnings;
     private readonly InnerServices _inner;
 
     /// <summary>The class that the registration names; null for a factory.</summary>
     private readonly Type? _known;
 
-    public ObjectAuthorization(ServedObject served, MethodAuthorization method, Func<MethodRules> rules, List<Type> implementations)
+    public ObjectAuthorization(
+        ServedObject served, MethodAuthorization method, Func<MethodRules> rules, Implementations implementations, AuthorizationWarnings warnings)
     {
+        _warnings = warnings;
         _implementations = implementations;
         _inner = new InnerServices(served.Contract);
         (_served, _method, _rules) = (served, method, rules);
@@ -33,18 +36,16 @@ internal sealed class ObjectAuthorization
     }
 
     /// <summary>The classes whose attributes demand more than the method's rule does.</summary>
-    private List<Type> Guarded => field ??= _implementations.FindAll(type => type != _known && !Covers(outer: null, type));
+    private List<Type> Guarded => field ??= _implementations.Classes.FindAll(type => type != _known && !Covers(outer: null, type));
 
     /// <summary>Returns the classes whose attributes a call may miss, each with a class that may pass the call to it unseen.</summary>
-    /// <param name="isServed">Whether a server of the process serves a class itself, which explains why the class exists.</param>
-    /// <param name="isRegistered">Whether the container provides a class.</param>
-    public IEnumerable<(Type Inner, Type Outer)> FindHidden(Func<Type, bool> isServed, Func<Type, bool> isRegistered) =>
-        from inner in Guarded
-        let isKnownAlone = _known is not null && FindInnerServices(_known).Length == 0
-        from outer in _implementations.Where(_ => !isKnownAlone).Prepend(_known).OfType<Type>()
-        let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner) && !isRegistered(inner)
-        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || isServed(inner))
-        select (inner, outer);
+    public IEnumerable<(Type Inner, Type Outer)> FindHidden()
+    {
+        var isKnownAlone = _known is not null && FindInnerServices(_known).Length == 0;
+        var behindClasses = _implementations.Classes.Where(_ => !isKnownAlone).Prepend(_known).OfType<Type>().SelectMany(FindHidden);
+        var fetching = _implementations.Interceptors.Where(type => _known is null && _inner.MayFetch(type));
+        return behindClasses.Concat(fetching.SelectMany(_ => Guarded, static (outer, inner) => (inner, outer)));
+    }
 
     /// <summary>Returns the attributes that are known without an object.</summary>
     /// <exception cref="InvalidOperationException">They can't be read.</exception>
@@ -112,6 +113,12 @@ internal sealed class ObjectAuthorization
 
     private static IncomingCall CallOf(RpcCallContext context) => ((ServerCallContext)context).Call;
 
+    private IEnumerable<(Type Inner, Type Outer)> FindHidden(Type outer) =>
+        from inner in Guarded
+        let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner) && !_warnings.IsRegistered(inner)
+        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || _warnings.IsServed(inner))
+        select (inner, outer);
+
     private async ValueTask AdmitAndRunAsync(RpcCallContext context, object service, RpcFilterDelegate handler)
     {
         await AdmitAsync(context, service).ConfigureAwait(false);
@@ -130,6 +137,11 @@ internal sealed class ObjectAuthorization
         if (!_classes.TryGetValue(key, out var found))
         {
             _classes[key] = found = await CreateRuleAsync(key.Type, key.IsInner).ConfigureAwait(false);
+            if (key.Type.Assembly.IsDynamic)
+            {
+                // The start couldn't see this proxy.
+                _warnings.ReportHiddenRules([.. FindHidden(key.Type).Select(pair => (_method.Method, pair.Inner, pair.Outer))]);
+            }
         }
 
         if (found.Rule is { } rule)

@@ -21,9 +21,11 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();
     private readonly List<MethodAuthorization> _methods = [];
     private readonly Dictionary<RpcMethod, ObjectAuthorization> _objects = [];
-    private readonly Dictionary<Type, List<Type>> _implementations = [];
+    private readonly Dictionary<Type, Implementations> _implementations = [];
     private readonly List<EndpointAuthorization> _endpoints = [];
     private readonly RpcNetRegistration _process = services.GetRequiredService<RpcNetRegistration>();
+
+    private AuthorizationWarnings Warnings => field ??= new(_process, services.GetRequiredService<ILoggerFactory>());
 
     private MethodRules Rules => field ??= new MethodRules(
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
@@ -72,18 +74,17 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             throw new RpcNetStartupException([.. problems.Distinct()]);
         }
 
-        var warnings = new AuthorizationWarnings(_process, services.GetRequiredService<ILoggerFactory>());
-        warnings.ReportHiddenRules(_objects);
+        Warnings.ReportHiddenRules([.. _objects.SelectMany(static o => o.Value.FindHidden(), static (o, h) => (o.Key, h.Inner, h.Outer))]);
         if (registration.HasServices && !_authentication.AcceptsTokens)
         {
-            warnings.ReportUnusedHandlers();
+            Warnings.ReportUnusedHandlers();
         }
 
         if (clients is not null && _endpoints.Count > 0)
         {
             // Only then does the web server have its endpoints.
             var started = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
-            started.Register(() => warnings.ReportCertificatesAsync(_endpoints).GetAwaiter().GetResult());
+            started.Register(() => Warnings.ReportCertificatesAsync(_endpoints).GetAwaiter().GetResult());
         }
     }
 
@@ -101,7 +102,7 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             _implementations[served.Contract] = classes = Implementations.Find(served.Contract, _process.Services);
         }
 
-        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules, classes);
+        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules, classes, Warnings);
         var check = objects.Protect(method, hasFilters: registration.Filters.Count > 0);
         if (served.FindEndpoints is null)
         {

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Reflection;
+using Castle.DynamicProxy;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
@@ -58,6 +60,18 @@ public sealed class HiddenRulesTests
 
     [RpcService("hidden.Door")]
     public interface IDoor
+    {
+        ValueTask<int> OpenAsync();
+    }
+
+    [RpcService("hidden.Crate")]
+    public interface ICrate
+    {
+        ValueTask<int> OpenAsync();
+    }
+
+    [RpcService("hidden.Chest")]
+    public interface IChest
     {
         ValueTask<int> OpenAsync();
     }
@@ -127,6 +141,36 @@ public sealed class HiddenRulesTests
         Assert.Equal(!isOff, host.Log.Entries.Any(static e => e.Text.Contains("Logging:LogLevel:RpcNet.Authorization.Vault ")));
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task Proxy_FromAFactory_IsReportedAtStart_IfItsClassCanFetchTheService()
+    {
+        await using var host = await StartAsync(static rpc => rpc.AddService<ICrate, ICrate>().Services.AddScoped(static _ =>
+        {
+            var proxy = DispatchProxy.Create<ICrate, Fetching>();
+            ((Fetching)proxy).Fetch = static () => new Crate();
+            return proxy;
+        }));
+
+        Assert.Equal(1, await host.Connect(name: null).CreateClient<ICrate>().OpenAsync());
+        Assert.Contains("of Crate are ignored if Fetching passes", Assert.Single(host.Log.Entries, static e => e.Id.Id == 2107).Text);
+    }
+
+    [Theory(Timeout = 60_000)]
+    [InlineData(true, "PermissionDenied", 0)]
+    [InlineData(false, "Ok", 1)]
+    public async Task Proxy_ThatTheStartCannotKnow_IsCheckedOrReportedAtItsFirstCall(bool hasTarget, string status, int warnings)
+    {
+        var castle = new ProxyGenerator();
+        await using var host = await StartAsync(rpc => rpc.AddService<IChest, IChest>().Services.AddScoped(_ => hasTarget
+            ? castle.CreateInterfaceProxyWithTarget<IChest>(new Chest(), new StandardInterceptor())
+            : castle.CreateInterfaceProxyWithoutTarget<IChest>(new Creating())));
+        var client = host.Connect(name: null).CreateClient<IChest>().WithCallOptions(NameAuthenticator.As("user"));
+
+        Assert.Equal(status, $"{await SecuredHost.StatusAsync(client.OpenAsync())}");
+        Assert.Equal(status, $"{await SecuredHost.StatusAsync(client.OpenAsync())}");
+        Assert.Equal(warnings, host.Log.Entries.Count(static e => e.Id.Id == 2107 && e.Text.Contains("of Chest")));
+    }
+
     [Theory(Timeout = 60_000)]
     [InlineData("tokens", false, true)]
     [InlineData("tokens", true, false)]
@@ -151,6 +195,30 @@ public sealed class HiddenRulesTests
     {
         Front<T>.Unwrap = unwrap;
         return new Front<T>(wrapper);
+    }
+
+    public class Fetching : DispatchProxy
+    {
+        public Func<ICrate> Fetch { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(Fetch(), args);
+    }
+
+    private sealed class Creating : IInterceptor
+    {
+        public void Intercept(IInvocation invocation) => invocation.ReturnValue = invocation.Method.Invoke(new Chest(), []);
+    }
+
+    [Authorize(Roles = "admin")]
+    private sealed class Crate : ICrate
+    {
+        public ValueTask<int> OpenAsync() => new(1);
+    }
+
+    [Authorize(Roles = "admin")]
+    private sealed class Chest : IChest
+    {
+        public ValueTask<int> OpenAsync() => new(1);
     }
 
     private sealed record Holder(IVault Vault);
