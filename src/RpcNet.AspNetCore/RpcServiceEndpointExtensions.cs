@@ -49,7 +49,8 @@ public static partial class RpcServiceEndpointExtensions
 
             // The API explorer only lists endpoints with a MethodInfo. That of the contract would make it describe the types by other rules.
             var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata([HttpMethods.Post]), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
-            endpoint.DisableCookieRedirect().WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
+            endpoint.DisableCookieRedirect()
+                .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
             OpenApiBridge.Describe(endpoint, model);
         }
 

@@ -38,7 +38,8 @@ public sealed class CrossSiteTests(Browser browser)
             navigator.sendBeacon(`${url}?counted`);
             for (const enctype of ["text/plain", "multipart/form-data"]) {
               const frame = document.body.appendChild(Object.assign(document.createElement("iframe"), { name: `f${frames++}` }));
-              const form = Object.assign(document.createElement("form"), { method: "POST", action: `${url}?counted`, enctype, target: frame.name });
+              const form =
+                  Object.assign(document.createElement("form"), { method: "POST", action: `${url}?counted`, enctype, target: frame.name });
               document.body.appendChild(form).submit();
             }
           }
@@ -71,7 +72,8 @@ public sealed class CrossSiteTests(Browser browser)
     [InlineData("friend.test", "www.shop.test")]
     public async Task OwnPage_AndASiteThatCorsAdmits_CanCallWithoutAContentType(string page, string shop)
     {
-        await using var host = await StartAsync(static cors => cors.SetIsOriginAllowed(static origin => origin.StartsWith("http://friend.test:")));
+        await using var host =
+            await StartAsync(static cors => cors.SetIsOriginAllowed(static origin => origin.StartsWith("http://friend.test:")));
         await using var tab = await browser.OpenAsync($"http://{page}:{host.Address.Port}/");
 
         var statuses = await tab.Page.EvaluateAsync<int[]>(

@@ -23,17 +23,21 @@ public sealed class StrangerTests
     [InlineData(Door.GrpcWeb, true)]
     public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
     {
-        await using var deployment = await new Deployment { Environment = isGuarded ? Environments.Production : Environments.Development }.StartAsync();
+        var environment = isGuarded ? Environments.Production : Environments.Development;
+        await using var deployment = await new Deployment { Environment = environment }.StartAsync();
         var site = door == Door.HttpLocal ? deployment.Worker : deployment.Front;
         byte[][] bodies = [new byte[Large], new byte[Large]];
         BinaryPrimitives.WriteInt32BigEndian(bodies[0].AsSpan(1), Large);
         BinaryPrimitives.WriteInt32BigEndian(bodies[1].AsSpan(1), Large - 5);
-        var (path, type) = door == Door.GrpcWeb ? ($"{Probe.Descriptor.FullName}/Ask", "application/grpc-web") : ("doors.v1.Contract/Ask", "application/json");
+        var (path, type) = door == Door.GrpcWeb
+            ? ($"{Probe.Descriptor.FullName}/Ask", "application/grpc-web")
+            : ("doors.v1.Contract/Ask", "application/json");
         Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(RpcMethodKind.Unary).As("ada"))).Status);
 
         // Half of them announce the body's length. Half of the gRPC messages are whole, but their body doesn't end.
         string[] framings = [$"Content-Length: {Large + 5}\r\n\r\n", $"Transfer-Encoding: chunked\r\n\r\n{Large + 5:x}\r\n"];
-        var strangers = await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(site, path, type, framings[i % 2], bodies[i / 2 % 2])));
+        var strangers =
+            await Task.WhenAll(Enumerable.Range(0, 120).Select(i => BeginAsync(site, path, type, framings[i % 2], bodies[i / 2 % 2])));
 
         foreach (var text in (string[])["small", new('x', 1_000_000), "small"])
         {
@@ -135,7 +139,8 @@ public sealed class StrangerTests
     {
         await using var deployment = await new Deployment().StartAsync();
         var handler = new GrpcWebHandler(GrpcWebMode.GrpcWebText, new SocketsHttpHandler { UseProxy = false });
-        using var channel = GrpcChannel.ForAddress(deployment.Front.Http.BaseAddress!, new() { HttpHandler = handler, HttpVersion = HttpVersion.Version11 });
+        using var channel = GrpcChannel.ForAddress(
+            deployment.Front.Http.BaseAddress!, new() { HttpHandler = handler, HttpVersion = HttpVersion.Version11 });
         var note = new Note { Text = new string('x', length) };
 
         Assert.Equal(note, await new Probe.ProbeClient(channel).AskAsync(note));
@@ -145,7 +150,8 @@ public sealed class StrangerTests
     public async Task Stranger_AtAGuardedMethod_IsRefusedBeforeItsBodyIsRead()
     {
         await using var deployment = await new Deployment { Environment = Environments.Production }.StartAsync();
-        using var stranger = await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Content-Length: 100\r\n\r\n", [.. "{"u8]);
+        using var stranger =
+            await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Content-Length: 100\r\n\r\n", [.. "{"u8]);
 
         Assert.StartsWith("HTTP/1.1 401", await new StreamReader(stranger.GetStream()).ReadLineAsync());
     }
@@ -157,7 +163,8 @@ public sealed class StrangerTests
     {
         await using var deployment = await new Deployment().StartAsync();
         var framing = "Transfer-Encoding: chunked\r\n\r\n5\r\n";
-        using var caller = await BeginAsync(deployment.Front, $"{Probe.Descriptor.FullName}/Ask", "application/grpc-web", framing, [0, 0, 0, 0, 0, 13, 10]);
+        using var caller = await BeginAsync(
+            deployment.Front, $"{Probe.Descriptor.FullName}/Ask", "application/grpc-web", framing, [0, 0, 0, 0, 0, 13, 10]);
 
         // Meanwhile, the gateway reads the message.
         await AssertServedAsync(deployment, [Door.GrpcWeb]);
@@ -176,7 +183,8 @@ public sealed class StrangerTests
     public async Task UnfinishedBody_IsNotACallInFlight()
     {
         await using var deployment = await new Deployment().StartAsync();
-        using var stranger = await BeginAsync(deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Expect: 100-continue\r\nContent-Length: 12\r\n\r\n", []);
+        using var stranger = await BeginAsync(
+            deployment.Worker, "doors.v1.Contract/Ask", "application/json", "Expect: 100-continue\r\nContent-Length: 12\r\n\r\n", []);
         var answer = new StreamReader(stranger.GetStream());
 
         Assert.StartsWith("HTTP/1.1 100", await answer.ReadLineAsync());
@@ -237,7 +245,8 @@ public sealed class StrangerTests
     }
 
     /// <summary>Starts calls whose handlers wait until their caller leaves.</summary>
-    private static async Task<List<Task<Outcome>>> HoldAsync(Deployment deployment, Door door, RpcMethodKind kind, int count, CancellationToken leave)
+    private static async Task<List<Task<Outcome>>> HoldAsync(
+        Deployment deployment, Door door, RpcMethodKind kind, int count, CancellationToken leave)
     {
         deployment.Script.OnCall = static (call, token) => Task.Delay(call.RequestMetadata["idle"] is null ? 0 : Timeout.Infinite, token);
         var call = new Call(kind) { Headers = new() { ["idle"] = "1" }, Token = leave };

@@ -15,7 +15,8 @@ internal static class CorsPolicies
         {
             (IDisableCorsAttribute, _) or (_, null) => null,
             (ICorsPolicyMetadata own, _) => own.Policy,
-            var (metadata, provider) => await provider.GetPolicyAsync(http, (metadata as IEnableCorsAttribute)?.PolicyName).ConfigureAwait(false),
+            var (metadata, provider) =>
+                await provider.GetPolicyAsync(http, (metadata as IEnableCorsAttribute)?.PolicyName).ConfigureAwait(false),
         };
         return policy is not null
             && (policy.SupportsCredentials || !MayHaveCredentials(http))

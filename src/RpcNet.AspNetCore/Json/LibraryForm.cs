@@ -11,7 +11,9 @@ using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
 
-/// <summary>A type that System.Text.Json converts: it has a [JsonConverter] or extension data, or RpcNet doesn't know its members.</summary>
+/// <summary>
+/// A type that System.Text.Json converts: it has a [JsonConverter] or extension data, or RpcNet doesn't know its members.
+/// </summary>
 internal abstract class LibraryForm : JsonForm
 {
     /// <summary>Whether the converter may return null.</summary>

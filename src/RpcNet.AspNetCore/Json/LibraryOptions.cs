@@ -88,7 +88,8 @@ internal static class LibraryOptions
 
         foreach (var property in type.Kind == JsonTypeInfoKind.Object ? type.Properties.ToList() : [])
         {
-            if (property.AttributeProvider is MemberInfo member && member.CustomAttributes.Any(static a => a.AttributeType.FullName == IgnoreMember))
+            if (property.AttributeProvider is MemberInfo member
+                && member.CustomAttributes.Any(static a => a.AttributeType.FullName == IgnoreMember))
             {
                 type.Properties.Remove(property);
             }
@@ -103,10 +104,12 @@ internal static class LibraryOptions
         where T : IBinaryInteger<T>
     {
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.TokenType is JsonTokenType.String or JsonTokenType.Number && T.TryParse(reader.ValueSpan, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
+            reader.TokenType is JsonTokenType.String or JsonTokenType.Number
+                && T.TryParse(reader.ValueSpan, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
                 ? value
                 : throw new JsonException();
 
-        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString(null, CultureInfo.InvariantCulture));
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString(null, CultureInfo.InvariantCulture));
     }
 }

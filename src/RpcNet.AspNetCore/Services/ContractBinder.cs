@@ -18,7 +18,8 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
 
     public void Unary<TRequest, TResponse>(RpcUnaryMethod<TRequest, TResponse> method, Func<TService, TRequest, CancellationToken, ValueTask<TResponse>> handler) =>
         Add(method, obstacle: null, method.Request.Describe, method.Response.Describe, async (invoker, exchange, options) =>
-            Respond(exchange, method.Response, await invoker.InvokeUnaryAsync(method, exchange.Request.ReadToForward(method.Request), options, exchange.Aborted).ConfigureAwait(false)));
+            Respond(exchange, method.Response, await invoker.InvokeUnaryAsync(
+                method, exchange.Request.ReadToForward(method.Request), options, exchange.Aborted).ConfigureAwait(false)));
 
     public void ClientStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, ValueTask<TOutput>> handler) =>
@@ -35,7 +36,9 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
         method.Request.Describe,
         typeof(TOutput) == typeof(RpcStreamChunk) ? null : method.Output.Describe,
         (invoker, exchange, options) => exchange.Response.WriteItemsAsync(
-            invoker.InvokeStreaming(method, exchange.Request.ReadToForward(method.Request), input: null, options, CancellationToken.None), method.Output, exchange.Aborted));
+            invoker.InvokeStreaming(method, exchange.Request.ReadToForward(method.Request), input: null, options, CancellationToken.None),
+            method.Output,
+            exchange.Aborted));
 
     private static void Respond<T>(HttpExchange exchange, RpcMarshaller<T> marshaller, T response)
     {

@@ -8,7 +8,8 @@ namespace RpcNet.AspNetCore.Services;
 /// <param name="limits">What the request may use.</param>
 /// <param name="time">The clock.</param>
 /// <param name="stopped">Cancelled when the host has waited long enough for streams.</param>
-internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, RequestLimits limits, TimeProvider time, CancellationToken stopped)
+internal sealed class HttpExchange(
+    HttpContext http, HttpMethodModel model, RequestLimits limits, TimeProvider time, CancellationToken stopped)
     : IDisposable
 {
     private readonly CancellationTokenSource? _ofStream =
@@ -24,8 +25,8 @@ internal sealed class HttpExchange(HttpContext http, HttpMethodModel model, Requ
     public IReadOnlyList<string> Schemes { get; set; } = [];
 
     /// <summary>
-    /// Cancelled when the caller goes away, when middleware such as a request timeout ends the request, or when a stream must end because the
-    /// host stops.
+    /// Cancelled when the caller goes away, when middleware such as a request timeout ends the request, or when a stream must end because
+    /// the host stops.
     /// </summary>
     public CancellationToken Aborted => _ofStream?.Token ?? http.RequestAborted;
 

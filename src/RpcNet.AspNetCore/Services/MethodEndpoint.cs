@@ -36,7 +36,9 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
     private static BadHttpRequestException? FindLimit(RpcFaultException? fault) =>
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null }
-            ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal) ? StatusCodes.Status431RequestHeaderFieldsTooLarge : StatusCodes.Status413PayloadTooLarge)
+            ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal)
+                ? StatusCodes.Status431RequestHeaderFieldsTooLarge
+                : StatusCodes.Status413PayloadTooLarge)
             : null;
 
     private async Task RespondAsync(HttpExchange exchange)
@@ -107,7 +109,8 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         }
         catch (RpcSerializationException e)
         {
-            return CreateProblem(new RpcFaultException(RpcStatusCode.Internal, $"The error {fault.ErrorName} has no JSON.", innerException: e));
+            return CreateProblem(
+                new RpcFaultException(RpcStatusCode.Internal, $"The error {fault.ErrorName} has no JSON.", innerException: e));
         }
 
         var invalid = fault.InnerException is JsonForms.JsonInputException

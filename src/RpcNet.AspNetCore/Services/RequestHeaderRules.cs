@@ -35,7 +35,8 @@ internal static class RequestHeaderRules
 
         if (!CrossSite.IsSafe(request.Headers, request.IsHttps) && !await CorsPolicies.AdmitAsync(http).ConfigureAwait(false))
         {
-            throw CreateUnsupported($"A request from another site needs the Content-Type {(takesBytes ? Bytes : Json)}, even without a body.");
+            throw CreateUnsupported(
+                $"A request from another site needs the Content-Type {(takesBytes ? Bytes : Json)}, even without a body.");
         }
 
         // The middleware only notes the result, and leaves the refusal to the endpoint.

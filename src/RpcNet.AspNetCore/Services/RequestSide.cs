@@ -38,7 +38,8 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
         // Middleware that decompresses the body leaves its Content-Length as it was.
         long? GetLength(ReadOnlySequence<byte> received) => request.ContentLength > received.Length ? request.ContentLength : null;
-        using var reader = new ArrivingBody(request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, GetLength, hasSeveral: false);
+        using var reader =
+            new ArrivingBody(request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, GetLength, hasSeveral: false);
         try
         {
             var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);

@@ -12,7 +12,8 @@ namespace RpcNet.AspNetCore.Services;
 /// <param name="services">The application's services. They're first used after it has started, so that the start reports wrong settings.</param>
 internal sealed class ServiceBackend(string? client, IServiceProvider services)
 {
-    public RequestLimits Limits => field ??= new(services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<OutsideMemory>());
+    public RequestLimits Limits =>
+        field ??= new(services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<OutsideMemory>());
 
     /// <summary>The class of the local service; null if calls are forwarded.</summary>
     public Type? Implementation { get; private init; }
@@ -27,10 +28,12 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     public static ServiceBackend Find(IRpcContract contract, string? client, IServiceProvider services)
     {
         var registration = services.GetService<RpcNetRegistration>();
-        var served = registration?.Server.Members.Values.OfType<ServedObject>().FirstOrDefault(code => code.Contract == contract.ServiceType);
+        var served = registration?.Server.Members.Values.OfType<ServedObject>()
+            .FirstOrDefault(code => code.Contract == contract.ServiceType);
         if (client is null && served is not null)
         {
-            return new ServiceBackend(client: null, services) { Implementation = served.FindDescriptor()?.ImplementationType ?? served.Declared };
+            var implementation = served.FindDescriptor()?.ImplementationType ?? served.Declared;
+            return new ServiceBackend(client: null, services) { Implementation = implementation };
         }
 
         var (type, names) = (contract.ServiceType.Name, registration?.Clients.Where(c => c.ServiceType == contract.ServiceType).Select(static c => c.Name).Distinct().ToList() ?? []);

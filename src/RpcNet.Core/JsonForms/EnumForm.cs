@@ -7,7 +7,9 @@ namespace RpcNet.JsonForms;
 /// <summary>An enum as its name. A number is accepted too, and written if it has no name.</summary>
 internal sealed class EnumForm : JsonForm
 {
-    /// <summary>Finding the flags in a number takes as many steps. No enum has more than 64 flags, but some have names for several.</summary>
+    /// <summary>
+    /// Finding the flags in a number takes as many steps. No enum has more than 64 flags, but some have names for several.
+    /// </summary>
     private const int MaxFlags = 256;
 
     private readonly Dictionary<string, Int128> _numbers = new(StringComparer.Ordinal);
@@ -109,7 +111,8 @@ internal sealed class EnumForm : JsonForm
     }
 
     private Int128? Find(string text) =>
-        _numbers.TryGetValue(text, out var number) || Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number)
+        _numbers.TryGetValue(text, out var number)
+            || Int128.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number)
             ? number
             : _numbersInAnyCase.GetValueOrDefault(text);
 }

@@ -28,7 +28,9 @@ internal sealed class ArrivingBody(
     /// <summary>Creates the exception that the door's reader understands; null to throw the fault itself.</summary>
     public Func<RpcFaultException, Exception>? ConvertFault { get; init; }
 
-    /// <exception cref="RpcFaultException">Unavailable: there's no room for the message. Internal: data follows the only message.</exception>
+    /// <exception cref="RpcFaultException">
+    /// Unavailable: there's no room for the message. Internal: data follows the only message.
+    /// </exception>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         var result = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
@@ -55,7 +57,8 @@ internal sealed class ArrivingBody(
 
             return result;
         }
-        catch (OperationCanceledException) when (_reservation is { Ending.IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (_reservation is { Ending.IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
             Release();
             var refusal = memory.Refuse("it arrives too slowly, and others are waiting");
@@ -112,8 +115,8 @@ internal sealed class ArrivingBody(
     }
 
     /// <summary>
-    /// Keeps the only message until the body ends. Its reader would wait too, but with a decompressed message that nobody counts. It's a copy,
-    /// because gRPC-Web's reader of base64 fails if the end finds bytes that weren't consumed.
+    /// Keeps the only message until the body ends. Its reader would wait too, but with a decompressed message that nobody counts. It's a
+    /// copy, because gRPC-Web's reader of base64 fails if the end finds bytes that weren't consumed.
     /// </summary>
     private async ValueTask<ReadResult> AwaitEndAsync(ReadOnlySequence<byte> buffer, long length, CancellationToken cancellationToken)
     {

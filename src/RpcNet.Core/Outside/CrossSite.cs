@@ -7,7 +7,9 @@ namespace RpcNet;
 /// Keeps other sites from making calls through a user's browser, for every door that HTTP reaches. Credentials don't matter here: a browser
 /// also adds passwords and certificates by itself, and it reaches servers that need none.
 /// </summary>
-/// <remarks>The rules are those of the Fetch standard: "Origin header", "CORS-safelisted request-header" and "CORS protocol exceptions".</remarks>
+/// <remarks>
+/// The rules are those of the Fetch standard: "Origin header", "CORS-safelisted request-header" and "CORS protocol exceptions".
+/// </remarks>
 internal static class CrossSite
 {
     public const string FetchSite = "Sec-Fetch-Site";
@@ -35,9 +37,10 @@ internal static class CrossSite
 
     /// <summary>Whether a POST request may come from a page of another origin, with or without a preflight.</summary>
     /// <remarks>Browsers send Sec-Fetch-Site only to https and localhost, but Origin with every POST.</remarks>
-    public static bool IsFromAnotherOrigin<TValues>(IDictionary<string, TValues> headers, bool isHttps) => Get(headers, FetchSite) is { } site
-        ? site is not ("same-origin" or "none")
-        : Get(headers, "Origin") is { } origin && !IsSameOrigin(origin, Get(headers, "Host"), isHttps);
+    public static bool IsFromAnotherOrigin<TValues>(IDictionary<string, TValues> headers, bool isHttps) =>
+        Get(headers, FetchSite) is { } site
+            ? site is not ("same-origin" or "none")
+            : Get(headers, "Origin") is { } origin && !IsSameOrigin(origin, Get(headers, "Host"), isHttps);
 
     /// <summary>Returns a Content-Type in lower case and without its parameters, however malformed those are.</summary>
     public static string EssenceOf(string contentType) => contentType.Split(';', 2)[0].Trim(' ', '\t').ToLowerInvariant();

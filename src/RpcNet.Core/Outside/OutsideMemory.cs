@@ -4,8 +4,8 @@ using RpcNet.Diagnostics;
 namespace RpcNet;
 
 /// <summary>
-/// The memory that a web application spends on the requests of outside callers, for all its doors together: on bodies that are arriving, and
-/// on requests that it has forwarded. Small requests don't count, because a connection costs as much.
+/// The memory that a web application spends on the requests of outside callers, for all its doors together: on bodies that are arriving,
+/// and on requests that it has forwarded. Small requests don't count, because a connection costs as much.
 /// </summary>
 /// <remarks>
 /// Callers behind a proxy share an address, so there are no shares. Instead, a body that has stalled gives way to one that waits.
@@ -41,7 +41,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private long _arriving;
     private long _forwarded;
 
-    /// <summary>A large body needs a turn to become objects. Nobody knows their size until then, and it can be twenty times that of the body.</summary>
+    /// <summary>
+    /// A large body needs a turn to become objects. Nobody knows their size until then, and it can be twenty times that of the body.
+    /// </summary>
     public SemaphoreSlim Turns { get; } = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, 1024));
 
     /// <summary>Waits until a body may have that many bytes. A single body always may.</summary>
@@ -100,7 +102,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
         }
     }
 
-    /// <summary>Counts the objects of a request that is forwarded, until the result is disposed. Returns null for a small request.</summary>
+    /// <summary>
+    /// Counts the objects of a request that is forwarded, until the result is disposed. Returns null for a small request.
+    /// </summary>
     /// <exception cref="RpcFaultException">Unavailable: other requests have the memory.</exception>
     public IDisposable? Hold(long bytes)
     {
@@ -171,7 +175,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
         waiter.IsGranted.TrySetResult(false);
     }
 
-    /// <summary>Grants memory to the newest waiter first, so that nobody waits behind a flood, and ends as many stalled bodies as it needs.</summary>
+    /// <summary>
+    /// Grants memory to the newest waiter first, so that nobody waits behind a flood, and ends as many stalled bodies as it needs.
+    /// </summary>
     private void Distribute()
     {
         while (_waiting is [.., (var body, var bytes) waiter])
@@ -212,7 +218,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     {
         public string Connection => connection;
 
-        /// <summary>Cancelled when the body has stalled and must give way. It has no timer and no link, so it needn't be disposed.</summary>
+        /// <summary>
+        /// Cancelled when the body has stalled and must give way. It has no timer and no link, so it needn't be disposed.
+        /// </summary>
         public CancellationTokenSource Ending { get; } = new();
 
         public long Bytes { get; set; }

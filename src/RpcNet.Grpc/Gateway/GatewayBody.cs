@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace RpcNet.Grpc.Gateway;
 
-/// <summary>The body of a request to the gateway. It reads messages before a worker has authorized their caller, so their total is limited.</summary>
+/// <summary>
+/// The body of a request to the gateway. It reads messages before a worker has authorized their caller, so their total is limited.
+/// </summary>
 internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long maxMessageBytes, bool hasSeveral)
     : IRequestBodyPipeFeature, IDisposable
 {
@@ -15,7 +17,10 @@ internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long m
     private const int PrefixBytes = 5;
 
     private readonly ArrivingBody _reader =
-        new(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral) { ConvertFault = ToOutside };
+        new(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral)
+        {
+            ConvertFault = ToOutside,
+        };
 
     public PipeReader Reader => _reader;
 
@@ -41,6 +46,8 @@ internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long m
     private static long? GetLength(ReadOnlySequence<byte> buffer)
     {
         Span<byte> prefix = stackalloc byte[PrefixBytes];
-        return new SequenceReader<byte>(buffer).TryCopyTo(prefix) ? PrefixBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]) : null;
+        return new SequenceReader<byte>(buffer).TryCopyTo(prefix)
+            ? PrefixBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(prefix[1..])
+            : null;
     }
 }

@@ -88,7 +88,8 @@ internal sealed class GrpcHandlers
     private ServerServiceDefinition DefineForwarding()
     {
         UnaryServerMethod<byte[], byte[]> unary = (request, context) => CallOf(context, request).UnaryAsync(request);
-        ServerStreamingServerMethod<byte[], byte[]> download = (request, output, context) => CallOf(context, request).ServerStreamingAsync(request, output);
+        ServerStreamingServerMethod<byte[], byte[]> download = (request, output, context) =>
+            CallOf(context, request).ServerStreamingAsync(request, output);
         ClientStreamingServerMethod<byte[], byte[]> upload = static (input, context) => CallOf(context).ClientStreamingAsync(input);
         DuplexStreamingServerMethod<byte[], byte[]> duplex = static (input, output, context) => CallOf(context).DuplexAsync(input, output);
         DuplexStreamingServerMethod<byte[], byte[]> refuse = static (_, _, context) => throw context.GetHttpContext().Features.Get<RpcException>()!;

@@ -25,7 +25,11 @@ internal sealed class ObjectAuthorization
     private readonly Type? _known;
 
     public ObjectAuthorization(
-        ServedObject served, MethodAuthorization method, Func<MethodRules> rules, Implementations implementations, AuthorizationWarnings warnings)
+        ServedObject served,
+        MethodAuthorization method,
+        Func<MethodRules> rules,
+        Implementations implementations,
+        AuthorizationWarnings warnings)
     {
         _warnings = warnings;
         _implementations = implementations;
@@ -115,7 +119,8 @@ internal sealed class ObjectAuthorization
 
     private IEnumerable<(Type Inner, Type Outer)> FindHidden(Type outer) =>
         from inner in Guarded
-        let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner) && !_warnings.IsRegistered(inner)
+        let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner)
+            && !_warnings.IsRegistered(inner)
         where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || _warnings.IsServed(inner))
         select (inner, outer);
 

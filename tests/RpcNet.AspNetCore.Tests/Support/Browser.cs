@@ -20,8 +20,14 @@ public sealed class Browser : IAsyncLifetime
             {
                 ExecutablePath = s_program,
 
-                // Chromium's sandbox doesn't work as root. It treats localhost as secure, so other sites on loopback have names of their own.
-                Args = [.. Environment.UserName == "root" ? ["--no-sandbox"] : (string[])[], "--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"],
+                // Chromium's sandbox doesn't work as root. It treats localhost as secure, so other sites on loopback have names of their
+                // own.
+                Args =
+                [
+                    .. Environment.UserName == "root" ? ["--no-sandbox"] : (string[])[],
+                    "--host-resolver-rules=MAP *.test 127.0.0.1",
+                    "--no-proxy-server",
+                ],
             });
         }
     }

@@ -87,5 +87,6 @@ public sealed class OutsideMemoryTests
         Assert.NotNull(_memory.Hold(16 << 20));
     }
 
-    private Task ReserveAsync(OutsideMemory.Reservation body, long bytes) => _memory.ReserveAsync(body, bytes, CancellationToken.None).AsTask();
+    private Task ReserveAsync(OutsideMemory.Reservation body, long bytes) =>
+        _memory.ReserveAsync(body, bytes, CancellationToken.None).AsTask();
 }

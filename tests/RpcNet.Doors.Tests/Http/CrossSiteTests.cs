@@ -12,20 +12,25 @@ public sealed class CrossSiteTests
     private static readonly string[] OtherSites =
     [
         "Sec-Fetch-Site: cross-site|Origin: https://other.example", "Sec-Fetch-Site: same-site|Origin: https://blog.shop.example",
-        "Sec-Fetch-Site: cross-site|Origin: http://shop.example", "Sec-Fetch-Site: new-value", "Origin: http://blog.shop.example", "Origin: null",
+        "Sec-Fetch-Site: cross-site|Origin: http://shop.example", "Sec-Fetch-Site: new-value", "Origin: http://blog.shop.example",
+        "Origin: null",
         "Origin: http://shop.example:81", "Origin: http://shop.example.other.example", "Origin: ftp://shop.example",
     ];
 
     private static readonly string[] OwnSites =
     [
-        "", "Sec-Fetch-Site: same-origin|Origin: https://proxy.example", "Sec-Fetch-Site: none", "Origin: http://shop.example", "Origin: https://SHOP.example",
+        "", "Sec-Fetch-Site: same-origin|Origin: https://proxy.example", "Sec-Fetch-Site: none", "Origin: http://shop.example",
+        "Origin: https://SHOP.example",
     ];
 
     private static readonly string?[] TypesWithoutPreflight =
     [
-        null, "", "text/plain", "TEXT/PLAIN ;application/json", "multipart/form-data;;", "Multipart/Form-Data; boundary", "text/plain;charset=\"",
-        "application/x-www-form-urlencoded;;", "application/json, text/plain", "application/json;a=b,text/plain", "text/plain application/json",
-        "text/ping", "application/csp-report", "application/expect-ct-report+json", "message/ad-auction-trusted-signals-request", "text/plain(a)", "a",
+        null, "", "text/plain", "TEXT/PLAIN ;application/json", "multipart/form-data;;", "Multipart/Form-Data; boundary",
+        "text/plain;charset=\"",
+        "application/x-www-form-urlencoded;;", "application/json, text/plain", "application/json;a=b,text/plain",
+        "text/plain application/json",
+        "text/ping", "application/csp-report", "application/expect-ct-report+json", "message/ad-auction-trusted-signals-request",
+        "text/plain(a)", "a",
     ];
 
     [Fact(Timeout = 90_000)]
@@ -48,7 +53,8 @@ public sealed class CrossSiteTests
         foreach (var headers in OtherSites)
         {
             Assert.Equal(415, await PostAsync(deployment.Front, "/doors.v1.Probe/Ask", headers, "application/grpc-web;a=b,text/plain"));
-            Assert.Equal(415, await PostAsync(deployment.Front, "/doors.v1.Probe/Ask", $"{headers}|Sec-Fetch-Mode: no-cors", "application/grpc-web"));
+            Assert.Equal(415, await PostAsync(
+                deployment.Front, "/doors.v1.Probe/Ask", $"{headers}|Sec-Fetch-Mode: no-cors", "application/grpc-web"));
         }
 
         Assert.Equal(0, deployment.Script.Started);
@@ -59,11 +65,14 @@ public sealed class CrossSiteTests
     {
         await using var deployment = await new Deployment().StartAsync();
         var requests = OwnSites.SelectMany(static _ => (string?[])[null, "text/plain"], static (headers, type) => (headers, type))
-            .Concat(OtherSites.SelectMany(static _ => (string?[])["application/octet-stream", "image/svg+xml", "text/csv; charset=utf-8"], static (headers, type) => (headers, type)));
+            .Concat(OtherSites.SelectMany(
+                static _ => (string?[])["application/octet-stream", "image/svg+xml", "text/csv; charset=utf-8"],
+                static (headers, type) => (headers, type)));
 
         foreach (var (headers, type) in requests)
         {
-            Assert.Equal((headers, type, 200), (headers, type, await PostAsync(deployment.Front, "/doors.v1.Contract/Upload", headers, type)));
+            Assert.Equal(
+                (headers, type, 200), (headers, type, await PostAsync(deployment.Front, "/doors.v1.Contract/Upload", headers, type)));
         }
     }
 
@@ -88,19 +97,23 @@ public sealed class CrossSiteTests
                 app.UseCors();
                 app.MapGroup("default").MapRpcService<IContract>();
                 app.MapGroup("named").MapRpcService<IContract>().RequireCors("named");
-                app.MapGroup("other").MapRpcService<IContract>().RequireCors(static p => p.WithOrigins("https://third.example").AllowCredentials());
+                app.MapGroup("other")
+                    .MapRpcService<IContract>().RequireCors(static p => p.WithOrigins("https://third.example").AllowCredentials());
             },
         }.StartAsync();
 
-        Assert.Equal([status, status, 415], [await SendAsync("default", Friend), await SendAsync("named", Friend), await SendAsync("other", Friend)]);
+        Assert.Equal(
+            [status, status, 415], [await SendAsync("default", Friend), await SendAsync("named", Friend), await SendAsync("other", Friend)]);
         Assert.Equal(415, await SendAsync("default", "https://other.example"));
 
-        Task<int> SendAsync(string group, string origin) => PostAsync(deployment.Front, $"/{group}/doors.v1.Contract/Upload", $"Origin: {origin}|{credentials}", null);
+        Task<int> SendAsync(string group, string origin) =>
+            PostAsync(deployment.Front, $"/{group}/doors.v1.Contract/Upload", $"Origin: {origin}|{credentials}", null);
     }
 
     private static async Task<int> PostAsync(Site site, string path, string headers, string? type)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Headers = { Host = "shop.example" }, Version = HttpVersion.Version11 };
+        using var request =
+            new HttpRequestMessage(HttpMethod.Post, path) { Headers = { Host = "shop.example" }, Version = HttpVersion.Version11 };
         request.Content = new ByteArrayContent(type is null ? [] : Encoding.UTF8.GetBytes("""{"text":"a"}"""));
         request.Content.Headers.TryAddWithoutValidation("Content-Type", type is null ? [] : [type]);
         foreach (var header in headers.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(static h => h.Split(": ")))

@@ -19,7 +19,8 @@ internal static class CappedProcess
         }
 
         var method = $"{context.TestClass!.TestClassName}.{context.TestMethod!.MethodName}";
-        using var process = Process.Start(new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
+        using var process =
+            Process.Start(new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
         {
             Environment = { [Case] = context.Test!.TestDisplayName, ["DOTNET_GCHeapHardLimit"] = $"{(long)mebibytes << 20:x}" },
             RedirectStandardOutput = true,

@@ -21,7 +21,11 @@ internal sealed class Site : IAsyncDisposable
         var ports = application.Urls.Select(static url => new Uri(url)).ToList();
         Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = ports[0] };
         Http2Address = ports[1];
-        Grpc = GrpcChannel.ForAddress(ports[1], new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true }, UnsafeUseInsecureChannelCallCredentials = true });
+        Grpc = GrpcChannel.ForAddress(ports[1], new GrpcChannelOptions
+        {
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true },
+            UnsafeUseInsecureChannelCallCredentials = true,
+        });
         GrpcWeb = GrpcChannel.ForAddress(ports[0], new GrpcChannelOptions { HttpHandler = new GrpcWebHandler(new SocketsHttpHandler { UseProxy = false }), HttpVersion = HttpVersion.Version11 });
     }
 

@@ -12,7 +12,9 @@ internal sealed class SchemaMembers
 
     public SchemaMembers(JsonElement properties, JsonElement schema, Schema.Definitions definitions)
     {
-        var required = schema.TryGetProperty("required", out var names) ? names.EnumerateArray().Select(static n => n.GetString()).ToHashSet() : [];
+        var required = schema.TryGetProperty("required", out var names)
+            ? names.EnumerateArray().Select(static n => n.GetString()).ToHashSet()
+            : [];
         var isArguments = schema.TryGetProperty(Keywords.Type, out var wire) && wire.ValueEquals(Keywords.Arguments);
         HasDefaults = schema.TryGetProperty(Keywords.HasDefaults, out var hasDefaults) && hasDefaults.ValueKind == JsonValueKind.True;
         All = [.. properties.EnumerateObject().Select(Read).DistinctBy(static m => m.Name)];
@@ -52,7 +54,9 @@ internal sealed class SchemaMembers
 
     public ObjectForm Form { get; }
 
-    /// <summary>The first argument can stand alone if no other is required, so a command keeps working when optional ones are added.</summary>
+    /// <summary>
+    /// The first argument can stand alone if no other is required, so a command keeps working when optional ones are added.
+    /// </summary>
     public bool IsFirstArgument(JsonElement json)
     {
         if (All is not [var first, ..] || All.Skip(1).Any(static p => p.Default is null))

@@ -64,7 +64,8 @@ public sealed class Twin(Tenant tenant, IHttpContextAccessor web) : ITwin
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(Encoding.UTF8.GetBytes(await AskAsync(mode, cancellationToken)), cancellationToken);
-        _ = GoOnAsync(mode, cancellationToken).ContinueWith(t => pipe.Writer.Complete(t.IsCompletedSuccessfully ? null : new IOException()), TaskScheduler.Default);
+        _ = GoOnAsync(mode, cancellationToken)
+            .ContinueWith(t => pipe.Writer.Complete(t.IsCompletedSuccessfully ? null : new IOException()), TaskScheduler.Default);
         return pipe.Reader.AsStream();
     }
 

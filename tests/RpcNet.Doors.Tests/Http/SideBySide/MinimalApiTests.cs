@@ -5,7 +5,9 @@ using System.Text;
 
 namespace Doors.Tests.Http.SideBySide;
 
-/// <summary>A mapped contract answers as a minimal API does. Each difference that a case states is a row in docs/other-clients/http.md.</summary>
+/// <summary>
+/// A mapped contract answers as a minimal API does. Each difference that a case states is a row in docs/other-clients/http.md.
+/// </summary>
 public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixture>
 {
     private const int Limit = 90_000;
@@ -34,8 +36,10 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
     [InlineData("plain", AllKinds, "culture", "Accept-Language: de", "200 de", "200 other")]
     [InlineData("basic", AllKinds, "user", "Authorization: Basic ada", "200 ada", "200 anonymous")]
     [InlineData("plain", "Guarded", "user", "Authorization: Basic ada", "200 ada", "401")]
-    public Task StateOfTheRequest_ReachesALocalHandler(string convention, string methods, string mode, string header, string outcome, string forwarded) =>
-        CompareAsync(methods, (way, method) => twin.SendAsync(way, Create(way, convention, method, mode, header)), outcome, forwarded: forwarded);
+    public Task StateOfTheRequest_ReachesALocalHandler(
+        string convention, string methods, string mode, string header, string outcome, string forwarded) =>
+        CompareAsync(
+            methods, (way, method) => twin.SendAsync(way, Create(way, convention, method, mode, header)), outcome, forwarded: forwarded);
 
     [Fact(Timeout = Limit)]
     public Task Cookie_SignsIn() => CompareAsync("SignedIn", SendAsync, "200 ada", forwarded: "401");
@@ -79,11 +83,15 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
     [InlineData("size", AllKinds)]
     [InlineData("plain", "Small")]
     public Task SizeLimit_Applies(string convention, string methods) => CompareAsync(
-        methods, (way, method) => twin.SendAsync(way, TwinFixture.CreateRequest(way, convention, method, "hello", new string('x', 200))), "413");
+        methods,
+        (way, method) => twin.SendAsync(way, TwinFixture.CreateRequest(way, convention, method, "hello", new string('x', 200))),
+        "413");
 
     [Fact(Timeout = Limit)]
     public Task NoSizeLimit_LeavesTheLimitOfMessages() => CompareAsync(
-        "Ask", (way, method) => twin.SendAsync(way, TwinFixture.CreateRequest(way, "no-size", method, "hello", new string('x', 5 << 20))), "200 hello", "413", "413");
+        "Ask",
+        (way, method) => twin.SendAsync(way, TwinFixture.CreateRequest(way, "no-size", method, "hello", new string('x', 5 << 20))),
+        "200 hello", "413", "413");
 
     [Theory(Timeout = Limit)]
     [InlineData("rate", AllKinds, "503")]
@@ -176,7 +184,8 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
         return request;
     }
 
-    private static async Task CompareAsync(string methods, Func<Way, string, Task<string>> send, string minimal, string? local = null, string? forwarded = null)
+    private static async Task CompareAsync(
+        string methods, Func<Way, string, Task<string>> send, string minimal, string? local = null, string? forwarded = null)
     {
         var cases = (from method in methods.Split(' ') from way in Enum.GetValues<Way>() select (Way: way, Method: method)).ToList();
         string[] expected = [minimal, local ?? minimal, forwarded ?? minimal];
@@ -190,13 +199,18 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = twin.ClientOf(way).BaseAddress };
         (await browser.GetAsync("/sign-in")).Dispose();
         using var response = await browser.SendAsync(Create(way, "plain", method, "user"));
-        return response.IsSuccessStatusCode ? $"200 {(await response.Content.ReadAsStringAsync()).Trim('"')}" : $"{(int)response.StatusCode}";
+        return response.IsSuccessStatusCode
+            ? $"200 {(await response.Content.ReadAsStringAsync()).Trim('"')}"
+            : $"{(int)response.StatusCode}";
     }
 
     private Task<string> SendCompressedAsync(Way way, string convention, string method, byte[] body)
     {
         var request = Create(way, convention, method);
-        request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json"), ContentEncoding = { "gzip" } } };
+        request.Content = new ByteArrayContent(body)
+        {
+            Headers = { ContentType = new MediaTypeHeaderValue("application/json"), ContentEncoding = { "gzip" } },
+        };
         return twin.SendAsync(way, request);
     }
 }

@@ -33,6 +33,7 @@ public sealed class StoppingTests
         await Assert.AllAsync(downloads, static body => Assert.ThrowsAsync<HttpRequestException>(body.ReadAsStringAsync));
 
         async Task<HttpContent> BeginAsync(Site site, string method) =>
-            (await site.Http.SendAsync(TwinFixture.CreateRequest(Way.Local, "plain", method, mode), HttpCompletionOption.ResponseHeadersRead)).Content;
+            (await site.Http.SendAsync(
+                TwinFixture.CreateRequest(Way.Local, "plain", method, mode), HttpCompletionOption.ResponseHeadersRead)).Content;
     }
 }

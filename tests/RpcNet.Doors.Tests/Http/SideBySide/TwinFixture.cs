@@ -26,7 +26,9 @@ public enum Way
     Forwarded,
 }
 
-/// <summary>The same handler as a minimal API, as a local contract and as a forwarded one, under each of the platform's conventions.</summary>
+/// <summary>
+/// The same handler as a minimal API, as a local contract and as a forwarded one, under each of the platform's conventions.
+/// </summary>
 public sealed class TwinFixture : IAsyncLifetime
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
@@ -41,7 +43,8 @@ public sealed class TwinFixture : IAsyncLifetime
         ["rate"] = static g => g.RequireRateLimiting("once"),
         ["basic"] = static g => g.RequireAuthorization(),
         ["cookie"] = static g => g.RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" }),
-        ["redirect"] = static g => g.RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" }).AllowCookieRedirect(),
+        ["redirect"] = static g =>
+            g.RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" }).AllowCookieRedirect(),
         ["role"] = static g => g.RequireAuthorization(static p => p.RequireRole("admin")),
         ["cors"] = static g => g.RequireCors(static p => p.WithOrigins("https://friend.example").AllowAnyHeader().AllowCredentials()),
         ["antiforgery"] = static g => g.WithMetadata(new RequireAntiforgeryTokenAttribute()),
@@ -78,12 +81,14 @@ public sealed class TwinFixture : IAsyncLifetime
         {
             using var response = await ClientOf(way).SendAsync(request);
             var body = await response.Content.ReadAsStringAsync();
-            var answer = header is not null ? string.Join(",", response.Headers.Concat(response.Content.Headers).Where(h => h.Key == header).SelectMany(static h => h.Value))
+            var answer = header is not null ? string.Join(
+                ",", response.Headers.Concat(response.Content.Headers).Where(h => h.Key == header).SelectMany(static h => h.Value))
                 : !response.IsSuccessStatusCode ? ""
                 : response.Content.Headers.ContentType?.MediaType switch
                 {
                     "application/json" => JsonSerializer.Deserialize<string>(body),
-                    "text/event-stream" => string.Concat(SseParser.Create(new MemoryStream(await response.Content.ReadAsByteArrayAsync())).Enumerate().Select(static e => e.Data.Trim('"'))),
+                    "text/event-stream" => string.Concat(SseParser.Create(new MemoryStream(await response.Content.ReadAsByteArrayAsync()))
+                        .Enumerate().Select(static e => e.Data.Trim('"'))),
                     _ => body,
                 };
             return $"{(int)response.StatusCode} {answer}".Trim();
@@ -96,13 +101,15 @@ public sealed class TwinFixture : IAsyncLifetime
 
     private static IServiceCollection Configure(IServiceCollection services)
     {
-        services.AddScoped<Tenant>().AddHttpContextAccessor().AddRequestTimeouts().AddCors().AddAuthorization().AddAntiforgery().AddOutputCache();
+        services.AddScoped<Tenant>()
+            .AddHttpContextAccessor().AddRequestTimeouts().AddCors().AddAuthorization().AddAntiforgery().AddOutputCache();
         services.AddRequestDecompression().AddResponseCompression(static o => o.MimeTypes = ["*/*"]).AddMetrics();
         services.AddDataProtection().UseEphemeralDataProtectionProvider();
         services.AddAuthentication("Basic").AddScheme<AuthenticationSchemeOptions, BasicHandler>("Basic", null).AddCookie();
         return services.AddRateLimiter(static o => o.AddPolicy(
             "once",
-            static http => RateLimitPartition.GetFixedWindowLimiter(http.Request.Path.Value, static _ => new() { PermitLimit = 1, Window = TimeSpan.FromHours(1) })));
+            static http => RateLimitPartition.GetFixedWindowLimiter(
+                http.Request.Path.Value, static _ => new() { PermitLimit = 1, Window = TimeSpan.FromHours(1) })));
     }
 
     private static void Map(WebApplication app)
@@ -127,16 +134,21 @@ public sealed class TwinFixture : IAsyncLifetime
             minimal.MapPost("SignedIn", AskAsync).RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" });
             minimal.MapPost("Small", AskAsync).WithMetadata(new RequestSizeLimitAttribute(100));
             minimal.MapPost("Rare", AskAsync).RequireRateLimiting("once");
-            minimal.MapPost("Watch", static (Arguments a, [FromServices] Twin twin, CancellationToken t) => TypedResults.ServerSentEvents(twin.WatchAsync(a.Mode, t)));
-            minimal.MapPost("Open", static async (Arguments a, [FromServices] Twin twin, CancellationToken t) => TypedResults.Stream(await twin.OpenAsync(a.Mode, t)));
-            minimal.MapPost("Save", static async (string mode, Stream body, [FromServices] Twin twin, CancellationToken t) => TypedResults.Ok(await twin.SaveAsync(mode, body, t)));
+            minimal.MapPost("Watch", static (Arguments a, [FromServices] Twin twin, CancellationToken t) =>
+                TypedResults.ServerSentEvents(twin.WatchAsync(a.Mode, t)));
+            minimal.MapPost("Open", static async (Arguments a, [FromServices] Twin twin, CancellationToken t) =>
+                TypedResults.Stream(await twin.OpenAsync(a.Mode, t)));
+            minimal.MapPost("Save", static async (string mode, Stream body, [FromServices] Twin twin, CancellationToken t) =>
+                TypedResults.Ok(await twin.SaveAsync(mode, body, t)));
         }
 
-        static async Task<Microsoft.AspNetCore.Http.HttpResults.Ok<string>> AskAsync(Arguments arguments, [FromServices] Twin twin, CancellationToken token) =>
+        static async Task<Microsoft.AspNetCore.Http.HttpResults.Ok<string>> AskAsync(
+            Arguments arguments, [FromServices] Twin twin, CancellationToken token) =>
             TypedResults.Ok(await twin.AskAsync(arguments.Mode, token));
     }
 
-    private static ClaimsPrincipal UserOf(string name, string scheme) => new(new ClaimsIdentity([new(ClaimTypes.Name, name), new(ClaimTypes.Role, name)], scheme));
+    private static ClaimsPrincipal UserOf(string name, string scheme) =>
+        new(new ClaimsIdentity([new(ClaimTypes.Name, name), new(ClaimTypes.Role, name)], scheme));
 
     public sealed record Arguments(string Mode);
 

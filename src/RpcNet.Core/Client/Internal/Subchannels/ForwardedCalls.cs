@@ -40,7 +40,8 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken token)
     {
         using var place = Enter();
-        return await place.Subchannel.InvokeUnaryAsync(method, request, setup with { HasPlace = true }, timeout, token).ConfigureAwait(false);
+        return await place.Subchannel.InvokeUnaryAsync(method, request, setup with { HasPlace = true }, timeout, token)
+            .ConfigureAwait(false);
     }
 
     public async ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
@@ -94,7 +95,9 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
             }
 
             _perConnection = capacity ?? _perConnection;
-            var place = _isClosed || _places[0].Calls < OwnShare ? _places[0] : _places.Skip(1).FirstOrDefault(p => p.Calls < _perConnection);
+            var place = _isClosed || _places[0].Calls < OwnShare
+                ? _places[0]
+                : _places.Skip(1).FirstOrDefault(p => p.Calls < _perConnection);
             if (place is null)
             {
                 place = _places.Count <= options.Connections * MaxAdditional ? new Place(this, createAdditional()) : throw CreateRefusal();
@@ -130,7 +133,8 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
     }
 
     private RpcFaultException CreateRefusal() => new(
-        RpcStatusCode.ResourceExhausted, $"{_places.Sum(static p => p.Calls)} calls from outside are in progress, which is the limit for one server.")
+        RpcStatusCode.ResourceExhausted,
+        $"{_places.Sum(static p => p.Calls)} calls from outside are in progress, which is the limit for one server.")
     {
         MayHaveExecuted = false,
     };

@@ -172,7 +172,8 @@ internal sealed partial class Subchannel
     {
         if (setup.NeedsPlace)
         {
-            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, timeout, cancellationToken).ConfigureAwait(false);
+            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, timeout, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         var context = new ClientCallContext<TRequest, TOutput>(
@@ -205,7 +206,8 @@ internal sealed partial class Subchannel
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, timeout, cancellationToken)
-        : _pipelines.IsEmpty ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
+        : _pipelines.IsEmpty
+            ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
         : FilterStreamingAsync(method, request, input, setup, timeout, cancellationToken);
 
     private async ValueTask<StreamCall> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)

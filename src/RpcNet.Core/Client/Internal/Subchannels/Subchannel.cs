@@ -40,7 +40,8 @@ internal sealed partial class Subchannel : ISubchannel
         bool isAdditional = false)
     {
         _isAdditional = isAdditional;
-        _forwarded = new ForwardedCalls(this, options, () => new(transport, options, logger, time, random, static _ => { }, isAdditional: true));
+        _forwarded =
+            new ForwardedCalls(this, options, () => new(transport, options, logger, time, random, static _ => { }, isAdditional: true));
         _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         _time = time;
@@ -60,7 +61,8 @@ internal sealed partial class Subchannel : ISubchannel
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
     public IEnumerable<ClientConnection> Connections =>
-        _connectors.Select(static c => c.Usable).OfType<ClientConnection>().Concat(_forwarded.Additional.SelectMany(static s => s.Connections));
+        _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
+            .Concat(_forwarded.Additional.SelectMany(static s => s.Connections));
 
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;

@@ -43,7 +43,9 @@ internal abstract class LocalCall : IncomingCall
         return null;
     }
 
-    /// <remarks>While its body arrives, a call has no deadline and doesn't count. Otherwise slow senders could take all of the server's calls.</remarks>
+    /// <remarks>
+    /// While its body arrives, a call has no deadline and doesn't count. Otherwise slow senders could take all of the server's calls.
+    /// </remarks>
     public sealed override async ValueTask ReceiveRequestAsync()
     {
         var receiving = ReceiveBodyAsync();
@@ -97,7 +99,8 @@ internal abstract class LocalCall : IncomingCall
         if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
             _started = _dispatcher.Time.GetTimestamp();
-            _timer = _dispatcher.Time.CreateTimer(static call => ((LocalCall)call!).OnDeadline(), this, Deadlines.Bound(timeout), Timeout.InfiniteTimeSpan);
+            _timer = _dispatcher.Time.CreateTimer(
+                static call => ((LocalCall)call!).OnDeadline(), this, Deadlines.Bound(timeout), Timeout.InfiniteTimeSpan);
         }
 
         return refusal;
