@@ -21,6 +21,6 @@ internal enum FaultOrigin
     /// <summary>The server has no room for the request now, and asks for it later.</summary>
     Backpressure,
 
-    /// <summary>The call wasn't sent, because the server's version can't take it safely.</summary>
-    OldServer,
+    /// <summary>The call wasn't sent, because this server is too old for it or has no place for it. Another one may take it.</summary>
+    Withheld,
 }

@@ -235,6 +235,36 @@ public sealed class StrangerTests
         await AssertServedAsync(deployment, [door]);
     }
 
+    [Theory(Timeout = Limit)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
+    [InlineData(Door.Gateway, RpcMethodKind.ClientStreaming)]
+    [InlineData(Door.Gateway, RpcMethodKind.Bidirectional)]
+    public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
+    {
+        const int PerConnection = 4;
+        await using var deployment = await new Deployment
+        {
+            ConfigureWorker = static builder => builder.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = $"{PerConnection}",
+        }.StartAsync();
+        await AssertServedAsync(deployment, [door]);
+        var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), CancellationToken.None);
+
+        await deployment.AddWorkerAsync();
+        await Deployment.UntilAsync(() => deployment.CallAsync(door, new Call(kind)).Result.Status == RpcStatusCode.Ok);
+        for (var i = 0; i < 10; i++)
+        {
+            Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(kind))).Status);
+        }
+
+        deployment.Script.OnCall = static (_, _) => throw new RpcFaultException(RpcStatusCode.NotFound, "It has run twice.");
+        deployment.Kill(deployment.Worker);
+
+        Assert.All(await Task.WhenAll(idle), static outcome => Assert.Equal(RpcStatusCode.Unavailable, outcome.Status));
+        deployment.Script.OnCall = static (_, _) => Task.CompletedTask;
+        await AssertServedAsync(deployment, [door]);
+    }
+
     private static async Task AssertServedAsync(Deployment deployment, Door[] doors)
     {
         foreach (var (door, call) in doors.SelectMany(DoorMatrixTests.CallsOf, static (door, call) => (door, call)))

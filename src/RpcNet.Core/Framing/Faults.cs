@@ -91,7 +91,7 @@ internal static class Faults
         ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException)
         {
             MayHaveExecuted = false,
-            Origin = fault.Origin == FaultOrigin.OldServer ? FaultOrigin.OldServer : FaultOrigin.Local,
+            Origin = fault.Origin == FaultOrigin.Withheld ? FaultOrigin.Withheld : FaultOrigin.Local,
         }
         : new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {method.FullName} can't be serialized"), innerException: e)
         {
@@ -120,7 +120,7 @@ internal static class Faults
         new(RpcStatusCode.Unavailable, $"The server at {server} can't take forwarded calls, because it would give them this process's rights. Update its RpcNet to 0.3 or later.")
         {
             MayHaveExecuted = false,
-            Origin = FaultOrigin.OldServer,
+            Origin = FaultOrigin.Withheld,
         };
 
     /// <summary>There's no connection to the server, so nothing was sent.</summary>

@@ -18,7 +18,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     public static CallOutcome OutcomeOf(RpcFaultException fault) => fault switch
     {
         { ErrorName: not null } => CallOutcome.Answered,
-        { Origin: FaultOrigin.OldServer } => CallOutcome.Refused,
+        { Origin: FaultOrigin.Withheld } => CallOutcome.Refused,
         { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => CallOutcome.Failed,
         { Status: RpcStatusCode.Unavailable or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss } => CallOutcome.Error,
         { Status: RpcStatusCode.DeadlineExceeded } => CallOutcome.Error,

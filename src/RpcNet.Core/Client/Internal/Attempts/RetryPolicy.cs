@@ -52,8 +52,8 @@ internal static class RetryPolicy
         {
             _ when call.IsCommitted => Fail("it's tied to this attempt"),
             { Origin: FaultOrigin.Local } => Fail("it failed in this process"),
-            { Origin: FaultOrigin.OldServer } =>
-                call.HasOtherServer ? new(RetryAction.OtherServer, RetryCost.None, "the server is too old for it") : Fail("all servers are too old for it"),
+            { Origin: FaultOrigin.Withheld } =>
+                call.HasOtherServer ? new(RetryAction.OtherServer, RetryCost.None, "the server can't take it") : Fail("no server can take it"),
             { ErrorName: not null } => Fail("the service has answered with a declared error"),
             { MayHaveExecuted: true } when !call.IsIdempotent => Fail("it may have run and isn't idempotent"),
             { Origin: FaultOrigin.Backpressure } => new(RetryAction.Wait, RetryCost.None, "the server has no room for it yet"),

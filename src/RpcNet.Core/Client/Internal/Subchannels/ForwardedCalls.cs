@@ -137,6 +137,7 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         $"{_places.Sum(static p => p.Calls)} calls from outside are in progress, which is the limit for one server.")
     {
         MayHaveExecuted = false,
+        Origin = FaultOrigin.Withheld,
     };
 
     /// <summary>A subchannel and its forwarded calls. Each of them disposes it once.</summary>
