@@ -81,7 +81,9 @@ public sealed class JsonArgumentsTests(JsonArgumentsTests.Described server) : IC
                 Assert.Equal((id, id), (Send("Id", json).Id, (long)Send("Big", json).Big!));
             }
 
-            var price = new decimal(random.Next(), random.Next(), random.Next(), random.Next(2) == 0, (byte)random.Next(1, 29));
+            // So large that three more digits never fit.
+            var high = random.Next(1 << 24, int.MaxValue);
+            var price = new decimal(random.Next(), random.Next(), high, random.Next(2) == 0, (byte)random.Next(1, 29));
             Assert.Equal(Format(price), Format(Send("Price", Format(price)).Price!.Value));
             Assert.Throws<JsonException>(() => Send("Price", $"{Format(price)}001"));
 
