@@ -9,6 +9,9 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>Turns an HTTP request into the metadata, the arguments and the Stream of a call.</summary>
 internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits) : IDisposable
 {
+    /// <summary>The web server's buffers for many connections can take what the limits have counted on.</summary>
+    private const string OutOfMemory = "the process is out of memory";
+
     private readonly PooledBufferWriter _body = new();
     private readonly OutsideReads _reads = new();
     private IDisposable? _held;
@@ -70,6 +73,10 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         {
             throw Fail(e);
         }
+        catch (OutOfMemoryException)
+        {
+            throw limits.Memory.Refuse(OutOfMemory);
+        }
     }
 
     /// <exception cref="RpcFaultException">The JSON isn't what the method takes, or expands too much.</exception>
@@ -83,6 +90,10 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
             }
 
             return model.Forms.Arguments.Read(_body.WrittenMemory, marshaller, limits.Expansion, isForwarded);
+        }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw limits.Memory.Refuse(OutOfMemory);
         }
         finally
         {
@@ -125,7 +136,9 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var chunks = RpcByteStreams.SendArgument(http.Request.BodyReader.AsStream(leaveOpen: true), "body").GetAsyncEnumerator(cancellationToken);
+        // Any bytes are a whole message here.
+        using var reader = new ArrivingBody(http.Request.BodyReader, http.Connection.Id, limits.Memory, 0, static _ => 0, hasSeveral: true);
+        var chunks = RpcByteStreams.SendArgument(reader.AsStream(leaveOpen: true), "body").GetAsyncEnumerator(cancellationToken);
         await using (chunks.ConfigureAwait(false))
         {
             while (await MoveNextAsync(chunks).ConfigureAwait(false))
@@ -149,6 +162,12 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     private RpcFaultException Fail(Exception cause)
     {
+        if (HttpProtocol.IsHttp11(http.Request.Protocol))
+        {
+            // Kestrel would log an error if it looked for another request there.
+            http.Connection.RequestClose();
+        }
+
         Failure = cause as BadHttpRequestException ?? new BadHttpRequestException("The body is incomplete or can't be decoded.", cause);
         return new RpcFaultException(RpcStatusCode.Cancelled, "The caller didn't send all of its request.", innerException: cause);
     }

@@ -28,15 +28,18 @@ internal sealed class ArrivingBody(
     /// <summary>Creates the exception that the door's reader understands; null to throw the fault itself.</summary>
     public Func<RpcFaultException, Exception>? ConvertFault { get; init; }
 
+    /// <summary>Whether the body broke off. Kestrel can't read from its HTTP/1.1 connection again, so that must be closed.</summary>
+    public bool IsBroken { get; private set; }
+
     /// <exception cref="RpcFaultException">
     /// Unavailable: there's no room for the message. Internal: data follows the only message.
     /// </exception>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        var result = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            while (!result.IsCompleted && !result.IsCanceled)
+            var result = await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
+            while (!result.IsCompleted)
             {
                 var buffer = result.Buffer;
                 var received = buffer.Length;
@@ -63,6 +66,11 @@ internal sealed class ArrivingBody(
             Release();
             var refusal = memory.Refuse("it arrives too slowly, and others are waiting");
             throw ConvertFault?.Invoke(refusal) ?? refusal;
+        }
+        catch (IOException)
+        {
+            IsBroken = true;
+            throw;
         }
         catch (RpcFaultException refusal) when (ConvertFault is not null)
         {
@@ -99,7 +107,7 @@ internal sealed class ArrivingBody(
     {
         if (received <= OutsideMemory.SmallBytes)
         {
-            return await body.ReadAsync(cancellationToken).ConfigureAwait(false);
+            return await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
         }
 
         _reservation ??= new OutsideMemory.Reservation(connection);
@@ -111,7 +119,22 @@ internal sealed class ArrivingBody(
         }
 
         memory.OnProgress(_reservation, received);
-        return await body.ReadAsync(either.Token).ConfigureAwait(false);
+        return await ReadBodyAsync(either.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>If a token ended the read, Kestrel would take it for running, and log an error when it reads the rest of the body.</summary>
+    private async ValueTask<ReadResult> ReadBodyAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var onCancelled = cancellationToken.UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), body);
+        var result = await body.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+        if (result.IsCanceled)
+        {
+            body.AdvanceTo(result.Buffer.Start, result.Buffer.End);
+            throw new OperationCanceledException(cancellationToken);
+        }
+
+        return result;
     }
 
     /// <summary>
@@ -129,7 +152,7 @@ internal sealed class ArrivingBody(
             body.AdvanceTo(rest.Buffer.End);
             if (_isCopy)
             {
-                return new ReadResult(new ReadOnlySequence<byte>(message), rest.IsCanceled, rest.IsCompleted);
+                return new ReadResult(new ReadOnlySequence<byte>(message), isCanceled: false, rest.IsCompleted);
             }
         }
 

@@ -209,8 +209,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     }
 
     [LoggerMessage(1114, LogLevel.Warning,
-        "Refused a request from outside: {Reason}. Arriving bodies can have {MaxArriving} bytes together (RpcNet:Server:MaxArrivingBytes), "
-        + "and forwarded requests {MaxForwarded} ({Suppressed} similar messages suppressed)")]
+        "Refused a request from outside: {Reason}. Arriving bodies can have {MaxArriving} bytes together "
+        + "(RpcNet:Server:MaxArrivingBytes, at most an eighth of the process's memory), and forwarded requests {MaxForwarded} "
+        + "({Suppressed} similar messages suppressed)")]
     private static partial void LogRefused(ILogger logger, string reason, long maxArriving, long maxForwarded, long suppressed);
 
     /// <summary>The memory of one arriving body. Only <see cref="OutsideMemory"/> changes it.</summary>

@@ -26,11 +26,23 @@ internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long m
 
     public static RpcException ToOutside(RpcFaultException refusal) => new(new Status((StatusCode)refusal.Status, refusal.Message));
 
+    /// <summary>Middleware. It comes before that of gRPC-Web, which says that every request is HTTP/2.</summary>
+    public static async Task CloseIfBrokenAsync(HttpContext http, RequestDelegate next)
+    {
+        var isHttp11 = HttpProtocol.IsHttp11(http.Request.Protocol);
+        await next(http).ConfigureAwait(false);
+        if (isHttp11 && http.Features.Get<ArrivingBody>() is { IsBroken: true })
+        {
+            http.Connection.RequestClose();
+        }
+    }
+
     /// <summary>Runs a handler with this body.</summary>
     public async Task RunAsync(RequestDelegate handler)
     {
         var original = http.Features.Get<IRequestBodyPipeFeature>();
         http.Features.Set<IRequestBodyPipeFeature>(this);
+        http.Features.Set(_reader);
         try
         {
             await handler(http).ConfigureAwait(false);

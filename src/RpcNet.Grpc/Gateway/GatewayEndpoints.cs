@@ -38,7 +38,9 @@ internal sealed class GatewayEndpoints
         var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _drain), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder()
-            .Use(RefuseOtherSitesAsync).UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
+            .Use(RefuseOtherSitesAsync)
+            .Use(GatewayBody.CloseIfBrokenAsync)
+            .UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
         pipeline.Run(http => _handlers.HandleAsync(http, (string)http.GetRouteValue("service")!, (string)http.GetRouteValue("method")!));
 
         // With two constraints, it comes after the application's own gRPC services, but before grpc-dotnet's answer for unknown ones.

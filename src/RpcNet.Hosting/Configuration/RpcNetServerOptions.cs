@@ -37,7 +37,8 @@ public sealed class RpcNetServerOptions
     /// <summary>
     /// Memory for requests and stream items over 4 KiB that have arrived only in part, in bytes, for all connections of a server together. One
     /// client address can use half of it and one connection an eighth, but always enough for one message. Further clients wait. Raise it when
-    /// many clients upload over slow networks at the same time. Web requests to HTTP methods and the gRPC gateway can use as much again.
+    /// many clients upload over slow networks at the same time. Web requests to HTTP methods and the gRPC gateway can use as much again,
+    /// up to an eighth of the process's memory.
     /// </summary>
     /// <value>1,048,576 … 2,147,483,647; default 268,435,456; never more than a quarter of the memory that the process can have.</value>
     [AllowedRange(1_048_576, int.MaxValue)]

@@ -41,6 +41,15 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true), 0, 80 << 20);
     });
 
+    [Fact]
+    public async Task Request_ThatFindsNoMemory_IsToldToTryAgain()
+    {
+        var (status, body) = await shelf.PostAsync("Count", $$"""{"many":{"reserved":{{int.MaxValue}} } }""");
+
+        Assert.Equal(503, status);
+        Assert.Contains("Try again later", body);
+    }
+
     /// <summary>The objects share the text, but a forwarded message would have it in each.</summary>
     [Fact]
     public async Task Request_WithLongDefaults_IsRefusedOnlyIfItIsForwarded()

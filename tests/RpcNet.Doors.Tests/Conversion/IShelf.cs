@@ -190,6 +190,8 @@ public sealed class Many
     public List<Point>? Points { get; set; }
 
     public List<JsonElement>? Values { get; set; }
+
+    public int Reserved { get; set => field = new byte[value].Length; }
 }
 
 public sealed record Wide(

@@ -1,0 +1,84 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Microsoft.Extensions.Logging;
+
+namespace Doors.Tests;
+
+/// <summary>A body that never ends is its sender's problem, so the web server has no error to log.</summary>
+public sealed class BrokenBodyTests
+{
+    private const int Length = 900_000;
+
+    public static MatrixTheoryData<string, bool, bool> Bodies => new(
+        ["local Ask", "local Upload", "forwarded Ask", "forwarded Upload", "forwarded gRPC"], [false, true], [false, true]);
+
+    [Theory(Timeout = 60_000)]
+    [MemberData(nameof(Bodies))]
+    public async Task Body_ThatIsAbandonedOrEnded_LeavesNoErrorInTheLog(string door, bool isChunked, bool isAbandoned)
+    {
+        await using var deployment = await new Deployment
+        {
+            ConfigureWorker = Configure,
+            ConfigureFront = Configure,
+            MapWorker = Map,
+            MapFront = app =>
+            {
+                Map(app);
+                app.MapRpcGrpcGateway(Deployment.Target);
+            },
+        }.StartAsync();
+        var site = door.StartsWith("local", StringComparison.Ordinal) ? deployment.Worker : deployment.Front;
+        var method = door.Split(' ')[1];
+        await deployment.CallAsync(Door.GrpcWeb, new Call(RpcMethodKind.Unary));
+        site.Log.Clear();
+
+        using var first = await BeginAsync();
+        if (isAbandoned)
+        {
+            await Task.Delay(200, TestContext.Current.CancellationToken);
+        }
+        else
+        {
+            // One body needs the memory of the other. Uploads meet their request timeout instead.
+            using var second = await BeginAsync();
+            var answers = new[] { first, second }.Select(static c => new StreamReader(c.GetStream()).ReadLineAsync());
+            Assert.Matches("HTTP/1.1 (200|50[34])", await await Task.WhenAny(answers));
+        }
+
+        first.Close();
+        await Deployment.UntilAsync(() => Count("ConnectionStop") >= (isAbandoned ? 1 : 2));
+
+        Assert.All(site.Log.Exceptions, static e => Assert.False(e.Contains("Reading is already in progress"), e));
+
+        int Count(string name) => site.Log.Entries.Count(e => e.Id.Name == name);
+
+        void Configure(WebApplicationBuilder builder)
+        {
+            builder.Configuration["RpcNet:Server:MaxArrivingBytes"] = $"{1 << 20}";
+            builder.Logging.AddFilter("Microsoft.AspNetCore.Server.Kestrel.Connections", LogLevel.Debug);
+            builder.Services.AddRequestTimeouts();
+        }
+
+        void Map(WebApplication app)
+        {
+            app.UseRequestTimeouts();
+            app.MapRpcService<IContract>(static m => m.Name == "Ask");
+            app.MapRpcService<IContract>(static m => m.Name == "Upload").WithRequestTimeout(TimeSpan.FromSeconds(1));
+        }
+
+        async Task<TcpClient> BeginAsync()
+        {
+            var (path, type) = method == "gRPC" ? ("Probe/Ask", "grpc-web") : ($"Contract/{method}", "json");
+            var framing = isChunked ? $"Transfer-Encoding: chunked\r\n\r\n{Length:x}" : $"Content-Length: {Length}\r\n";
+            var head = $"POST /doors.v1.{path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/{type}\r\n{framing}\r\n";
+            var body = new byte[Length / 2];
+            BinaryPrimitives.WriteInt32BigEndian(body.AsSpan(1), Length - 5);
+            var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, site.Http.BaseAddress!.Port);
+            await client.GetStream().WriteAsync((byte[])[.. Encoding.ASCII.GetBytes(head), .. body]);
+            return client;
+        }
+    }
+}
