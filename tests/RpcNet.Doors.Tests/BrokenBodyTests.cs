@@ -81,4 +81,62 @@ public sealed class BrokenBodyTests
             return client;
         }
     }
+
+    /// <summary>Kestrel keeps its buffers in pinned memory, with a pool for each port.</summary>
+    [Theory(Timeout = 120_000)]
+    [InlineData("Contract/Ask", "application/json")]
+    [InlineData("Probe/Ask", "application/grpc")]
+    [InlineData("Probe/Upload", "application/grpc")]
+    public Task Bodies_ThatAreResetInHttp2_LeaveNeitherErrorsNorBuffers(string path, string type) => CappedProcess.RunAsync(512, async () =>
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = deployment.Front.Http2Address };
+        using var leave = new CancellationTokenSource();
+        var body = new byte[3_000_000];
+        BinaryPrimitives.WriteInt32BigEndian(body.AsSpan(1), body.Length);
+        List<Task> calls = [];
+        for (var i = 0; i < 16; i++)
+        {
+            var content = new Unfinished(body) { Headers = { ContentType = new(type), ContentLength = body.Length + 5 } };
+            var request = new HttpRequestMessage(HttpMethod.Post, $"/doors.v1.{path}")
+            {
+                Content = content,
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            calls.Add(http.SendAsync(request, leave.Token));
+            await content.Sent.Task;
+        }
+
+        Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary))).Status);
+        await leave.CancelAsync();
+        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Deployment.UntilAsync(() => deployment.Front.Log.Entries.Count(static e => e.Text.StartsWith("Request finished")) > calls.Count);
+
+        Assert.DoesNotContain(deployment.Front.Log.Entries, static e => e.Id.Name == "ApplicationError");
+        GC.Collect();
+        Assert.InRange(GC.GetGCMemoryInfo().GenerationInfo[^1].SizeAfterBytes, 0, 24 << 20);
+    });
+
+    private sealed class Unfinished(byte[] part) : HttpContent
+    {
+        public TaskCompletionSource Sent { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            await stream.WriteAsync(part, cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+            Sent.SetResult();
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
 }

@@ -9,11 +9,9 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>Turns an HTTP request into the metadata, the arguments and the Stream of a call.</summary>
 internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits) : IDisposable
 {
-    /// <summary>The web server's buffers for many connections can take what the limits have counted on.</summary>
-    private const string OutOfMemory = "the process is out of memory";
-
     private readonly PooledBufferWriter _body = new();
     private readonly OutsideReads _reads = new();
+    private ArrivingBody? _upload;
     private IDisposable? _held;
     private bool _hasTurn;
 
@@ -75,7 +73,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
         catch (OutOfMemoryException)
         {
-            throw limits.Memory.Refuse(OutOfMemory);
+            throw limits.Memory.Refuse(OutsideMemory.Exhausted);
         }
     }
 
@@ -93,7 +91,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
-            throw limits.Memory.Refuse(OutOfMemory);
+            throw limits.Memory.Refuse(OutsideMemory.Exhausted);
         }
         finally
         {
@@ -116,11 +114,12 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     public IAsyncEnumerable<T> ReadItems<T>() => (IAsyncEnumerable<T>)ReadChunksAsync();
 
     /// <summary>Stops reading the body.</summary>
-    public ValueTask EndAsync() => _reads.EndAsync(static http => http.Request.BodyReader.CancelPendingRead(), http);
+    public ValueTask EndAsync() => _reads.EndAsync(static request => request._upload!.CancelPendingRead(), this);
 
     public void Dispose()
     {
         ReleaseBody();
+        _upload?.Dispose();
         _held?.Dispose();
     }
 
@@ -137,8 +136,8 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         // Any bytes are a whole message here.
-        using var reader = new ArrivingBody(http.Request.BodyReader, http.Connection.Id, limits.Memory, 0, static _ => 0, hasSeveral: true);
-        var chunks = RpcByteStreams.SendArgument(reader.AsStream(leaveOpen: true), "body").GetAsyncEnumerator(cancellationToken);
+        _upload = new ArrivingBody(http.Request.BodyReader, http.Connection.Id, limits.Memory, 0, static _ => 0, hasSeveral: true);
+        var chunks = RpcByteStreams.SendArgument(_upload.AsStream(leaveOpen: true), "body").GetAsyncEnumerator(cancellationToken);
         await using (chunks.ConfigureAwait(false))
         {
             while (await MoveNextAsync(chunks).ConfigureAwait(false))

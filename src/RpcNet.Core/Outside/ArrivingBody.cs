@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using RpcNet.Framing;
 
 namespace RpcNet;
 
 /// <summary>
-/// Reads the body of a web request in whole messages. A large message stays in the web server's buffer while it arrives, and counts against
-/// <see cref="OutsideMemory"/> until its reader advances. A message over the limit is returned early, so that its reader can refuse it.
+/// Reads the body of a web request in whole messages. A large message counts against <see cref="OutsideMemory"/> until its reader
+/// advances. A message over the limit is returned early, so that its reader can refuse it.
 /// </summary>
 /// <param name="body">The web server's reader.</param>
 /// <param name="connection">The id of its connection.</param>
@@ -20,10 +21,10 @@ internal sealed class ArrivingBody(
     /// <summary>A message of unknown length reserves this much at once. Many small reservations would all wait for each other.</summary>
     private const long Step = 4 << 20;
 
-    private OutsideMemory.Reservation? _reservation;
+    private readonly PooledBufferWriter _copy = new() { MaxPooledBytes = 1 << 20 };
 
-    /// <summary>Whether the last result is a copy, so that the body has advanced already.</summary>
-    private bool _isCopy;
+    /// <summary>Not null while a message is in the copy, so that the body has advanced already.</summary>
+    private OutsideMemory.Reservation? _reservation;
 
     /// <summary>Creates the exception that the door's reader understands; null to throw the fault itself.</summary>
     public Func<RpcFaultException, Exception>? ConvertFault { get; init; }
@@ -49,13 +50,13 @@ internal sealed class ArrivingBody(
                     break;
                 }
 
-                if (received >= announced)
+                if (received >= announced || received > OutsideMemory.SmallBytes)
                 {
-                    return await AwaitEndAsync(buffer, announced.Value, cancellationToken).ConfigureAwait(false);
+                    return await CollectAsync(result, announced, cancellationToken).ConfigureAwait(false);
                 }
 
                 body.AdvanceTo(buffer.Start, buffer.End);
-                result = await ReadMoreAsync(received, announced, cancellationToken).ConfigureAwait(false);
+                result = await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
             }
 
             return result;
@@ -63,9 +64,11 @@ internal sealed class ArrivingBody(
         catch (OperationCanceledException)
             when (_reservation is { Ending.IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
-            Release();
-            var refusal = memory.Refuse("it arrives too slowly, and others are waiting");
-            throw ConvertFault?.Invoke(refusal) ?? refusal;
+            throw Refuse("it arrives too slowly, and others are waiting");
+        }
+        catch (OutOfMemoryException)
+        {
+            throw Refuse(OutsideMemory.Exhausted);
         }
         catch (IOException)
         {
@@ -88,45 +91,92 @@ internal sealed class ArrivingBody(
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        Release();
-        if (!_isCopy)
+        if (_reservation is null)
         {
             body.AdvanceTo(consumed, examined);
         }
 
-        _isCopy = false;
+        Release();
     }
 
-    public override void CancelPendingRead() => body.CancelPendingRead();
+    public override void CancelPendingRead()
+    {
+        try
+        {
+            body.CancelPendingRead();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // Kestrel throws the reason why the request was aborted. The read ends with it too.
+        }
+    }
 
     public override void Complete(Exception? exception = null) => body.Complete(exception);
 
     public void Dispose() => Release();
 
-    private async ValueTask<ReadResult> ReadMoreAsync(long received, long? announced, CancellationToken cancellationToken)
+    /// <summary>
+    /// Moves a message out of the web server's buffers, whose pool would keep that much memory for each port. It also holds back the only
+    /// message until the body ends. Its reader would wait too, but with a decompressed message that nobody counts.
+    /// </summary>
+    private async ValueTask<ReadResult> CollectAsync(ReadResult result, long? announced, CancellationToken cancellationToken)
     {
-        if (received <= OutsideMemory.SmallBytes)
-        {
-            return await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        _reservation ??= new OutsideMemory.Reservation(connection);
+        _reservation = new OutsideMemory.Reservation(connection);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _reservation.Ending.Token);
-        if (received > _reservation.Bytes)
+        while (true)
         {
-            var bytes = announced ?? Math.Min(maxBytes, Math.Max(Step, 2 * received));
-            await memory.ReserveAsync(_reservation, bytes, either.Token).ConfigureAwait(false);
-        }
+            var wanted = hasSeveral && announced is { } length ? length - _copy.Count : long.MaxValue;
+            var part = result.Buffer.Slice(0, Math.Min(wanted, result.Buffer.Length));
+            var isEnd = result.IsCompleted && part.Length == result.Buffer.Length;
+            await TakeAsync(part, announced, _reservation, either.Token).ConfigureAwait(false);
+            var message = new ReadOnlySequence<byte>(_copy.WrittenMemory);
+            announced = getLength(message);
+            if (message.Length > announced)
+            {
+                throw new RpcFaultException(RpcStatusCode.Internal, "The request has more data after its message.");
+            }
 
-        memory.OnProgress(_reservation, received);
-        return await ReadBodyAsync(either.Token).ConfigureAwait(false);
+            if (isEnd || message.Length > maxBytes || (hasSeveral && message.Length == announced))
+            {
+                return new ReadResult(message, isCanceled: false, isEnd);
+            }
+
+            result = await ReadBodyAsync(either.Token).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask TakeAsync(
+        ReadOnlySequence<byte> part, long? announced, OutsideMemory.Reservation reservation, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var received = _copy.Count + part.Length;
+            if (received > Math.Max(OutsideMemory.SmallBytes, reservation.Bytes))
+            {
+                var bytes = announced >= received ? announced.Value : Math.Min(maxBytes, Math.Max(Step, 2 * received));
+                await memory.ReserveAsync(reservation, bytes, cancellationToken).ConfigureAwait(false);
+                _copy.InitialCapacity = (int)Math.Min(announced ?? 0, Array.MaxLength);
+            }
+
+            if (!part.IsEmpty)
+            {
+                part.CopyTo(_copy.GetSpan((int)part.Length));
+                _copy.Advance((int)part.Length);
+            }
+
+            memory.OnProgress(reservation, received);
+        }
+        finally
+        {
+            body.AdvanceTo(part.End);
+        }
     }
 
     /// <summary>If a token ended the read, Kestrel would take it for running, and log an error when it reads the rest of the body.</summary>
     private async ValueTask<ReadResult> ReadBodyAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var onCancelled = cancellationToken.UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), body);
+        using var onCancelled = cancellationToken.UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), this);
         var result = await body.ReadAsync(CancellationToken.None).ConfigureAwait(false);
         if (result.IsCanceled)
         {
@@ -137,26 +187,11 @@ internal sealed class ArrivingBody(
         return result;
     }
 
-    /// <summary>
-    /// Keeps the only message until the body ends. Its reader would wait too, but with a decompressed message that nobody counts. It's a
-    /// copy, because gRPC-Web's reader of base64 fails if the end finds bytes that weren't consumed.
-    /// </summary>
-    private async ValueTask<ReadResult> AwaitEndAsync(ReadOnlySequence<byte> buffer, long length, CancellationToken cancellationToken)
+    private Exception Refuse(string reason)
     {
-        var message = buffer.ToArray();
-        body.AdvanceTo(buffer.End);
-        if (message.Length == length)
-        {
-            var rest = await ReadMoreAsync(length, length, cancellationToken).ConfigureAwait(false);
-            _isCopy = rest.Buffer.IsEmpty;
-            body.AdvanceTo(rest.Buffer.End);
-            if (_isCopy)
-            {
-                return new ReadResult(new ReadOnlySequence<byte>(message), isCanceled: false, rest.IsCompleted);
-            }
-        }
-
-        throw new RpcFaultException(RpcStatusCode.Internal, "The request has more data after its message.");
+        Release();
+        var refusal = memory.Refuse(reason);
+        return ConvertFault?.Invoke(refusal) ?? refusal;
     }
 
     private void Release()
@@ -164,6 +199,8 @@ internal sealed class ArrivingBody(
         if (_reservation is { } reservation)
         {
             _reservation = null;
+            _copy.Dispose();
+            _copy.InitialCapacity = 0;
             memory.Release(reservation);
         }
     }

@@ -20,6 +20,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     /// <summary>A body up to this length needs no reservation.</summary>
     public const int SmallBytes = 32 << 10;
 
+    /// <summary>A reason for a refusal. The web server's buffers can take the memory that the limits have counted on.</summary>
+    public const string Exhausted = "the process is out of memory";
+
     /// <summary>What Kestrel reads of a body that waits.</summary>
     private const long WaitingBytes = 1 << 20;
 
