@@ -19,13 +19,13 @@ internal static class CappedProcess
         }
 
         var method = $"{context.TestClass!.TestClassName}.{context.TestMethod!.MethodName}";
-        using var process =
-            Process.Start(new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
+        var start = new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
         {
             Environment = { [Case] = context.Test!.TestDisplayName, ["DOTNET_GCHeapHardLimit"] = $"{(long)mebibytes << 20:x}" },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        };
+        using var process = Process.Start(start)!;
         using var onTimeout = context.CancellationToken.Register(process.Kill);
         var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
         await process.WaitForExitAsync();
