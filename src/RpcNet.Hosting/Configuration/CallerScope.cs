@@ -34,21 +34,6 @@ internal static class CallerScope
         }
     }
 
-    /// <summary>Whether the container would put a scoped service into an object of this type.</summary>
-    public static bool IsNeededBy(Type type, IServiceCollection services, int depth = 0)
-    {
-        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
-        var found = services.LastOrDefault(d => d.ServiceType == type || d.ServiceType == definition);
-        if (found is { Lifetime: not ServiceLifetime.Transient } || depth > 8)
-        {
-            return found?.Lifetime == ServiceLifetime.Scoped;
-        }
-
-        var created = depth == 0 ? found?.ImplementationType ?? type : found?.ImplementationType;
-        var parameters = created?.GetConstructors().SelectMany(static c => c.GetParameters()) ?? [];
-        return parameters.Any(p => IsNeededBy(p.ParameterType, services, depth + 1));
-    }
-
     private static AsyncServiceScope? CreateScope(IServiceProvider root)
     {
         try

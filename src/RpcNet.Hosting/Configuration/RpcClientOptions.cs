@@ -104,7 +104,7 @@ public sealed class RpcClientOptions
     public RpcClientOptions AddFilter<TFilter>()
         where TFilter : class, IRpcFilter
     {
-        Filters.Add(static root => CallerScope.IsNeededBy(typeof(TFilter), root.GetRequiredService<RpcNetRegistration>().Services)
+        Filters.Add(static root => new ScopedDependencies(root.GetRequiredService<RpcNetRegistration>().Services).AreNeededBy(typeof(TFilter))
             ? new RpcInlineFilter((call, next) => CallerScope.RunAsync(call.Services, root, scope => Create(scope).InvokeAsync(call, next)))
             : Create(root));
         return this;

@@ -14,6 +14,11 @@ public sealed class CallerScopeTests
         ["options"] = static client => client.Configure(static o => o.AddBearerToken(ReadAsync)),
         ["filter"] = static client => client.AddFilter<SessionFilter>(),
         ["scoped filter"] = static client => client.AddFilter<SessionFilter>().Services.AddScoped<SessionFilter>(),
+        ["filter with a list"] = static client => client.AddFilter<ListFilter>(),
+        ["filter beside a key"] = static client => client.AddFilter<SessionFilter>().Services.AddKeyedSingleton<Session>("system"),
+        ["filter with a key"] = static client => client.AddFilter<KeyedFilter>().Services
+            .AddKeyedScoped<IRpcFilter, SessionFilter>("user").AddKeyedSingleton<IRpcFilter, CountingFilter>("other"),
+        ["filter with a generic"] = static client => client.AddFilter<GenericFilter>().Services.AddTransient(typeof(Holder<>)),
     };
 
     private readonly List<string?> _seen = [];
@@ -140,6 +145,25 @@ public sealed class CallerScopeTests
             context.RequestMetadata.Add("authorization", $"Bearer {session.User}");
             return next(context);
         }
+    }
+
+    public sealed class ListFilter(IEnumerable<Session> sessions) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) =>
+            new SessionFilter(sessions.Single()).InvokeAsync(context, next);
+    }
+
+    public sealed class KeyedFilter([FromKeyedServices("user")] IRpcFilter inner) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) => inner.InvokeAsync(context, next);
+    }
+
+    public sealed record Holder<T>(T Value);
+
+    public sealed class GenericFilter(Holder<Session> session) : IRpcFilter
+    {
+        public ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next) =>
+            new SessionFilter(session.Value).InvokeAsync(context, next);
     }
 
     public sealed class CountingFilter : IRpcFilter

@@ -1,0 +1,62 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RpcNet.Hosting.Configuration;
+
+/// <summary>Follows constructors as the container does, to find scoped services. It can't see what a factory asks for.</summary>
+internal sealed class ScopedDependencies(IServiceCollection services)
+{
+    /// <summary>Constructors can form a cycle, which the container reports.</summary>
+    private const int MaxDepth = 8;
+
+    /// <summary>Whether a class is scoped, or the container would put a scoped service into it.</summary>
+    public bool AreNeededBy(Type type) => NeedsScope(Find(type, key: null) ?? ServiceDescriptor.Transient(type, type), type, depth: 0);
+
+    private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    private static Type? ClassOf(ServiceDescriptor entry, Type service)
+    {
+        var type = entry.IsKeyedService ? entry.KeyedImplementationType : entry.ImplementationType;
+        try
+        {
+            return type is { IsGenericTypeDefinition: true } ? type.MakeGenericType(service.GenericTypeArguments) : type;
+        }
+        catch (ArgumentException)
+        {
+            // The container leaves out a class whose constraints don't fit.
+            return null;
+        }
+    }
+
+    private bool NeedsScope(ServiceDescriptor entry, Type service, int depth)
+    {
+        if (entry.Lifetime != ServiceLifetime.Transient || depth > MaxDepth)
+        {
+            return entry.Lifetime == ServiceLifetime.Scoped;
+        }
+
+        var parameters = ClassOf(entry, service)?.GetConstructors().SelectMany(static c => c.GetParameters()) ?? [];
+        return parameters.Any(p => NeedsScope(p, entry.ServiceKey, depth + 1));
+    }
+
+    private bool NeedsScope(ParameterInfo parameter, object? ownerKey, int depth)
+    {
+        var type = parameter.ParameterType;
+        var keyed = parameter.GetCustomAttribute<FromKeyedServicesAttribute>();
+        var key = keyed?.LookupMode == ServiceKeyLookupMode.InheritKey ? ownerKey : keyed?.Key;
+        if (Find(type, key) is { } entry)
+        {
+            return NeedsScope(entry, type, depth);
+        }
+
+        return DefinitionOf(type) == typeof(IEnumerable<>) && type.GenericTypeArguments is [var item]
+            && FindAll(item, key).Any(found => NeedsScope(found, item, depth));
+    }
+
+    private ServiceDescriptor? Find(Type type, object? key) =>
+        FindAll(type, key).OrderBy(d => d.ServiceType == type).LastOrDefault()
+        ?? (key is null ? null : FindAll(type, KeyedService.AnyKey).LastOrDefault());
+
+    private IEnumerable<ServiceDescriptor> FindAll(Type type, object? key) =>
+        services.Where(d => (d.ServiceType == type || d.ServiceType == DefinitionOf(type)) && Equals(d.ServiceKey, key));
+}
