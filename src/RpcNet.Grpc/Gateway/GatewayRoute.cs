@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Grpc.Calls;
+using RpcNet.Hosting.Authorization;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -26,7 +27,7 @@ internal sealed record GatewayRoute(TargetCatalog Catalog, Forwarder Forwarder, 
         }
 
         if (Metadata.OfType<IAllowAnonymous>().Any() || http.RequestServices.GetService<IAuthorizationPolicyProvider>() is not { } policies
-            || await AuthorizationPolicy.CombineAsync(policies, Metadata.OfType<IAuthorizeData>(), Metadata.OfType<AuthorizationPolicy>()).ConfigureAwait(false) is not { } policy)
+            || await MethodRules.CombineAsync(policies, Metadata).ConfigureAwait(false) is not { } policy)
         {
             return true;
         }

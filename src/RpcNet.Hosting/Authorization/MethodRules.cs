@@ -113,18 +113,26 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
         }
 
         var source = $"[Authorize] on {string.Join(" and ", attributes.Select(static a => a.Place).Distinct())}";
-        var requirements = attributes.Select(static a => a.Attribute).OfType<IAuthorizationRequirementData>().SelectMany(static d => d.GetRequirements()).ToArray();
         try
         {
-            // Without IAuthorizeData, this is the fallback policy.
-            var data = attributes.ConvertAll(static a => a.Attribute);
-            var policy = await AuthorizationPolicy.CombineAsync(policies, data.OfType<IAuthorizeData>(), data.OfType<AuthorizationPolicy>()).ConfigureAwait(false);
-            var builder = (policy is null ? new AuthorizationPolicyBuilder() : new AuthorizationPolicyBuilder(policy)).AddRequirements(requirements);
-            return builder.Requirements.Count == 0 ? new MethodRule(source, NeedsUser: true) : MethodRule.From(source, builder.Build());
+            return await CombineAsync(policies, attributes.ConvertAll(static a => a.Attribute)).ConfigureAwait(false) is { } policy
+                ? MethodRule.From(source, policy)
+                : new MethodRule(source, NeedsUser: true);
         }
         catch (InvalidOperationException e)
         {
             throw new RpcNetStartupException($"{source}: {e.Message} Add the policy with AddAuthorizationCore(o => o.AddPolicy(…)).", e);
         }
+    }
+
+    /// <summary>Returns the policy that ASP.NET Core makes of an endpoint's metadata; null if it has no requirement.</summary>
+    public static async Task<AuthorizationPolicy?> CombineAsync(IAuthorizationPolicyProvider provider, IList<object> metadata)
+    {
+        // Without IAuthorizeData, this is the fallback policy.
+        var policy = await AuthorizationPolicy
+            .CombineAsync(provider, metadata.OfType<IAuthorizeData>(), metadata.OfType<AuthorizationPolicy>()).ConfigureAwait(false);
+        var builder = policy is null ? new AuthorizationPolicyBuilder() : new AuthorizationPolicyBuilder(policy);
+        builder.AddRequirements([.. metadata.OfType<IAuthorizationRequirementData>().SelectMany(static d => d.GetRequirements())]);
+        return builder.Requirements.Count == 0 ? null : builder.Build();
     }
 }

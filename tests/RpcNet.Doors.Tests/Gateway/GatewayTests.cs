@@ -4,6 +4,8 @@ using Doors.Tests.GrpcCode;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Reflection.V1;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Infrastructure;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using static Doors.Tests.GrpcCode.InteropTests;
@@ -65,17 +67,19 @@ public sealed class GatewayTests
         await FailsAsync(StatusCode.Unavailable, second.AskAsync(new Note()).ResponseAsync);
     }
 
-    [Fact(Timeout = Limit)]
-    public async Task Gateways_ExposeOnlyWhatTheyName_EachWithItsConventions()
+    [Theory(Timeout = Limit)]
+    [InlineData(typeof(AuthorizeAttribute))]
+    [InlineData(typeof(OwnRequirement))]
+    public async Task Gateways_ExposeOnlyWhatTheyName_EachWithItsConventions(Type rule)
     {
         await using var deployment = await new Deployment
         {
             Serve = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>().AddGrpcService<GrpcSecond>(),
             ConfigureFront = static builder => builder.Services.AddAuthorization().AddAuthentication().AddBearerToken(),
-            MapFront = static app =>
+            MapFront = app =>
             {
                 app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Probe");
-                app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Second").RequireAuthorization();
+                app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Second").WithMetadata(Activator.CreateInstance(rule)!);
                 Assert.Throws<InvalidOperationException>(() => app.MapRpcGrpcGateway(Deployment.Target, "doors.v1.Probe"));
                 Assert.Throws<ArgumentException>(() => app.MapRpcGrpcGateway(Deployment.Target, "rpcnet.Admin"));
             },
@@ -168,4 +172,9 @@ public sealed class GatewayTests
 
     private static async Task<IEnumerable<string>> ListAsync(Deployment deployment) =>
         (await ReflectAsync(deployment, new ServerReflectionRequest { ListServices = "" })).ListServicesResponse.Service.Select(static s => s.Name).Where(static n => !n.StartsWith("grpc."));
+
+    private sealed class OwnRequirement : IAuthorizationRequirementData
+    {
+        public IEnumerable<IAuthorizationRequirement> GetRequirements() => [new DenyAnonymousAuthorizationRequirement()];
+    }
 }
