@@ -47,6 +47,34 @@ public sealed class AuthorizationTests
     }
 
     [Theory(Timeout = Limit)]
+    [MemberData(nameof(GuardNames))]
+    public async Task Rule_AppliesDespiteTheOutputCache(string guard)
+    {
+        await using var deployment = await new Deployment
+        {
+            Serve = Guards[guard],
+            ConfigureWorker = static builder => builder.Services.AddOutputCache(),
+            ConfigureFront = static builder => builder.Services.AddOutputCache(),
+            MapWorker = Map,
+            MapFront = Map,
+        }.StartAsync();
+        foreach (var door in Enum.GetValues<Door>().Where(static d => d.IsHttp()))
+        {
+            foreach (var call in DoorMatrixTests.CallsOf(door))
+            {
+                Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, call.As("admin"))).Status);
+                Assert.Equal((door, call.Kind, OnlyAdmins), (door, call.Kind, await CallAsAllAsync(deployment, door, call)));
+            }
+        }
+
+        static void Map(WebApplication app)
+        {
+            app.UseOutputCache();
+            app.MapRpcService<IContract>().CacheOutput(new CacheEverything());
+        }
+    }
+
+    [Theory(Timeout = Limit)]
     [InlineData(typeof(OnMethod), OnlyAdmins)]
     [InlineData(typeof(OnOverriddenMethod), OnlyAdmins)]
     [InlineData(typeof(OpenedByAHidingMethod), OnlyAdmins)]

@@ -77,7 +77,10 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
                     : method.Kind == RpcMethodKind.ServerStreaming ? ResponseKind.Events
                     : forms.Result is null ? ResponseKind.None
                     : ResponseKind.Json;
-                Methods.Add(new HttpMethodModel(method, declaration, forms, TakesBytes: method.Kind == RpcMethodKind.ClientStreaming, response, forward));
+                var takesBytes = method.Kind == RpcMethodKind.ClientStreaming;
+                var rules = MethodAttributes.Read(typeof(TService), method, typeof(TService));
+                var isGuarded = rules.Count > 0 && !rules.Exists(static a => a.Opens);
+                Methods.Add(new HttpMethodModel(method, declaration, forms, takesBytes, response, forward) { IsGuarded = isGuarded });
                 return;
             }
         }

@@ -26,4 +26,8 @@ internal enum ResponseKind
 /// <param name="Response">Its response.</param>
 /// <param name="ForwardAsync">Makes the call of a request with a client's channel.</param>
 internal sealed record HttpMethodModel(
-    RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync);
+    RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync)
+{
+    /// <summary>Whether the contract's own attributes refuse some callers.</summary>
+    public bool IsGuarded { get; init; }
+}

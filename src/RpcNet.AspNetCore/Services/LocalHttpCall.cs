@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Authentication;
-using Microsoft.Extensions.DependencyInjection;
+using RpcNet.AspNetCore.Access;
 using RpcNet.Framing;
 using RpcNet.Server;
 using RpcNet.Server.Internal;
@@ -21,18 +21,18 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
     {
         var http = exchange.Http;
         exchange.Schemes = schemes;
-        foreach (var scheme in schemes)
+        if (await NamedSchemes.AuthenticateAsync(http, schemes).ConfigureAwait(false) is { } named)
         {
-            if (http.RequestServices.GetService<IAuthenticationSchemeProvider>() is { } known && await known.GetSchemeAsync(scheme).ConfigureAwait(false) is not null
-                && await http.AuthenticateAsync(scheme).ConfigureAwait(false) is { Succeeded: true } named)
-            {
-                return new DoorUser(named.Principal, scheme, named.Properties?.ExpiresUtc);
-            }
+            // The services of the request's scope must see the user that the rule admits.
+            http.User = named.User;
+            return named;
         }
 
         var ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
-        return HasUser ? new DoorUser(http.User, ticket?.AuthenticationScheme, ticket?.Properties.ExpiresUtc) : null;
+        return HasUser ? new DoorUser(http.User, ticket is null ? [] : [ticket.AuthenticationScheme], ticket?.Properties.ExpiresUtc) : null;
     }
+
+    public override void OnRestricted() => exchange.Response.KeepOutOfCache();
 
     public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) =>
         exchange.Request.Read(marshaller, isForwarded: false);

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.OutputCaching;
 using RpcNet.AspNetCore.Problems;
 using RpcNet.Framing;
 using RpcNet.JsonForms;
@@ -38,6 +39,9 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
             http.Response.Headers.Append(key, OutsideHeaders.ToHeaderValue(value.ToString()));
         }
     }
+
+    /// <summary>The output cache answers before the service can authorize, and takes each status 200 for a success.</summary>
+    public void KeepOutOfCache() => http.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
 
     /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
     public void SetResult(ReadOnlyMemory<byte> payload)
@@ -113,6 +117,11 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     /// <exception cref="ConnectionAbortedException">The connection was broken.</exception>
     public async Task FailAsync(ProblemDetails problem, Exception cause)
     {
+        if (HasBegun || problem.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
+        {
+            KeepOutOfCache();
+        }
+
         if (!HasBegun)
         {
             await FaultProblems.WriteAsync(http, problem, cause).ConfigureAwait(false);

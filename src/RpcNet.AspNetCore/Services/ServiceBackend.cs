@@ -54,10 +54,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             var metadata = exchange.Request.ReadMetadata();
             if (client is not null)
             {
-                await exchange.Request.ReceiveAsync(exchange.Aborted).ConfigureAwait(false);
-                Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
-                var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, OnResponseMetadata = addHeaders, OnTrailers = addHeaders };
-                await model.ForwardAsync(Channel, exchange, options).ConfigureAwait(false);
+                await ForwardAsync(exchange, model, metadata).ConfigureAwait(false);
                 return null;
             }
 
@@ -78,5 +75,26 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
         {
             return new RpcFaultException(RpcStatusCode.Internal, e.Message, innerException: e);
         }
+    }
+
+    private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
+    {
+        // Only the worker knows all of its rules, so any token may be what admits the caller.
+        if (model.IsGuarded || exchange.Http.Request.Headers.Authorization.Count > 0)
+        {
+            exchange.Response.KeepOutOfCache();
+        }
+
+        await exchange.Request.ReceiveAsync(exchange.Aborted).ConfigureAwait(false);
+        Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
+        var options = new RpcCallOptions
+        {
+            IsForwarded = true,
+            Metadata = metadata,
+            OnResponseMetadata = addHeaders,
+            OnTrailers = addHeaders,
+            Scope = CallerScope.Of(exchange.Http.RequestServices),
+        };
+        await model.ForwardAsync(Channel, exchange, options).ConfigureAwait(false);
     }
 }

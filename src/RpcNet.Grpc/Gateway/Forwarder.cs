@@ -4,6 +4,7 @@ using RpcNet.Client;
 using RpcNet.Diagnostics;
 using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
+using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Lifecycle;
 
 namespace RpcNet.Grpc.Gateway;
@@ -38,7 +39,13 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             metadata.Add(CallHeaders.Encoding, encoding);
         }
 
-        var options = new RpcCallOptions { IsForwarded = true, Metadata = metadata, Timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System) };
+        var options = new RpcCallOptions
+        {
+            IsForwarded = true,
+            Metadata = metadata,
+            Timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System),
+            Scope = CallerScope.Of(http.RequestServices),
+        };
         return new ForwardedCall(new GrpcCall(channel, options, authentication: null, context.CancellationToken), method, context, this);
     }
 

@@ -20,7 +20,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
         {
             return Accept(context, known.User, known.Expires) is { } expired
                 ? new CallerIdentity(context.User, Failure: expired)
-                : new CallerIdentity(known.User, known.Scheme) { IsTransformed = true };
+                : new CallerIdentity(known.User, known.Schemes) { IsTransformed = true };
         }
 
         string? failure = null;
@@ -41,7 +41,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
                 continue;
             }
 
-            return new CallerIdentity(user, result.Scheme);
+            return new CallerIdentity(user, [result.Scheme]);
         }
 
         if (failure is not null)

@@ -35,6 +35,11 @@ internal sealed class MethodAuthorization(
             throw Denied(rule, context, problem);
         }
 
+        if (rule.NeedsUser || rule.Policies.Length > 0)
+        {
+            context.Call.OnRestricted();
+        }
+
         var caller = (CallerIdentity?)context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
         if (rule.NeedsUser && !caller.IsAuthenticated)
         {

@@ -27,6 +27,9 @@ public interface ITwin
     [Authorize(AuthenticationSchemes = "Cookies")]
     Task<string> SignedInAsync(string mode, CancellationToken cancellationToken = default);
 
+    [Authorize(AuthenticationSchemes = "Cookies,Basic", Roles = "admin")]
+    Task<string> EitherAsync(string mode, CancellationToken cancellationToken = default);
+
     [RequestSizeLimit(100)]
     Task<string> SmallAsync(string mode, CancellationToken cancellationToken = default);
 
@@ -49,7 +52,8 @@ public sealed class Twin(Tenant tenant, IHttpContextAccessor web) : ITwin
             "tenant" => tenant.Name,
             "culture" => CultureInfo.CurrentUICulture.Name == "de" ? "de" : "other",
             "user" => (new RpcContextAccessor().Context?.User ?? web.HttpContext!.User).Identity?.Name ?? "anonymous",
-            "fresh" => Guid.NewGuid().ToString(),
+            "web user" => string.Join("+", web.HttpContext!.User.Identities.Select(static i => i.Name)),
+            "fresh" or "fail later" => Guid.NewGuid().ToString(),
             _ => "hello",
         };
     }
@@ -79,6 +83,8 @@ public sealed class Twin(Tenant tenant, IHttpContextAccessor web) : ITwin
 
     public Task<string> SignedInAsync(string mode, CancellationToken cancellationToken) => AskAsync(mode, cancellationToken);
 
+    public Task<string> EitherAsync(string mode, CancellationToken cancellationToken) => AskAsync(mode, cancellationToken);
+
     public Task<string> SmallAsync(string mode, CancellationToken cancellationToken) => AskAsync(mode, cancellationToken);
 
     [EnableRateLimiting("once")]
@@ -87,6 +93,11 @@ public sealed class Twin(Tenant tenant, IHttpContextAccessor web) : ITwin
     /// <summary>What a stream does after its first part.</summary>
     private static async Task GoOnAsync(string mode, CancellationToken cancellationToken)
     {
+        if (mode == "fail later")
+        {
+            throw new InvalidOperationException();
+        }
+
         if (mode is "stall" or "stop quietly")
         {
             var options = mode == "stall" ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing;

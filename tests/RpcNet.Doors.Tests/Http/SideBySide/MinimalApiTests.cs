@@ -41,8 +41,15 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
         CompareAsync(
             methods, (way, method) => twin.SendAsync(way, Create(way, convention, method, mode, header)), outcome, forwarded: forwarded);
 
-    [Fact(Timeout = Limit)]
-    public Task Cookie_SignsIn() => CompareAsync("SignedIn", SendAsync, "200 ada", forwarded: "401");
+    [Theory(Timeout = Limit)]
+    [InlineData("SignedIn", "user", "", "200 ada")]
+    [InlineData("SignedIn", "web user", "", "200 ada")]
+    [InlineData("SignedIn", "web user", "Authorization: Basic bob", "200 ada")]
+    [InlineData("Either", "user", "", "403")]
+    [InlineData("Either", "user", "Authorization: Basic admin", "200 admin")]
+    [InlineData("Either", "web user", "Authorization: Basic admin", "200 admin+ada")]
+    public Task User_HasTheIdentitiesOfTheMethodsSchemes(string method, string mode, string header, string outcome) =>
+        CompareAsync(method, (way, _) => SendSignedInAsync(way, Create(way, "plain", method, mode, header)), outcome, forwarded: "401");
 
     [Theory(Timeout = Limit)]
     [InlineData("basic", "Ask", "401 Basic")]
@@ -173,6 +180,31 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
         },
         "200");
 
+    [Fact(Timeout = Limit)]
+    public Task OutputCache_GivesNoGuardedAnswerToAStranger() => CompareAsync(
+        "Guarded",
+        async (way, method) =>
+        {
+            var credentials = way == Way.Forwarded ? "Api-Key: ada" : "Authorization: Basic ada";
+            Assert.Equal("200 hello", await twin.SendAsync(way, Create(way, "cache", method, header: credentials)));
+            return await twin.SendAsync(way, Create(way, "cache", method));
+        },
+        "401");
+
+    [Theory(Timeout = Limit)]
+    [InlineData(Way.Local)]
+    [InlineData(Way.Forwarded)]
+    public async Task OutputCache_KeepsNoStreamThatHasFailed(Way way)
+    {
+        HashSet<string> answers = [];
+        for (var i = 0; i < 5; i++)
+        {
+            answers.Add(await twin.SendAsync(way, Create(way, "cache", "Watch", "fail later")));
+        }
+
+        Assert.Equal(5, answers.Count);
+    }
+
     private static HttpRequestMessage Create(Way way, string convention, string method, string mode = "hello", string header = "")
     {
         var request = TwinFixture.CreateRequest(way, convention, method, mode);
@@ -194,11 +226,11 @@ public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixtur
         Assert.True(wrong.Count == 0, string.Join("\n", wrong));
     }
 
-    private async Task<string> SendAsync(Way way, string method)
+    private async Task<string> SendSignedInAsync(Way way, HttpRequestMessage request)
     {
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = twin.ClientOf(way).BaseAddress };
         (await browser.GetAsync("/sign-in")).Dispose();
-        using var response = await browser.SendAsync(Create(way, "plain", method, "user"));
+        using var response = await browser.SendAsync(request);
         return response.IsSuccessStatusCode
             ? $"200 {(await response.Content.ReadAsStringAsync()).Trim('"')}"
             : $"{(int)response.StatusCode}";

@@ -11,11 +11,11 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RpcNet.Hosting;
 
 namespace Doors.Tests.Http.SideBySide;
 
@@ -56,7 +56,7 @@ public sealed class TwinFixture : IAsyncLifetime
     internal Deployment Deployment { get; } = new()
     {
         Serve = static rpc => rpc.AddService<ITwin, Twin>(),
-        ConfigureWorker = static builder => Configure(builder.Services),
+        ConfigureWorker = static builder => Configure(builder.Services).AddSingleton<IRpcAuthenticator, KeyAuthenticator>(),
         MapWorker = Map,
         ConfigureFront = static builder => Configure(builder.Services).AddTransient<Twin>().AddRpcClient<ITwin>(Deployment.Target),
         MapFront = Map,
@@ -132,6 +132,8 @@ public sealed class TwinFixture : IAsyncLifetime
             minimal.MapPost("Ask", AskAsync);
             minimal.MapPost("Guarded", AskAsync).RequireAuthorization();
             minimal.MapPost("SignedIn", AskAsync).RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies" });
+            minimal.MapPost("Either", AskAsync)
+                .RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Cookies,Basic", Roles = "admin" });
             minimal.MapPost("Small", AskAsync).WithMetadata(new RequestSizeLimitAttribute(100));
             minimal.MapPost("Rare", AskAsync).RequireRateLimiting("once");
             minimal.MapPost("Watch", static (Arguments a, [FromServices] Twin twin, CancellationToken t) =>
@@ -152,6 +154,13 @@ public sealed class TwinFixture : IAsyncLifetime
 
     public sealed record Arguments(string Mode);
 
+    /// <summary>Believes "Api-Key: NAME".</summary>
+    private sealed class KeyAuthenticator : IRpcAuthenticator
+    {
+        public ValueTask<RpcAuthenticationResult> AuthenticateAsync(RpcCallContext context) =>
+            context.RequestMetadata["api-key"] is { } name ? new(RpcAuthenticationResult.Success(UserOf(name, "Key"))) : default;
+    }
+
     /// <summary>Believes "Authorization: Basic NAME". The name is also the role.</summary>
     private sealed class BasicHandler(IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory loggers, UrlEncoder encoder)
         : AuthenticationHandler<AuthenticationSchemeOptions>(options, loggers, encoder)
@@ -166,19 +175,5 @@ public sealed class TwinFixture : IAsyncLifetime
             Response.Headers.WWWAuthenticate = "Basic";
             return base.HandleChallengeAsync(properties);
         }
-    }
-
-    private sealed class CacheEverything : IOutputCachePolicy
-    {
-        public ValueTask CacheRequestAsync(OutputCacheContext context, CancellationToken cancellation)
-        {
-            context.EnableOutputCaching = context.AllowCacheLookup = context.AllowCacheStorage = true;
-            context.CacheVaryByRules.QueryKeys = "*";
-            return default;
-        }
-
-        public ValueTask ServeFromCacheAsync(OutputCacheContext context, CancellationToken cancellation) => default;
-
-        public ValueTask ServeResponseAsync(OutputCacheContext context, CancellationToken cancellation) => default;
     }
 }

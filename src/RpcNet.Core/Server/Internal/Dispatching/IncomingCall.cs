@@ -69,6 +69,11 @@ internal abstract class IncomingCall
     /// <param name="schemes">The authentication schemes that the method asks for.</param>
     public virtual ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
 
+    /// <summary>Tells the door that a rule applies which refuses some callers. The response must not be shared with others.</summary>
+    public virtual void OnRestricted()
+    {
+    }
+
     /// <summary>Returns the scope that the door's own server has for the caller's request; null for none.</summary>
     public virtual IRpcServiceScope? BorrowScope() => null;
 
@@ -111,4 +116,4 @@ internal abstract class IncomingCall
 }
 
 /// <summary>A user that a door has authenticated, and whose claims are transformed already.</summary>
-internal sealed record DoorUser(ClaimsPrincipal User, string? Scheme, DateTimeOffset? Expires);
+internal sealed record DoorUser(ClaimsPrincipal User, string[] Schemes, DateTimeOffset? Expires);
