@@ -33,7 +33,7 @@ internal sealed class InnerServices(Type contract)
     /// <summary>Whether a class may pass calls to another one without <see cref="Read"/> finding it.</summary>
     /// <param name="type">The class.</param>
     /// <param name="inner">The other class.</param>
-    /// <param name="needsEvidence">Whether only the fields count, although a method can also create the other class.</param>
+    /// <param name="needsEvidence">Whether a class is trusted unless its fields or its code show a way to the other class.</param>
     public bool MayHide(Type type, Type inner, bool needsEvidence)
     {
         var readable = FindFields(type, inWrappers: true);
@@ -44,7 +44,8 @@ internal sealed class InnerServices(Type contract)
             isGiven || IsTargetOfProxy(f) || (f.IsInitOnly && !f.FieldType.IsAssignableTo(typeof(IEnumerable))));
         var isNamed = readable.Any(f => ContentOf(f.FieldType) == inner && f.FieldType.IsSubclassOf(typeof(Delegate)));
         var hasSource = GetFields(type).Any(f => IsSource(f.FieldType, MaxDepth));
-        return !isNamed && (hasSource || (!isDecorator && (!needsEvidence || readable.Length > 0)));
+        var mayCreate = !isDecorator && (!needsEvidence || readable.Length > 0);
+        return !isNamed && (hasSource || mayCreate || MethodCalls.Find(type).Any(called => Supplies(called, inner)));
     }
 
     /// <summary>Whether an interceptor of any contracts has a delegate or a container that can give it a service of this one.</summary>
@@ -60,6 +61,15 @@ internal sealed class InnerServices(Type contract)
     /// <summary>In other classes than proxies, a field of type object is usually a lock.</summary>
     private static bool IsTargetOfProxy(FieldInfo field) =>
         field.FieldType == typeof(object) && field.DeclaringType!.IsSubclassOf(typeof(DispatchProxy));
+
+    /// <summary>Whether a call creates a class or looks it up. LINQ only returns what a field has.</summary>
+    private bool Supplies(MethodBase called, Type inner) => called switch
+    {
+        ConstructorInfo => called.DeclaringType == inner,
+        MethodInfo { IsStatic: true, ReturnType: var result } => IsDirect(result) && result.IsAssignableFrom(inner)
+            && called.DeclaringType?.Namespace is not ("System.Linq" or "System.Collections.Generic" or "System.Threading"),
+        _ => false,
+    };
 
     private bool IsDirect(Type type) => type != typeof(object) && (type.IsAssignableTo(contract) || type.IsAssignableFrom(contract));
 

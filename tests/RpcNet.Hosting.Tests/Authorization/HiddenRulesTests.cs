@@ -33,6 +33,9 @@ public sealed class HiddenRulesTests
         ["object"] = (static () => Wrap<object>(new Vault(), static o => (IVault)o), IsReported),
         ["new in the method"] = (static () => Wrap(0, static _ => new Vault()), IsReported),
         ["field that a call fills"] = (static () => new Late(), IsReported),
+        ["new beside a field"] = (static () => new Optional(null), IsReported),
+        ["new in an async method beside a field"] = (static () => new OptionalAsync(null), IsReported),
+        ["static lookup beside a field"] = (static () => new Locating(null), IsReported),
         ["keyed service"] = (static () => Wrap<IServiceProvider>(
             new ServiceCollection().AddKeyedSingleton<IVault, Vault>(1).BuildServiceProvider(),
             static p => p.GetRequiredKeyedService<IVault>(1)), IsReported),
@@ -252,6 +255,25 @@ public sealed class HiddenRulesTests
         protected override IVault Inner => field ??= new Vault();
     }
 
+    private sealed class Optional(IVault? given) : Forwarding
+    {
+        protected override IVault Inner => given ?? new Vault();
+    }
+
+    private sealed class OptionalAsync(IVault? given) : IVault
+    {
+        public async ValueTask<int> OpenAsync() => await (given ?? new Vault()).OpenAsync();
+
+        public ValueTask<int> LookAsync() => new(1);
+    }
+
+    private sealed class Locating(IVault? given) : Forwarding
+    {
+        private static IVault Shared { get; } = new Vault();
+
+        protected override IVault Inner => given ?? Shared;
+    }
+
     private sealed class Repeating(Func<IVault> create) : Forwarding
     {
         protected override IVault Inner => create();
@@ -274,7 +296,7 @@ public sealed class HiddenRulesTests
 
     private sealed class Router(ISafe first, Lazy<Safe> second, List<ISafe> others) : ISafe
     {
-        public ValueTask<int> OpenAsync() => (others.Count > 0 ? first : second.Value).OpenAsync();
+        public ValueTask<int> OpenAsync() => (others.FirstOrDefault() ?? first ?? second.Value).OpenAsync();
     }
 
     private class FrontDoor : IDoor
