@@ -16,12 +16,28 @@ internal static class OpenApiBridge
     private static readonly bool IsAvailable = Type.GetType("Microsoft.AspNetCore.OpenApi.OpenApiOperationTransformerContext, Microsoft.AspNetCore.OpenApi")
         ?.Assembly.GetName().Version?.Major == 10;
 
+    private static readonly ConditionalWeakTable<object, HashSet<string>> IdsByDocument = [];
+
     public static void Describe(IEndpointConventionBuilder endpoint, HttpMethodModel model)
     {
         if (IsAvailable)
         {
             AddTransformer(endpoint, model);
         }
+    }
+
+    /// <summary>A contract can be mapped in several groups.</summary>
+    private static string MakeUnique(string id, object document)
+    {
+        var used = IdsByDocument.GetOrCreateValue(document);
+        var unique = id;
+        for (var number = 2; used.Contains(unique); number++)
+        {
+            unique = $"{id}_{number}";
+        }
+
+        used.Add(unique);
+        return unique;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -35,7 +51,7 @@ internal static class OpenApiBridge
         }
 
         // What the application has said about the endpoint stays.
-        operation.OperationId ??= own.OperationId;
+        operation.OperationId ??= MakeUnique(own.OperationId!, document);
         operation.Summary ??= own.Summary;
         operation.Description ??= own.Description;
         operation.Deprecated |= own.Deprecated;
