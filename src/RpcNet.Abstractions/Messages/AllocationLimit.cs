@@ -4,6 +4,9 @@ namespace RpcNet.Messages;
 /// <remarks>The size of a message says little about that: one byte can stand for an object with many members and initializers.</remarks>
 internal readonly ref struct AllocationLimit
 {
+    /// <summary>The ceiling once a check has failed, so that all later ones fail too.</summary>
+    private const long Passed = -1;
+
     /// <summary>0 without a limit.</summary>
     [ThreadStatic]
     private static long _ceiling;
@@ -24,11 +27,26 @@ internal readonly ref struct AllocationLimit
     {
         if (IsSet && GC.GetAllocatedBytesForCurrentThread() + planned > _ceiling)
         {
+            _ceiling = Passed;
             throw new ExpansionException("The objects take too much memory.", isOfObjects: true);
         }
     }
 
-    public void Dispose() => _ceiling = _outer;
+    /// <exception cref="ExpansionException">A check has failed. The application's converters may have caught its exception.</exception>
+    public void Dispose()
+    {
+        try
+        {
+            if (_ceiling == Passed)
+            {
+                Check();
+            }
+        }
+        finally
+        {
+            _ceiling = _outer;
+        }
+    }
 }
 
 /// <summary>A message has grown beyond a limit while it was converted.</summary>

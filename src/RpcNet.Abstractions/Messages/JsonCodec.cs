@@ -9,6 +9,9 @@ namespace RpcNet.Messages;
 /// <summary>JsonElement, JsonDocument, JsonNode and its derived types.</summary>
 internal sealed class JsonCodec<T> : MessageCodec<T>
 {
+    /// <summary>A document's index has 12 bytes for each token. It doubles while it grows, and is copied at the end.</summary>
+    private const long BytesPerToken = 3 * 12;
+
     public static JsonCodec<T> Instance { get; } = new();
 
     private static ReadOnlySpan<byte> Undefined => [MessagePackCode.Ext8, 0, (byte)JsonFormat.TextType];
@@ -45,6 +48,11 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
         }
 
         var text = JsonFormat.ReadText(ref reader);
+        if (AllocationLimit.IsSet)
+        {
+            AllocationLimit.Check(planned: CountTokens(text) * BytesPerToken);
+        }
+
         object? value = typeof(T) == typeof(JsonElement) ? JsonElement.Parse(text)
             : typeof(T) == typeof(JsonDocument) ? JsonDocument.Parse(text.ToArray())
             : JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false });
@@ -52,6 +60,18 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
     }
 
     private protected override ITypeShape<T> CreateShape() => MessageShapes.WithConverter<T>(typeof(Converter));
+
+    private static int CountTokens(ReadOnlySpan<byte> text)
+    {
+        var json = new Utf8JsonReader(text);
+        var count = 0;
+        while (json.Read())
+        {
+            count++;
+        }
+
+        return count;
+    }
 
     /// <summary>Nil is taken: it means that a nullable member has no JSON at all.</summary>
     private static void WriteRoot(ref MessageWriter writer, JsonElement json)

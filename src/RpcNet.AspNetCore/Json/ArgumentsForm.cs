@@ -10,6 +10,9 @@ using RpcNet.Serialization;
 
 namespace RpcNet.AspNetCore.Json;
 
+/// <summary>The arguments of a call, and the memory that they take while the call is forwarded.</summary>
+internal readonly record struct CallArguments(object? Value, long Bytes);
+
 /// <summary>The arguments of a method as an object with their names. Immutable.</summary>
 internal sealed class ArgumentsForm(JsonMember[] parameters)
 {
@@ -30,8 +33,9 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
 
     /// <summary>Creates the arguments. No JSON at all is an empty object.</summary>
     /// <param name="isForwarded">Whether they'll be serialized again, with all the members that the JSON leaves out.</param>
-    /// <exception cref="RpcFaultException">The JSON isn't what the method takes, or it passes the limit.</exception>
-    public T Read<T>(ReadOnlyMemory<byte> body, RpcMarshaller<T> marshaller, ExpansionLimit limit, bool isForwarded)
+    /// <exception cref="RpcFaultException">The JSON isn't what the method takes.</exception>
+    /// <exception cref="ExpansionException">It passes the limit.</exception>
+    public CallArguments Read<T>(ReadOnlyMemory<byte> body, RpcMarshaller<T> marshaller, ExpansionLimit limit, bool isForwarded)
     {
         body = body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
         using var buffer = new PooledBufferWriter { MaxPooledBytes = 4 << 20 };
@@ -44,22 +48,25 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
             };
             payload.Convert(_form.Read);
             T arguments;
+            var before = GC.GetAllocatedBytesForCurrentThread();
             using (new AllocationLimit(limit.MaxObjectBytes))
             {
                 arguments = marshaller.Read(MessagePackRpcSerializer.Default, buffer.WrittenMemory);
             }
 
+            var objectBytes = GC.GetAllocatedBytesForCurrentThread() - before;
             if (isForwarded && payload.LeftOut >= FewMembers)
             {
                 buffer.Clear();
                 marshaller.Write(MessagePackRpcSerializer.Default, new BoundedWriter(buffer, limit.MaxPayloadBytes), arguments);
             }
 
-            return arguments;
+            // The client's buffer for the message can be twice as large.
+            return new CallArguments(arguments, objectBytes + (2L * buffer.Count));
         }
         catch (Exception e) when (e.GetBaseException() is ExpansionException expansion)
         {
-            throw limit.CreateFault(expansion);
+            throw expansion;
         }
         catch (Exception e) when (e is JsonInputException or JsonException)
         {

@@ -15,16 +15,20 @@ internal readonly record struct ExpansionLimit(int MaxMessageBytes, string Setti
     /// <summary>The first use of a type also creates its converters.</summary>
     private const int MinObjectBytes = 16 << 20;
 
-    public long MaxPayloadBytes => Math.Min(PayloadFactor * (long)MaxMessageBytes, 1 << 30);
+    public long MaxPayloadBytes { get; private init; } = Math.Min(PayloadFactor * (long)MaxMessageBytes, 1 << 30);
 
-    public long MaxObjectBytes => Math.Max(ObjectFactor * (long)MaxMessageBytes, MinObjectBytes);
+    public long MaxObjectBytes { get; private init; } = Math.Max(ObjectFactor * (long)MaxMessageBytes, MinObjectBytes);
+
+    /// <summary>Returns lower limits, for a request that can only have that many bytes now.</summary>
+    public ExpansionLimit Within(long bytes) =>
+        this with { MaxPayloadBytes = Math.Min(MaxPayloadBytes, bytes / 2), MaxObjectBytes = Math.Min(MaxObjectBytes, bytes) };
 
     public RpcFaultException CreateFault(ExpansionException cause)
     {
         var limit = cause.IsOfObjects
             ? $"{MaxObjectBytes} bytes of objects"
             : $"{MaxPayloadBytes} bytes with the members that it leaves out";
-        var message = $"The request expands to more than the limit of {limit}. The limit grows with {Setting}.";
+        var message = $"The request expands to more than the limit of {limit}. The limit depends on {Setting} and the server's memory.";
         return new(RpcStatusCode.ResourceExhausted, message)
         {
             MayHaveExecuted = false,

@@ -48,7 +48,6 @@ internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConve
     {
         public static Level Enter()
         {
-            AllocationLimit.Check();
             _depth = _depth < MessagePath.MaxDepth
                 ? _depth + 1
                 : throw new InvalidOperationException($"A converter calls itself, or more than {MessagePath.MaxDepth} are nested.");
@@ -71,6 +70,7 @@ internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConve
         public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             using var level = Level.Enter();
+            AllocationLimit.Check();
             return inner.Read(ref reader, typeToConvert, options);
         }
 
@@ -83,6 +83,7 @@ internal sealed class GuardedConverters(JsonConverter? named = null) : JsonConve
         public override T ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             using var level = Level.Enter();
+            AllocationLimit.Check();
             return inner.ReadAsPropertyName(ref reader, typeToConvert, options);
         }
 

@@ -17,15 +17,15 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
     public List<(RpcMethod Method, string Reason)> Omitted { get; } = [];
 
     public void Unary<TRequest, TResponse>(RpcUnaryMethod<TRequest, TResponse> method, Func<TService, TRequest, CancellationToken, ValueTask<TResponse>> handler) =>
-        Add(method, obstacle: null, method.Request.Describe, method.Response.Describe, async (invoker, exchange, options) =>
+        Add(method, obstacle: null, method.Request, method.Response.Describe, async (invoker, exchange, options) =>
             Respond(exchange, method.Response, await invoker.InvokeUnaryAsync(
-                method, exchange.Request.ReadToForward(method.Request), options, exchange.Aborted).ConfigureAwait(false)));
+                method, exchange.Request.GetArguments<TRequest>(), options, exchange.Aborted).ConfigureAwait(false)));
 
     public void ClientStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, ValueTask<TOutput>> handler) =>
-        Add(method, typeof(TInput) == typeof(RpcStreamChunk) ? null : TakesMessages, method.Request.Describe, method.Output.Describe, async (invoker, exchange, options) =>
+        Add(method, typeof(TInput) == typeof(RpcStreamChunk) ? null : TakesMessages, method.Request, method.Output.Describe, async (invoker, exchange, options) =>
         {
-            var (request, input) = (exchange.Request.ReadToForward(method.Request), exchange.Request.ReadItems<TInput>());
+            var (request, input) = (exchange.Request.GetArguments<TRequest>(), exchange.Request.ReadItems<TInput>());
             Respond(exchange, method.Output, await invoker.InvokeClientStreamingAsync(method, request, input, options, exchange.Aborted).ConfigureAwait(false));
         });
 
@@ -33,10 +33,10 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
         RpcStreamingMethod<TRequest, TInput, TOutput> method, Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, IAsyncEnumerable<TOutput>> handler) => Add(
         method,
         method.Kind == RpcMethodKind.Bidirectional ? "it streams in both directions at once" : null,
-        method.Request.Describe,
+        method.Request,
         typeof(TOutput) == typeof(RpcStreamChunk) ? null : method.Output.Describe,
         (invoker, exchange, options) => exchange.Response.WriteItemsAsync(
-            invoker.InvokeStreaming(method, exchange.Request.ReadToForward(method.Request), input: null, options, CancellationToken.None),
+            invoker.InvokeStreaming(method, exchange.Request.GetArguments<TRequest>(), input: null, options, CancellationToken.None),
             method.Output,
             exchange.Aborted));
 
@@ -54,10 +54,10 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
         }
     }
 
-    private void Add(
+    private void Add<TRequest>(
         RpcMethod method,
         string? obstacle,
-        Func<IRpcPayloadVisitor, bool> describeRequest,
+        RpcMarshaller<TRequest> request,
         Func<IRpcPayloadVisitor, bool>? describeResult,
         Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> forward)
     {
@@ -72,15 +72,18 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
             if (obstacle is null)
             {
                 var declaration = MethodAttributes.FindDeclarations(typeof(TService), method)[0];
-                var forms = new MethodForms(method, declaration, describeRequest, describeResult);
+                var forms = new MethodForms(method, declaration, request.Describe, describeResult);
                 var response = describeResult is null ? ResponseKind.Bytes
                     : method.Kind == RpcMethodKind.ServerStreaming ? ResponseKind.Events
                     : forms.Result is null ? ResponseKind.None
                     : ResponseKind.Json;
                 var takesBytes = method.Kind == RpcMethodKind.ClientStreaming;
                 var rules = MethodAttributes.Read(typeof(TService), method, typeof(TService));
-                var isGuarded = rules.Count > 0 && !rules.Exists(static a => a.Opens);
-                Methods.Add(new HttpMethodModel(method, declaration, forms, takesBytes, response, forward) { IsGuarded = isGuarded });
+                Methods.Add(new HttpMethodModel(method, declaration, forms, takesBytes, response, forward)
+                {
+                    IsGuarded = rules.Count > 0 && !rules.Exists(static a => a.Opens),
+                    ReadArguments = (json, limit, isForwarded) => forms.Arguments.Read(json, request, limit, isForwarded),
+                });
                 return;
             }
         }

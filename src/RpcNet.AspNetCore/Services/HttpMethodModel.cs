@@ -30,4 +30,7 @@ internal sealed record HttpMethodModel(
 {
     /// <summary>Whether the contract's own attributes refuse some callers.</summary>
     public bool IsGuarded { get; init; }
+
+    /// <summary>Calls <see cref="ArgumentsForm.Read"/> for the method's type of request.</summary>
+    public required Func<ReadOnlyMemory<byte>, ExpansionLimit, bool, CallArguments> ReadArguments { get; init; }
 }

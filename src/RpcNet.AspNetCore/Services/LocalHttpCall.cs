@@ -34,8 +34,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 
     public override void OnRestricted() => exchange.Response.KeepOutOfCache();
 
-    public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) =>
-        exchange.Request.Read(marshaller, isForwarded: false);
+    public override TRequest ReadRequest<TRequest>(RpcMarshaller<TRequest> marshaller) => exchange.Request.GetArguments<TRequest>();
 
     public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => UntilExpired(ReadUntilCancelled<T>());
 
@@ -66,7 +65,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         base.End();
     }
 
-    protected override ValueTask ReceiveBodyAsync() => exchange.Request.ReceiveAsync(CancellationToken);
+    protected override ValueTask ReceiveBodyAsync() => exchange.Request.ReceiveAsync(isForwarded: false, CancellationToken);
 
     /// <summary>A handler that waits for more of its Stream ends with its call, even if it passes no token.</summary>
     private async IAsyncEnumerable<T> ReadUntilCancelled<T>([EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
-using RpcNet.AspNetCore.Json;
 using RpcNet.Framing;
 
 namespace RpcNet.AspNetCore.Services;
@@ -9,11 +8,9 @@ namespace RpcNet.AspNetCore.Services;
 /// <summary>Turns an HTTP request into the metadata, the arguments and the Stream of a call.</summary>
 internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits) : IDisposable
 {
-    private readonly PooledBufferWriter _body = new();
+    private readonly RequestArguments _arguments = new(model, limits);
     private readonly OutsideReads _reads = new();
     private ArrivingBody? _upload;
-    private IDisposable? _held;
-    private bool _hasTurn;
 
     /// <summary>Why the body can't be received. The caller gets that, whatever the handler makes of it.</summary>
     public BadHttpRequestException? Failure { get; private set; }
@@ -26,12 +23,15 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         return metadata;
     }
 
-    /// <summary>Receives the JSON, without reading it yet.</summary>
-    /// <exception cref="RpcFaultException">There's no room for the body, or <see cref="Failure"/> says what's wrong with it.</exception>
-    public async ValueTask ReceiveAsync(CancellationToken cancellationToken)
+    /// <summary>Receives the JSON or the query, and creates the arguments.</summary>
+    /// <exception cref="RpcFaultException">They're invalid or find no room, or <see cref="Failure"/> says what's wrong.</exception>
+    public async ValueTask ReceiveAsync(bool isForwarded, CancellationToken cancellationToken)
     {
+        using var copy = new PooledBufferWriter();
         if (model.TakesBytes)
         {
+            model.Forms.Arguments.WriteQuery(http.Request.Query, copy);
+            await _arguments.CreateAsync(copy.WrittenMemory, isForwarded, cancellationToken).ConfigureAwait(false);
             return;
         }
 
@@ -52,15 +52,16 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
                     throw result.IsCompleted ? RequestHeaderRules.CreateMissingType() : new IOException("The body was cut off.");
                 }
 
-                var length = (int)result.Buffer.Length;
-                if (length > OutsideMemory.SmallBytes)
+                var json = result.Buffer.First;
+                if (!result.Buffer.IsSingleSegment)
                 {
-                    await limits.Memory.Turns.WaitAsync(cancellationToken).ConfigureAwait(false);
-                    _hasTurn = true;
+                    var length = (int)result.Buffer.Length;
+                    result.Buffer.CopyTo(copy.GetSpan(length));
+                    copy.Advance(length);
+                    json = copy.WrittenMemory;
                 }
 
-                result.Buffer.CopyTo(_body.GetSpan(length));
-                _body.Advance(length);
+                await _arguments.CreateAsync(json, isForwarded, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -77,38 +78,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         }
     }
 
-    /// <exception cref="RpcFaultException">The JSON isn't what the method takes, or expands too much.</exception>
-    public T Read<T>(RpcMarshaller<T> marshaller, bool isForwarded)
-    {
-        try
-        {
-            if (model.TakesBytes)
-            {
-                model.Forms.Arguments.WriteQuery(http.Request.Query, _body);
-            }
-
-            return model.Forms.Arguments.Read(_body.WrittenMemory, marshaller, limits.Expansion, isForwarded);
-        }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            throw limits.Memory.Refuse(OutsideMemory.Exhausted);
-        }
-        finally
-        {
-            ReleaseBody();
-        }
-    }
-
-    /// <summary>Reads the arguments, and counts their memory until the request ends. Nobody has authorized the caller yet.</summary>
-    /// <exception cref="RpcFaultException">As <see cref="Read"/>. Unavailable: there's no room for them.</exception>
-    public T ReadToForward<T>(RpcMarshaller<T> marshaller)
-    {
-        // The length of JSON says little about the size of its objects.
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var arguments = Read(marshaller, isForwarded: true);
-        _held = limits.Memory.Hold(GC.GetAllocatedBytesForCurrentThread() - before);
-        return arguments;
-    }
+    public T GetArguments<T>() => (T)_arguments.Value!;
 
     /// <summary>Returns the body as the chunks of a Stream argument.</summary>
     public IAsyncEnumerable<T> ReadItems<T>() => (IAsyncEnumerable<T>)ReadChunksAsync();
@@ -118,19 +88,8 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     public void Dispose()
     {
-        ReleaseBody();
         _upload?.Dispose();
-        _held?.Dispose();
-    }
-
-    private void ReleaseBody()
-    {
-        _body.Dispose();
-        if (_hasTurn)
-        {
-            _hasTurn = false;
-            limits.Memory.Turns.Release();
-        }
+        _arguments.Dispose();
     }
 
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)

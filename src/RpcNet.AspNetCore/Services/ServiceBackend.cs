@@ -85,7 +85,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             exchange.Response.KeepOutOfCache();
         }
 
-        await exchange.Request.ReceiveAsync(exchange.Aborted).ConfigureAwait(false);
+        await exchange.Request.ReceiveAsync(isForwarded: true, exchange.Aborted).ConfigureAwait(false);
         Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
         var options = new RpcCallOptions
         {

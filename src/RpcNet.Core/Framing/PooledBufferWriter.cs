@@ -12,7 +12,8 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     public int InitialCapacity { get; set; } = initialCapacity;
 
     /// <summary>A power of two. Larger buffers aren't pooled, because the pool keeps one of each size for each thread.</summary>
-    public int MaxPooledBytes { get; init; } = int.MaxValue;
+    /// <remarks>The default fits each message within the default limit, with its headers.</remarks>
+    public int MaxPooledBytes { get; init; } = 8 << 20;
 
     public int Count => _count;
 
@@ -57,7 +58,7 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     /// <summary>Moves the content and its memory to a new writer. This one is empty afterwards.</summary>
     public PooledBufferWriter Detach()
     {
-        var other = new PooledBufferWriter { _buffer = _buffer, _count = _count };
+        var other = new PooledBufferWriter { _buffer = _buffer, _count = _count, MaxPooledBytes = MaxPooledBytes };
         (_buffer, _count) = ([], 0);
         return other;
     }

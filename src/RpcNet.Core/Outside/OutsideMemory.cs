@@ -23,6 +23,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     /// <summary>A reason for a refusal. The web server's buffers can take the memory that the limits have counted on.</summary>
     public const string Exhausted = "the process is out of memory";
 
+    /// <summary>A reason for a refusal.</summary>
+    public const string TooManyForwarded = "too many large requests are waiting for their answers";
+
     /// <summary>What Kestrel reads of a body that waits.</summary>
     private const long WaitingBytes = 1 << 20;
 
@@ -37,6 +40,7 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
 
     private readonly long _maxArriving = Math.Min(maxArrivingBytes, processBytes / 8);
     private readonly long _maxForwarded = processBytes / 4;
+    private readonly SemaphoreSlim _turns = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, Environment.ProcessorCount));
     private readonly Lock _gate = new();
     private readonly HashSet<Reservation> _granted = [];
     private readonly List<Waiter> _waiting = [];
@@ -44,10 +48,27 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private long _arriving;
     private long _forwarded;
 
-    /// <summary>
-    /// A large body needs a turn to become objects. Nobody knows their size until then, and it can be twenty times that of the body.
-    /// </summary>
-    public SemaphoreSlim Turns { get; } = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, 1024));
+    /// <summary>What one request to forward may expand to. Sending it takes buffers of several times that size.</summary>
+    public long MaxExpansion => _maxForwarded / 2;
+
+    /// <summary>The most that <see cref="Hold"/> can accept now.</summary>
+    public long RoomToHold => Interlocked.Read(ref _forwarded) is > 0 and var held ? Math.Max(0, _maxForwarded - held) : long.MaxValue;
+
+    /// <summary>Runs a conversion that may need much memory, once few enough others are running.</summary>
+    /// <remarks>It gets its own thread. The array pool keeps a buffer of each size for as long as a thread lives.</remarks>
+    public async Task RunInTurnAsync(Action convert, CancellationToken cancellationToken)
+    {
+        const TaskCreationOptions OwnThread = TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously;
+        await _turns.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await Task.Factory.StartNew(convert, cancellationToken, OwnThread, TaskScheduler.Default).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
 
     /// <summary>Waits until a body may have that many bytes. A single body always may.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other bodies have the memory.</exception>
@@ -117,12 +138,14 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
             return null;
         }
 
-        var total = Interlocked.Add(ref _forwarded, bytes);
-        var held = new Held(this, bytes);
-        if (total > _maxForwarded && total > bytes)
+        // The largest requests leave a part to the others, even one that's only accepted because it's alone.
+        var limit = bytes > _maxForwarded / 16 ? _maxForwarded / 4 * 3 : _maxForwarded;
+        var counted = Math.Min(bytes, limit);
+        var held = new Held(this, counted);
+        if (Interlocked.Add(ref _forwarded, counted) > limit)
         {
             held.Dispose();
-            throw Refuse("too many large requests are waiting for their answers");
+            throw Refuse(TooManyForwarded);
         }
 
         return held;

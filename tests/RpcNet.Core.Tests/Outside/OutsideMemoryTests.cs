@@ -79,12 +79,22 @@ public sealed class OutsideMemoryTests
     [Fact]
     public void ForwardedRequests_HaveAQuarterOfTheMemory_BesidesSmallOnes()
     {
-        var held = _memory.Hold(16 << 20)!;
+        var held = Enumerable.Range(0, 16).Select(_ => _memory.Hold(1 << 20)!).ToList();
 
         Assert.Throws<RpcFaultException>(() => _memory.Hold(1 << 20));
         Assert.Null(_memory.Hold(1000));
-        held.Dispose();
+        held.ForEach(static h => h.Dispose());
         Assert.NotNull(_memory.Hold(16 << 20));
+    }
+
+    [Fact]
+    public void ForwardedRequest_ThatIsHuge_LeavesRoomForModerateOnes()
+    {
+        using var huge = _memory.Hold(100 << 20);
+
+        Assert.Throws<RpcFaultException>(() => _memory.Hold(2 << 20));
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.NotNull(_memory.Hold(1 << 20)));
+        Assert.Throws<RpcFaultException>(() => _memory.Hold(1 << 20));
     }
 
     private Task ReserveAsync(OutsideMemory.Reservation body, long bytes) =>

@@ -14,6 +14,27 @@ public sealed class PassingConverter<T> : JsonConverter<T>
         JsonSerializer.Serialize(writer, value, options);
 }
 
+/// <summary>Reads null for a value that can't be read.</summary>
+public sealed class ForgivingConverter<T> : JsonConverter<T>
+{
+    public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        var value = reader;
+        reader.Skip();
+        try
+        {
+            return JsonSerializer.Deserialize<T>(ref value, options);
+        }
+        catch (Exception)
+        {
+            return default;
+        }
+    }
+
+    public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+        JsonSerializer.Serialize(writer, value, options);
+}
+
 /// <summary>Puts a value of any type into an array.</summary>
 public sealed class WrappingConverter : JsonConverterFactory
 {

@@ -24,6 +24,8 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "structs":[#null#] """,
         """ "library":{"parts":[#{}#]} """,
         """ "extensible":[#{}#] """,
+        """ "forgiven":[#{}#] """,
+        """ "values":[[#{}#]] """,
     ];
 
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
@@ -40,6 +42,47 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
 
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true), 0, 80 << 20);
     });
+
+    [Theory(Timeout = 300_000)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task ShortRequests_ThatExpandAtTheSameTime_LeaveRoomForUsers(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
+    {
+        // As on a machine with many cores.
+        ThreadPool.SetMinThreads(16, 16);
+        var exhaustions = 0;
+        AppDomain.CurrentDomain.FirstChanceException +=
+            (_, e) => Interlocked.Add(ref exhaustions, e.Exception is OutOfMemoryException ? 1 : 0);
+        var site = SiteOf(isForwarded);
+        var heavy = Fill(""" "pages":[#{}#] """, 30_000);
+        var ordinary = Fill(""" "points":[#{"x":$}#] """, 100_000);
+
+        var strangers = Task.WhenAll(Enumerable.Range(0, 16).Select(_ => ShelfFixture.PostAsync(site, "Count", heavy)));
+        for (var i = 0; i < 10; i++)
+        {
+            Assert.Equal(200, (await ShelfFixture.PostAsync(site, "Count", ordinary)).Status);
+        }
+
+        Assert.All(await strangers, static answer => Assert.True(answer.Status is 413 or 503, answer.Body));
+        Assert.Equal(0, exhaustions);
+    });
+
+    [Fact(Timeout = 300_000)]
+    public Task ForwardedRequest_ExpandsToAnEighthOfTheMemory() => CappedProcess.RunAsync(256, async () =>
+    {
+        var json = Fill(""" "pages":[#{}#] """, 15_000);
+
+        Assert.Contains($"{32 << 20} bytes of objects", (await ShelfFixture.PostAsync(shelf.Deployment.Front, "Count", json)).Body);
+        Assert.Equal(200, (await ShelfFixture.PostAsync(shelf.Deployment.Worker, "Count", json)).Status);
+    });
+
+    [Fact]
+    public async Task Request_ThatNeedsATurn_ArrivesWhole_ThoughItsConverterCatchesExceptions()
+    {
+        var items = string.Join(',', Enumerable.Repeat("{}", 600));
+
+        Assert.Equal((200, "600"), await shelf.PostAsync("Count", $$"""{"many":{"forgiven":[{{items}}]} }"""));
+    }
 
     [Fact]
     public async Task Request_ThatFindsNoMemory_IsToldToTryAgain()

@@ -173,6 +173,8 @@ public sealed class Many
 
     public List<Initialized>? Initialized { get; set; }
 
+    public List<BlankPage>? Pages { get; set; }
+
     public List<List<Wide>>? Nested { get; set; }
 
     public Dictionary<int, Wide>? ByKey { get; set; }
@@ -191,6 +193,9 @@ public sealed class Many
 
     public List<JsonElement>? Values { get; set; }
 
+    [JsonConverter(typeof(ForgivingConverter<List<Initialized>>))]
+    public List<Initialized>? Forgiven { get; set; }
+
     public int Reserved { get; set => field = new byte[value].Length; }
 }
 
@@ -208,6 +213,11 @@ public sealed class Defaulted
 }
 
 public sealed record Hidden([property: JsonIgnore, PropertyShape] Wide Secret);
+
+public sealed class BlankPage
+{
+    public byte[] Pixels { get; set; } = new byte[8192];
+}
 
 public sealed class Initialized
 {
@@ -249,7 +259,8 @@ public sealed class Shelf : IShelf
 
     public IAsyncEnumerable<byte[]> SplitAsync() => new byte[][] { [], [0] }.ToAsyncEnumerable();
 
-    public Task<int> CountAsync(Many many) => Task.FromResult(many.Numbers?.Length ?? many.Points?.Count ?? many.Required?.Count ?? 0);
+    public Task<int> CountAsync(Many many) =>
+        Task.FromResult(many.Numbers?.Length ?? many.Points?.Count ?? many.Required?.Count ?? many.Forgiven?.Count ?? 0);
 
     public Task<Tree> GrowAsync(Tree tree) => Task.FromResult(tree);
 }
