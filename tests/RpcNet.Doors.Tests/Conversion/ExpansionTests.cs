@@ -28,10 +28,12 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "values":[[#{}#]] """,
     ];
 
+    public static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
     [Theory(Timeout = 300_000)]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Skip = "set RPCNET_TESTS=all for the slow tier", SkipUnless = nameof(IsSlowTier))]
     public Task Requests_ThatExpand_AreRefusedEarly_AndLeaveNothingBehind(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
         foreach (var shape in Shapes)
@@ -44,7 +46,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     });
 
     [Theory(Timeout = 300_000)]
-    [InlineData(false)]
+    [InlineData(false, Skip = "set RPCNET_TESTS=all for the slow tier", SkipUnless = nameof(IsSlowTier))]
     [InlineData(true)]
     public Task ShortRequests_ThatExpandAtTheSameTime_LeaveRoomForUsers(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
