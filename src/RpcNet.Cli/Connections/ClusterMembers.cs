@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using RpcNet.Client;
 using RpcNet.Cluster;
+using RpcNet.Framing;
 using RpcNet.Hosting.Admin;
 using RpcNet.Resolvers;
 
@@ -17,7 +18,8 @@ internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : 
     {
         var wanted = TagExpression.Parse(string.IsNullOrWhiteSpace(tags) ? "role=worker" : tags);
         var all = await member.CreateClient<IAdminService>().WatchAsync(new WatchRequest(), cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false);
-        var found = all.Members.Where(m => m.State is MemberState.Alive or MemberState.Suspect && wanted.Matches(m.Tags)).Select(ToEndpoint).OfType<ResolvedEndpoint>().ToList();
+        var found = all.Members.Where(m => m.State is MemberState.Alive or MemberState.Suspect && wanted.Matches(m.Tags))
+            .Select(m => ToEndpoint(m, all.Cluster)).OfType<ResolvedEndpoint>().ToList();
         return found.Count > 0
             ? new RpcTarget($"cluster:{wanted}", new ClusterMembers(found))
             : throw new RpcFaultException(RpcStatusCode.Unavailable, $"No member matches '{wanted}'. 'rpcnet members' shows their tags.");
@@ -32,11 +34,15 @@ internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : 
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken).ConfigureAwait(false);
     }
 
-    private static ResolvedEndpoint? ToEndpoint(MemberInfo member) => !IPEndPoint.TryParse(member.Address ?? "", out var address) ? null : new(member.Id, address)
-    {
-        Name = member.Name,
-        ServerId = member.Id,
-        Tags = member.Tags.ToFrozenDictionary(StringComparer.Ordinal),
-        State = member.IsDraining ? ResolvedState.Draining : member.State == MemberState.Suspect ? ResolvedState.Suspect : ResolvedState.Ready,
-    };
+    private static ResolvedEndpoint? ToEndpoint(MemberInfo member, string? cluster) =>
+        !IPEndPoint.TryParse(member.Address ?? "", out var address) ? null : new(member.Id, address)
+        {
+            Name = member.Name,
+            ServerId = member.Id,
+            Expected = new ExpectedMember(member.Id, cluster, member.NamesItself),
+            Tags = member.Tags.ToFrozenDictionary(StringComparer.Ordinal),
+            State = member.IsDraining ? ResolvedState.Draining
+                : member.State == MemberState.Suspect ? ResolvedState.Suspect
+                : ResolvedState.Ready,
+        };
 }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
@@ -33,6 +34,9 @@ internal sealed class DirectorResolver : IRpcResolver
     private readonly string _subsetKey = Guid.NewGuid().ToString("N", CultureInfo.InvariantCulture);
     private readonly KnownWorkers _known = new();
     private readonly BackgroundTasks _reports = new();
+
+    /// <summary>The cluster whose workers each director has reported last.</summary>
+    private readonly string?[] _clusters;
     private volatile Followed? _followed;
     private int _endedStreams;
 
@@ -51,6 +55,7 @@ internal sealed class DirectorResolver : IRpcResolver
         TimeProvider? time)
     {
         _directors = directors;
+        _clusters = new string?[directors.Count];
         _tags = tags;
         _transport = transport;
         _configure = configure;
@@ -72,12 +77,13 @@ internal sealed class DirectorResolver : IRpcResolver
     {
         var changes = Channel.CreateBounded<bool>(1);
         var options = _directors.Select(d => _configure(d)).ToList();
-        var watches = options.ConvertAll(o =>
+        var watches = options.Select((o, index) =>
             new DirectorWatch(new RpcChannel(_transport, o, _loggers, _time), () => changes.Writer.TryWrite(true), _time, _logger)
             {
                 Credentials = Credentials,
                 SendsToken = Credentials is not null && o.Tls.SelectIdentity?.Invoke() is null,
-            });
+                Check = workers => CheckCluster(index, workers.FirstOrDefault()?.Cluster, isConnected),
+            }).ToList();
         var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = Task.WhenAll(watches.Select(w => w.RunAsync(request, stopping.Token)));
@@ -113,6 +119,25 @@ internal sealed class DirectorResolver : IRpcResolver
                 await watch.Channel.DisposeAsync().ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>
+    /// A director's address can pass to a director of another cluster. That's a mistake while the former cluster still runs.
+    /// Otherwise the cluster may have been renamed or replaced.
+    /// </summary>
+    private void CheckCluster(int director, string? cluster, Func<string, bool> isConnected)
+    {
+        var former = _clusters[director];
+        if (former is not null && cluster is not null && cluster != former && StillRuns(former))
+        {
+            var message = $"The director at {_directors[director]} now belongs to the cluster '{cluster}', not to '{former}'.";
+            throw new RpcFaultException(RpcStatusCode.Unavailable, RpcText.ToPrintable(message));
+        }
+
+        _clusters[director] = cluster ?? former;
+
+        bool StillRuns(string name) => _known.All.Any(w => w.Expected?.Cluster == name && isConnected(w.Id))
+            || _followed?.Watches.Exists(w => w.Workers?.FirstOrDefault()?.Cluster == name) == true;
     }
 
     /// <summary>Returns each worker as the director with the best news sees it; null while it's too early to say.</summary>
@@ -174,8 +199,8 @@ internal sealed class DirectorResolver : IRpcResolver
         {
             Name = worker.Tags.GetValueOrDefault(ClusterMember.LabelTag, worker.Id),
             ServerId = worker.Id,
-            LastingId = worker.Id,
-            OwnHost = host?.MemberId == worker.Id ? host : null,
+            Expected = new ExpectedMember(worker.Id, worker.Cluster, worker.NamesItself),
+            OwnHost = host?.MemberId == worker.Id && (worker.Cluster ?? host.ClusterName) == host.ClusterName ? host : null,
             Tags = TagText.Freeze(worker.Tags),
             State = worker.IsDoubtful ? ResolvedState.Suspect : ResolvedState.Ready,
             Load = worker.Load?.ToServerLoad(),

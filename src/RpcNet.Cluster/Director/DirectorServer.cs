@@ -222,6 +222,8 @@ public sealed class DirectorServer : IDirectorService
             Tags = tags.ToDictionary(),
             IsDoubtful = isDoubtful,
             Load = report,
+            NamesItself = worker.Member.NamesItself,
+            Cluster = worker.Member.ClusterName,
         };
         _descriptions.AddOrUpdate(worker, new Description(tags, description));
         return description;

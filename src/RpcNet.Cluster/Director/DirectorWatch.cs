@@ -26,6 +26,9 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
     /// <summary>Null if the client has no token.</summary>
     public DirectorCredentials? Credentials { get; init; }
 
+    /// <summary>Gets each list first, and throws if the client must not follow it.</summary>
+    public required Action<List<DirectorWorker>> Check { get; init; }
+
     /// <summary>Whether calls have the token. It changes after a refusal: a director may want the certificate, or no identity.</summary>
     public bool SendsToken { get; set; }
 
@@ -62,6 +65,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                 var client = await CreateClientAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
                 await foreach (var view in client.WatchAsync(request, ended.Token).ConfigureAwait(false))
                 {
+                    Check(view.Workers);
                     if (!isReported)
                     {
                         RoutingLog.DirectorFollowed(logger, channel.Target.Name, view.Workers.Count);

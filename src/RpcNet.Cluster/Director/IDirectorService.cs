@@ -64,4 +64,12 @@ internal sealed record DirectorWorker
     /// <summary>The worker's last load report; null if there's none.</summary>
     [Key(5)]
     public LoadReport? Load { get; init; }
+
+    /// <inheritdoc cref="ClusterMember.NamesItself"/>
+    [Key(6)]
+    public bool NamesItself { get; init; }
+
+    /// <summary>The name of the worker's cluster; null from a director of 0.3 or older.</summary>
+    [Key(7)]
+    public string? Cluster { get; init; }
 }

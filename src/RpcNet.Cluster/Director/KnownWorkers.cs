@@ -14,6 +14,9 @@ internal sealed class KnownWorkers
     /// <summary>The number of workers that were kept although the director didn't report them.</summary>
     public int Unconfirmed { get; private set; }
 
+    /// <summary>The workers in use. May be read concurrently.</summary>
+    public IEnumerable<ResolvedEndpoint> All => Volatile.Read(ref _workers).Values.Select(static w => w.Worker);
+
     /// <summary>Applies a director's list.</summary>
     /// <param name="director">A number that changes whenever a connection to a director ends.</param>
     /// <param name="named">The workers on the list. Those that the director suspects have the state Suspect.</param>

@@ -43,6 +43,12 @@ public sealed record ClusterMember
     /// <summary>Whether the node takes the streams of topics and leases. Those of 0.1 and 0.2 don't.</summary>
     internal bool ServesLinks { get; init; }
 
+    /// <summary>Whether the node says who it is, in SETTINGS and on links. Those of 0.3 and those without a host don't.</summary>
+    internal bool NamesItself { get; init; }
+
+    /// <summary>Null if the application has created this object.</summary>
+    internal string? ClusterName { get; init; }
+
     /// <summary>The value of a tag, or null when the node has no such tag.</summary>
     public string? GetTag(string key) => Tags.GetValueOrDefault(key);
 

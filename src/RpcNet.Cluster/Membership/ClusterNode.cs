@@ -102,6 +102,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             Address = new IPEndPoint(IPAddress.Any, 0),
             Tags = _tags,
             IsLocal = true,
+            ClusterName = _settings.ClusterName,
         };
         _view = new MembershipView(local, _connections, _seeds, _hub, options.Profile, _time, _logger);
     }
@@ -170,10 +171,14 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
             Tags = e.Record?.Tags ?? FrozenDictionary<string, string>.Empty,
             State = e.State,
             ServesLinks = e.Record?.KnowsVotes == true,
+            NamesItself = e.Record?.Flags.HasFlag(RecordFlags.NamesItself) == true,
         })
         .ToList()) ?? [];
 
     internal string ClusterName => _settings.ClusterName;
+
+    /// <summary>May be changed only before the start.</summary>
+    internal SwimSettings Settings => _settings;
 
     /// <summary>How long this node has known each member to be in its state.</summary>
     internal IReadOnlyDictionary<NodeId, TimeSpan> StateAges =>

@@ -1,4 +1,5 @@
 using RpcNet.Balancing;
+using RpcNet.Framing;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Cluster;
@@ -62,7 +63,12 @@ public sealed class Worker : RpcEndpoint
 internal sealed record ResolvedMember : ResolvedEndpoint
 {
     public ResolvedMember(ClusterMember member)
-        : base(IdOf(member.Identity), member.Address) => (Member, ServerId, LastingId) = (member, member.Id.Value, member.Id.Value);
+        : base(IdOf(member.Identity), member.Address)
+    {
+        Member = member;
+        ServerId = member.Id.Value;
+        Expected = new ExpectedMember(member.Id.Value, member.ClusterName, member.NamesItself);
+    }
 
     public ClusterMember Member { get; }
 

@@ -49,7 +49,7 @@ internal sealed class LocalNode
         Members = new MemberTable(random);
         Health = new LocalHealth(settings.MaxLocalHealth);
         ClusterHash = SwimMachine.ClusterHash(settings.ClusterName);
-        _fixedFlags = RecordFlags.Votes | settings.Profile switch
+        _fixedFlags = RecordFlags.Votes | settings.HostFlags | settings.Profile switch
         {
             ClusterProfile.Local => RecordFlags.LocalProfile,
             ClusterProfile.Wan => RecordFlags.WanProfile,

@@ -14,6 +14,9 @@ internal sealed class SwimSettings
     /// <summary>Nodes of different cluster names never exchange members.</summary>
     public string ClusterName { get; set; } = "rpcnet";
 
+    /// <summary>What the node's record says about the process around the node.</summary>
+    public RecordFlags HostFlags { get; set; }
+
     /// <summary>The period in which each node probes one of the members that follow it on the ring of hashed ids.</summary>
     public TimeSpan ProbeInterval { get; set; } = TimeSpan.FromMilliseconds(500);
 

@@ -29,7 +29,7 @@ public class RpcEndpoint
     {
         ArgumentNullException.ThrowIfNull(resolved);
         _resolved = resolved;
-        Hash = ConsistentHashBalancer.HashOf(resolved.LastingId ?? resolved.Id);
+        Hash = ConsistentHashBalancer.HashOf(resolved.Expected?.NodeId ?? resolved.Id);
         UpdateCapacity();
     }
 

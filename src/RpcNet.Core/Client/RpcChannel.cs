@@ -143,7 +143,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
             {
                 return new Subchannel(
                     transport,
-                    options.For(endpoint.Address, endpoint.Resolved.HostName, endpoint.Resolved.ServerId),
+                    options.For(endpoint.Address, endpoint.Resolved),
                     logger,
                     time,
                     new Random(random.Next()),

@@ -1,6 +1,7 @@
 using System.Net;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
+using RpcNet.Resolvers;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
@@ -128,19 +129,15 @@ public sealed class RpcChannelOptions
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;
 
-    /// <summary>The name that the server's address was resolved from.</summary>
-    internal string? HostName { get; private set; }
-
-    /// <summary>See <see cref="PeerCertificateContext.TargetId"/>.</summary>
-    internal string? ServerId { get; private set; }
+    /// <summary>What the resolver knows about the server.</summary>
+    internal ResolvedEndpoint? Resolved { get; private set; }
 
     /// <summary>Copies these options for one of the target's servers.</summary>
-    internal RpcChannelOptions For(EndPoint server, string? hostName = null, string? serverId = null)
+    internal RpcChannelOptions For(EndPoint server, ResolvedEndpoint? resolved = null)
     {
         var copy = (RpcChannelOptions)(OfServer?.Invoke(server) ?? this).MemberwiseClone();
         copy.EndPoint = server;
-        copy.HostName = hostName;
-        copy.ServerId = serverId;
+        copy.Resolved = resolved;
         return copy;
     }
 }

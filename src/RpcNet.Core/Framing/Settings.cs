@@ -16,7 +16,8 @@ internal readonly record struct PeerSettings(
     bool SendsAccepted = false,
     PauseSettings Pauses = default,
     bool ReadsArgumentForms = false,
-    bool ReadsForwarded = false)
+    bool ReadsForwarded = false,
+    MemberHashes Member = default)
 {
     public const int MaxBytes = 4096;
 
@@ -34,45 +35,31 @@ internal readonly record struct PeerSettings(
 
     public void Write(IBufferWriter<byte> output)
     {
+        (int Key, long Value, bool IsSent)[] settings =
+        [
+            (SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes, true),
+            (SettingKey.MaxMessageBytes, MaxMessageBytes, true),
+            (SettingKey.MaxMetadataBytes, MaxMetadataBytes, true),
+            (SettingKey.MaxCallsPerConnection, MaxCallsPerConnection, true),
+            (SettingKey.MaxLanes, MaxLanes, true),
+            (SettingKey.Decompresses, Decompresses, Decompresses != 0),
+            (SettingKey.HostId, HostId, HostId != 0),
+            (SettingKey.SendsAccepted, 1, SendsAccepted),
+            (SettingKey.IdleTimeout, Pauses.IdleMilliseconds, Pauses != default),
+            (SettingKey.TetherToken, Pauses.TetherToken, Pauses != default),
+            (SettingKey.TetherPort, Pauses.TetherPort, Pauses != default),
+            (SettingKey.ReadsArgumentForms, 1, ReadsArgumentForms),
+            (SettingKey.ReadsForwarded, 1, ReadsForwarded),
+            (SettingKey.ClusterHash, Member.Cluster, Member != default),
+            (SettingKey.NodeHash, Member.Node, Member != default),
+        ];
+        var sent = Array.FindAll(settings, static setting => setting.IsSent);
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(
-            5 + (Decompresses == 0 ? 0 : 1) + (HostId == 0 ? 0 : 1) + (SendsAccepted ? 1 : 0) + (Pauses == default ? 0 : 3) + (ReadsArgumentForms ? 1 : 0)
-            + (ReadsForwarded ? 1 : 0));
-        Write(ref writer, SettingKey.MaxInlinePayloadBytes, MaxInlinePayloadBytes);
-        Write(ref writer, SettingKey.MaxMessageBytes, MaxMessageBytes);
-        Write(ref writer, SettingKey.MaxMetadataBytes, MaxMetadataBytes);
-        Write(ref writer, SettingKey.MaxCallsPerConnection, MaxCallsPerConnection);
-        Write(ref writer, SettingKey.MaxLanes, MaxLanes);
-        if (Decompresses != 0)
+        writer.WriteMapHeader(sent.Length);
+        foreach (var setting in sent)
         {
-            Write(ref writer, SettingKey.Decompresses, Decompresses);
-        }
-
-        if (HostId != 0)
-        {
-            Write(ref writer, SettingKey.HostId, HostId);
-        }
-
-        if (SendsAccepted)
-        {
-            Write(ref writer, SettingKey.SendsAccepted, 1);
-        }
-
-        if (Pauses != default)
-        {
-            Write(ref writer, SettingKey.IdleTimeout, Pauses.IdleMilliseconds);
-            Write(ref writer, SettingKey.TetherToken, Pauses.TetherToken);
-            Write(ref writer, SettingKey.TetherPort, Pauses.TetherPort);
-        }
-
-        if (ReadsArgumentForms)
-        {
-            Write(ref writer, SettingKey.ReadsArgumentForms, 1);
-        }
-
-        if (ReadsForwarded)
-        {
-            Write(ref writer, SettingKey.ReadsForwarded, 1);
+            writer.Write(setting.Key);
+            writer.Write(setting.Value);
         }
 
         writer.Flush();
@@ -129,6 +116,12 @@ internal readonly record struct PeerSettings(
                     case SettingKey.ReadsForwarded:
                         settings = settings with { ReadsForwarded = ReadLimit(ref reader, 0) != 0 };
                         break;
+                    case SettingKey.ClusterHash:
+                        settings = settings with { Member = settings.Member with { Cluster = reader.ReadInt64() } };
+                        break;
+                    case SettingKey.NodeHash:
+                        settings = settings with { Member = settings.Member with { Node = reader.ReadInt64() } };
+                        break;
                     default:
                         reader.Skip(new SerializationContext());
                         break;
@@ -147,11 +140,5 @@ internal readonly record struct PeerSettings(
     {
         var value = reader.ReadInt32();
         return value >= minimum ? value : throw new RpcProtocolException($"A setting has the value {value}, but the minimum is {minimum}.");
-    }
-
-    private static void Write(ref MessagePackWriter writer, int key, long value)
-    {
-        writer.Write(key);
-        writer.Write(value);
     }
 }

@@ -64,6 +64,8 @@ internal static class SettingKey
     public const int TetherPort = 11;
     public const int ReadsArgumentForms = 12;
     public const int ReadsForwarded = 13;
+    public const int ClusterHash = 14;
+    public const int NodeHash = 15;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

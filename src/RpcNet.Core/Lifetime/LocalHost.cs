@@ -33,6 +33,9 @@ internal sealed class LocalHost
     /// <summary>The host's node id; null outside a cluster. Set before the host listens.</summary>
     public string? MemberId { get; set; }
 
+    /// <summary>The name of the host's cluster. Set with <see cref="MemberId"/>.</summary>
+    public string? ClusterName { get; set; }
+
     /// <summary>Measures the calls of the host's channels; null while nobody watches them.</summary>
     public IOutgoingCallObserver? OutgoingCalls { get; set; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using RpcNet.Framing;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Resolvers;
@@ -21,8 +22,8 @@ public record ResolvedEndpoint(string Id, IPEndPoint Address)
     /// <summary>The id that the server's certificate must have if it names one, such as a member's node id; null doesn't check it.</summary>
     public string? ServerId { get; init; }
 
-    /// <summary>Identifies the server across restarts, so that it keeps its affinity keys; null uses <see cref="Id"/>.</summary>
-    internal string? LastingId { get; init; }
+    /// <summary>The member that the server must be; null outside a cluster. It keeps its affinity keys across restarts.</summary>
+    internal ExpectedMember? Expected { get; init; }
 
     /// <summary>Properties that the server reports, such as <c>zone=eu-1</c> or <c>capacity=4</c>.</summary>
     public FrozenDictionary<string, string> Tags { get; init; } = FrozenDictionary<string, string>.Empty;

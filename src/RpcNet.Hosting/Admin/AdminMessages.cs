@@ -144,6 +144,10 @@ internal sealed record MemberInfo
     [Key(18)]
     public List<SingletonInfo>? Singletons { get; init; }
 
+    /// <summary>Whether the member's server says which member it is.</summary>
+    [Key(19)]
+    public bool NamesItself { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
 }

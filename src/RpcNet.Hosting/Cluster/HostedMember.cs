@@ -51,7 +51,6 @@ internal sealed class HostedMember(
                 + $"{RpcNetOptions.SectionName}:Listen:Address binds all addresses and the others must know one.");
         }
 
-        registry.Host?.MemberId = node.Local.Id.Value;
         await node.SetStartingAsync(isStarting).ConfigureAwait(false);
         try
         {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Swim;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Clients;
@@ -107,12 +108,17 @@ public static class RpcNetClusterExtensions
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
         var certificates = provider.GetRequiredService<IRpcCertificates>();
         options.Cluster.NodeId ??= NodeIds.ForListener(Environment.MachineName, AddressText.ReadListener(options.Listen.Address).Value);
-        return new ClusterNode(
+        var node = new ClusterNode(
             options.Cluster,
             provider.GetRequiredService<ITransport>(),
             peer => ConnectionSettings.Member(peer, ClusterProtocol.Alpn, options, certificates),
             provider.GetRequiredService<TimeProvider>(),
             random: null,
             provider.GetRequiredService<ILoggerFactory>());
+        var host = provider.GetRequiredService<LocalHost>();
+        host.MemberId = node.Local.Id.Value;
+        host.ClusterName = node.ClusterName;
+        node.Settings.HostFlags = RecordFlags.NamesItself;
+        return node;
     }
 }

@@ -224,7 +224,7 @@ internal sealed class MembershipView : ISwimEffects
         }
     }
 
-    private static ClusterMember MemberOf(MemberRecord record, MemberState state) => new()
+    private ClusterMember MemberOf(MemberRecord record, MemberState state) => new()
     {
         Id = record.Id,
         Generation = record.Generation,
@@ -233,6 +233,8 @@ internal sealed class MembershipView : ISwimEffects
         Tags = record.Tags,
         State = state,
         ServesLinks = record.KnowsVotes,
+        NamesItself = record.Flags.HasFlag(RecordFlags.NamesItself),
+        ClusterName = _local.ClusterName,
     };
 
     private string NameOf(NodeId id) => id == _local.Id ? _local.Name : _known.TryGetValue(id, out var known) ? known.Member.Name : id.Value;

@@ -130,4 +130,7 @@ internal enum RecordFlags : byte
 
     /// <summary>The node counts members by their <see cref="Vote"/>, and asks a member before it gives that member's id to another process.</summary>
     Votes = 32,
+
+    /// <summary>The node names itself and its cluster in its server's SETTINGS, and takes links that name both ends.</summary>
+    NamesItself = 64,
 }

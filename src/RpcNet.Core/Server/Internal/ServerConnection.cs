@@ -170,7 +170,14 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 return;
             }
 
-            var settings = PeerSettings.From(Limits, Server.Options.Compression) with { SendsAccepted = true, ReadsArgumentForms = true, ReadsForwarded = true, Pauses = _pauses!.Settings };
+            var settings = PeerSettings.From(Limits, Server.Options.Compression) with
+            {
+                SendsAccepted = true,
+                ReadsArgumentForms = true,
+                ReadsForwarded = true,
+                Pauses = _pauses!.Settings,
+                Member = MemberHashes.Of(Server.Host?.ClusterName, Server.Host?.MemberId),
+            };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {

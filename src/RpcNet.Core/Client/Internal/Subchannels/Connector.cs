@@ -363,7 +363,7 @@ internal sealed partial class Connector(
         DefersIdleTimeout = defersIdleTimeout,
         RequireQuic = isQuicRequired,
         EndPoint = options.EndPoint,
-        Tls = options.Tls.For(options.HostName, options.ServerId),
+        Tls = options.Tls.For(options.Resolved?.HostName, options.Resolved?.ServerId),
         ApplicationProtocols = [RpcProtocol.Alpn],
         IdleTimeout = options.IdleTimeout,
         KeepAliveInterval = options.KeepAliveInterval,
