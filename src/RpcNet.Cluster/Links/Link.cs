@@ -22,6 +22,9 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
     public static bool IsFailure(Exception e) =>
         e is TransportException or IOException or InvalidDataException or FormatException or OverflowException or OperationCanceledException or ObjectDisposedException;
 
+    /// <summary>Whether a frame has further fields. Those of 0.3 end sooner.</summary>
+    public static bool HasMore(BinaryReader fields) => fields.BaseStream.Position < fields.BaseStream.Length;
+
     /// <summary>Reads a frame, or returns null at the end of the stream.</summary>
     public async ValueTask<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {

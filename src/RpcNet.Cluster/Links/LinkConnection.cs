@@ -4,7 +4,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Links;
 
-/// <summary>A connection to one member, which stays open while links use it and for a while after.</summary>
+/// <summary>A connection to one member, for the links of both sides. The side that opened it closes it when idle.</summary>
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class LinkConnection(TimeProvider time)
 {
@@ -14,27 +14,46 @@ internal sealed class LinkConnection(TimeProvider time)
     private readonly CancellationTokenSource _closing = new(Timeout.InfiniteTimeSpan, time);
     private readonly Lock _lock = new();
     private int _users;
+    private bool _isBorrowed;
     private bool _isRetired;
     private bool _hasEnded;
 
     public Task<ITransportConnection> Connected => _connected.Task;
 
-    /// <summary>Connects, and completes when the connection has ended. Doesn't throw.</summary>
-    public async Task RunAsync(ClusterNode node, IPEndPoint address, CancellationToken stop)
+    /// <summary>The connection, while it's established and takes new users.</summary>
+    public ITransportConnection? Open => IsUsable && Connected.IsCompletedSuccessfully ? Connected.Result : null;
+
+    public bool IsUsable => !Volatile.Read(ref _isRetired) && !_closing.IsCancellationRequested && !Connected.IsFaulted;
+
+    public bool Is(ITransportConnection connection) => Connected.IsCompletedSuccessfully && Connected.Result == connection;
+
+    /// <summary>Uses a connection that the member has opened, and completes when it has ended.</summary>
+    public async Task BorrowAsync(ITransportConnection connection, CancellationToken stop)
     {
+        _isBorrowed = true;
+        _connected.SetResult(connection);
+        await ((Task)connection.Closed).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        End();
+    }
+
+    /// <summary>Connects, and completes when the connection has ended. Doesn't throw.</summary>
+    public async Task DialAsync(ClusterNode node, IPEndPoint address, CancellationToken stop)
+    {
+        // The caller holds a lock.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (dialer, receiver) = node.Connections;
         try
         {
             using var closing = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token, stop);
             using var timeout = new Deadline(dialer.Options.ConnectTimeout, time, closing.Token);
             var connection = await dialer.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
-            await using (connection.ConfigureAwait(false))
+            await node.Loop.RunOnThread(() =>
             {
-                // The receiver refuses a member of another cluster, and closes the connection when the peer's certificate is revoked.
-                var reading = receiver.ReadAsync(connection, closing.Token);
+                // The receiver refuses another cluster's certificate, and closes the connection when a certificate is revoked.
+                var serving = receiver.ServeAsync(connection, isDialed: true, closing.Token);
                 _connected.SetResult(connection);
-                await reading.ConfigureAwait(false);
-            }
+                return serving;
+            }).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -44,25 +63,16 @@ internal sealed class LinkConnection(TimeProvider time)
             _ = _connected.Task.Exception;
         }
 
-        lock (_lock)
-        {
-            _isRetired = _hasEnded = true;
-            _closing.Dispose();
-        }
+        End();
     }
 
-    public bool TryEnter()
+    /// <summary>Keeps the connection open until <see cref="Leave"/>.</summary>
+    public void Enter()
     {
         lock (_lock)
         {
-            if (_isRetired || _closing.IsCancellationRequested || _connected.Task.IsFaulted)
-            {
-                return false;
-            }
-
             _users++;
-            _closing.CancelAfter(Timeout.InfiniteTimeSpan);
-            return true;
+            CloseAfter(Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -79,10 +89,29 @@ internal sealed class LinkConnection(TimeProvider time)
     {
         lock (_lock)
         {
-            if (--_users == 0 && !_hasEnded)
+            _users--;
+            if (_users == 0)
             {
-                _closing.CancelAfter(_isRetired ? TimeSpan.Zero : IdleTime);
+                CloseAfter(_isRetired ? TimeSpan.Zero : IdleTime);
             }
+        }
+    }
+
+    private void CloseAfter(TimeSpan delay)
+    {
+        if (!_hasEnded && !_isBorrowed)
+        {
+            _closing.CancelAfter(delay);
+        }
+    }
+
+    private void End()
+    {
+        lock (_lock)
+        {
+            _isRetired = true;
+            _hasEnded = true;
+            _closing.Dispose();
         }
     }
 }

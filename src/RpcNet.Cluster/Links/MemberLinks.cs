@@ -1,25 +1,23 @@
+using RpcNet.Cluster.Membership;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Links;
 
 /// <summary>Opens streams to other members, and serves theirs.</summary>
 /// <remarks>
-/// They use the gossip's application protocol, on a connection for each kind, so that subscriptions can't use up the streams of leases.
 /// Only members can open them, and they work for as long as a node is a member, also while its server drains. All members may be
 /// called concurrently; <see cref="Serve"/> only before the node starts.
 /// </remarks>
 internal sealed class MemberLinks : IAsyncDisposable
 {
     private readonly Dictionary<LinkKind, Func<Link, BinaryReader, CancellationToken, Task>> _handlers = [];
-    private readonly Dictionary<(NodeIdentity, LinkKind), LinkConnection> _connections = [];
-    private readonly List<Task> _running = [];
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Lock _lock = new();
-    private Task? _disposal;
+    private readonly LinkPool _pool;
 
     public MemberLinks(ClusterNode node, TimeProvider time)
     {
         (Node, Time) = (node, time);
+        _pool = new LinkPool(node, time);
+        node.Connections.Dialer.FindShared = _pool.FindForGossip;
         node.Connections.Receiver.ServeLink = ServeAsync;
     }
 
@@ -34,7 +32,7 @@ internal sealed class MemberLinks : IAsyncDisposable
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public async Task<Link> OpenAsync(ClusterMember member, LinkKind kind, Action<BinaryWriter> request, bool isLast, CancellationToken cancellationToken)
     {
-        var connection = Enter(member, kind);
+        var connection = _pool.Enter(member, kind);
         Link? link = null;
         try
         {
@@ -65,97 +63,62 @@ internal sealed class MemberLinks : IAsyncDisposable
         void WriteRequest(BinaryWriter writer)
         {
             writer.Write((byte)kind);
-            writer.Write(member.Id.Value);
+            writer.Write(member.NamesItself ? FullNameOf(member) : member.Id.Value);
+            if (member.NamesItself)
+            {
+                writer.Write(Node.Local.Id.Value);
+                writer.Write(Node.Local.Generation);
+            }
+
             request(writer);
         }
     }
 
     /// <summary>Runs work that may outlive its caller, and waits for it at the end. It must not throw.</summary>
-    public Task<T> Track<T>(Task<T> work)
-    {
-        lock (_lock)
-        {
-            Add(work);
-        }
+    public void Track(Task work) => _pool.Track(work);
 
-        return work;
-    }
+    public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
-    public ValueTask DisposeAsync()
-    {
-        lock (_lock)
-        {
-            return new(_disposal ??= DisposeAsyncCore([.. _running]));
-        }
-    }
+    /// <summary>No id has a space, so a process of 0.3 never takes this for its own.</summary>
+    private string FullNameOf(ClusterMember member) => $"{member.Id} {Node.ClusterName}";
 
-    private async Task DisposeAsyncCore(Task[] running)
-    {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(running).ConfigureAwait(false);
-        _stop.Dispose();
-    }
-
-    private void Add(Task work)
-    {
-        // Looking through the list only when it's full keeps this cheap with many members.
-        if (_running.Count == _running.Capacity)
-        {
-            _running.RemoveAll(static t => t.IsCompletedSuccessfully);
-        }
-
-        _running.Add(work);
-    }
-
-    private LinkConnection Enter(ClusterMember member, LinkKind kind)
-    {
-        lock (_lock)
-        {
-            ObjectDisposedException.ThrowIf(_disposal is not null, this);
-            if (!_connections.TryGetValue((member.Identity, kind), out var connection) || !connection.TryEnter())
-            {
-                _connections[(member.Identity, kind)] = connection = new LinkConnection(Time);
-                connection.TryEnter();
-                var stop = _stop.Token;
-                Add(Task.Run(() => RunAsync(member, kind, connection, stop), CancellationToken.None));
-            }
-
-            return connection;
-        }
-    }
-
-    private async Task RunAsync(ClusterMember member, LinkKind kind, LinkConnection connection, CancellationToken stop)
-    {
-        await connection.RunAsync(Node, member.Address, stop).ConfigureAwait(false);
-        lock (_lock)
-        {
-            if (_connections.GetValueOrDefault((member.Identity, kind)) == connection)
-            {
-                _connections.Remove((member.Identity, kind));
-            }
-        }
-    }
-
-    private async Task ServeAsync(ITransportStream stream, CancellationToken cancellationToken)
+    private async Task ServeAsync(
+        ITransportStream stream, ITransportConnection transport, GossipSender sender, CancellationToken cancellationToken)
     {
         var link = new Link(stream);
-        await using (link.ConfigureAwait(false))
+        await using var closing = link.ConfigureAwait(false);
+        LinkConnection? shared = null;
+        try
         {
-            try
+            using var request = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
+            var kind = (LinkKind)request.ReadByte();
+            var addressee = request.ReadString();
+            if (addressee == FullNameOf(Node.Local))
             {
-                using var request = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
-                var handler = _handlers.GetValueOrDefault((LinkKind)request.ReadByte());
-
+                var id = NodeId.TryParse(request.ReadString(), provider: null, out var parsed) ? parsed : throw new FormatException();
+                shared = sender.Check(id) is { } complaint
+                    ? throw new InvalidDataException(complaint)
+                    : _pool.Share(transport, new NodeIdentity(id, request.ReadUInt64()), kind);
+            }
+            else if (addressee != Node.Local.Id.Value || !HasOlderMember())
+            {
                 // A process that has taken over a member's address doesn't answer for it.
-                if (request.ReadString() == Node.Local.Id.Value)
-                {
-                    await (handler?.Invoke(link, request, cancellationToken) ?? link.EndAsync(cancellationToken).AsTask()).ConfigureAwait(false);
-                }
+                return;
             }
-            catch (Exception e) when (Link.IsFailure(e))
-            {
-                // The peer sees the link fail, and knows what that means for it.
-            }
+
+            var serving = _handlers.GetValueOrDefault(kind)?.Invoke(link, request, cancellationToken);
+            await (serving ?? link.EndAsync(cancellationToken).AsTask()).ConfigureAwait(false);
+        }
+        catch (Exception e) when (Link.IsFailure(e))
+        {
+            // The peer sees the link fail, and knows what that means for it.
+        }
+        finally
+        {
+            shared?.Leave();
         }
     }
+
+    /// <summary>Whether a link that names no cluster can be from this one. An id alone says little, as it's often the address.</summary>
+    private bool HasOlderMember() => Node.Members.Concat(Node.FailedMembers).Any(static m => m.ServesLinks && !m.NamesItself);
 }

@@ -252,7 +252,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     public Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        return _loop.RunOnThread(() => _receiver.ServeAsync(connection, cancellationToken));
+        return _loop.RunOnThread(() => _receiver.ServeAsync(connection, isDialed: false, cancellationToken));
     }
 
     /// <summary>

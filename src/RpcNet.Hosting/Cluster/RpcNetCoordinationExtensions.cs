@@ -97,7 +97,7 @@ public static class RpcNetCoordinationExtensions
     internal static void AddParts(IServiceCollection services)
     {
         services.AddSingleton(static p => new MemberLinks(p.GetRequiredService<ClusterNode>(), p.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(static p => new QuorumLeaseStore(p.GetRequiredService<MemberLinks>()));
+        services.AddSingleton(static p => new LeaseVoters(p.GetRequiredService<MemberLinks>()));
         services.AddSingleton(static p => new TopicServer(p.GetRequiredService<MemberLinks>(), p.GetServices<TopicRegistration>().Select(static t => t.Name)));
         services.AddSingleton(p => p.GetServices<SingletonRegistration>().FirstOrDefault(job => services.Any(d => IsHosted(d, job.Type))) is { } twice
             ? throw new RpcNetStartupException($"{twice.Type} is a singleton of the cluster, but AddHostedService would also run it on every member. Remove that call.")

@@ -18,7 +18,7 @@ internal sealed class HostedSingletons
     public HostedSingletons(IServiceProvider services, Func<ClusterMember, bool> isDraining)
     {
         // Every member answers the others, also one without singletons.
-        var quorum = services.GetRequiredService<QuorumLeaseStore>();
+        var voters = services.GetRequiredService<LeaseVoters>();
         var jobs = services.GetServices<SingletonRegistration>().ToList();
         if (jobs.Find(static job => job.Duration > QuorumLeaseStore.MaxDuration) is { } slow && services.GetService<ILeaseStore>() is null)
         {
@@ -31,7 +31,7 @@ internal sealed class HostedSingletons
             .. jobs.Select(job => new Singleton(
                 new SingletonJob(job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining),
                 services.GetRequiredService<ClusterNode>(),
-                services.GetService<ILeaseStore>() ?? quorum,
+                services.GetService<ILeaseStore>() ?? new QuorumLeaseStore(voters, job.Name, job.Duration),
                 services.GetRequiredService<TimeProvider>(),
                 services.GetRequiredService<ILoggerFactory>())),
         ];

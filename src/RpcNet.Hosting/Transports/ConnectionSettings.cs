@@ -49,7 +49,7 @@ internal static class ConnectionSettings
         KeepAliveInterval = 0.4 * s_memberIdleTimeout,
         StreamReceiveWindow = options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = options.Transport.ConnectionReceiveWindow,
-        MaxInboundBidirectionalStreams = 0,
+        MaxInboundBidirectionalStreams = Math.Min(options.GetServer(null).ToLimits().CallsPerConnection, ushort.MaxValue),
         MaxInboundUnidirectionalStreams = OtherStreams,
     };
 

@@ -64,20 +64,25 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
     /// <returns>Whether it was extended.</returns>
     public async Task<bool> TryRenewAsync(HeldLease lease, CancellationToken cancellationToken)
     {
-        var (sent, isRenewed) = (time.GetTimestamp(), (bool?)null);
-        await TryAsync(async token => isRenewed = await WriteOwnAsync(holder, lease.FencingNumber, token).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-        if (isRenewed == true)
-        {
-            Obstacle = null;
-            lease.Extend(sent);
-        }
-        else if (isRenewed == false)
-        {
-            Obstacle = "the store no longer has this member as the holder";
-            lease.Expire();
-        }
+        var sent = time.GetTimestamp();
+        var isRenewed = false;
+        await TryAsync(RenewAsync, cancellationToken).ConfigureAwait(false);
+        return isRenewed;
 
-        return isRenewed == true;
+        async Task RenewAsync(CancellationToken token)
+        {
+            try
+            {
+                isRenewed = await WriteOwnAsync(holder, lease.FencingNumber, token).ConfigureAwait(false);
+                Obstacle = isRenewed ? null : throw new LeaseLostException("the store no longer has this member as the holder");
+                lease.Extend(sent);
+            }
+            catch (LeaseLostException e)
+            {
+                Obstacle = e.Message;
+                lease.Expire();
+            }
+        }
     }
 
     /// <summary>Frees the lease if it's still this process's. If that fails, it expires.</summary>

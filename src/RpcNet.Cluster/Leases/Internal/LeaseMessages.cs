@@ -1,3 +1,5 @@
+using RpcNet.Cluster.Links;
+
 namespace RpcNet.Cluster.Leases;
 
 internal enum LeaseStep : byte
@@ -7,8 +9,11 @@ internal enum LeaseStep : byte
     Renew = 2,
     Release = 3,
 
-    /// <summary>Like a release, by a member that didn't get the lease.</summary>
+    /// <summary>Like a release, by a member that didn't get the lease or has lost it.</summary>
     Withdraw = 4,
+
+    /// <summary>Like a read, but granted to one candidate at a time. That candidate then asks all members.</summary>
+    Turn = 5,
 }
 
 /// <summary>What a member asks each other member about a lease.</summary>
@@ -33,11 +38,18 @@ internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, boo
     /// <summary>How many members it has seen leave within the lease's duration.</summary>
     public ushort Leaves { get; init; }
 
+    /// <summary>The highest fencing number with which the job may have run, as far as the member knows; 0 from a member of 0.3.</summary>
+    public long LastRun { get; init; }
+
     /// <summary>Whether this stands for a live member that keeps no promises. It isn't on the wire.</summary>
     public bool Abstains { get; init; }
 
     public static LeaseAnswer Read(BinaryReader reader) =>
-        new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader)) { Leaves = reader.ReadUInt16() };
+        new(reader.ReadBoolean(), reader.ReadBoolean(), reader.ReadBoolean(), LeaseFields.Read(reader))
+        {
+            Leaves = reader.ReadUInt16(),
+            LastRun = Link.HasMore(reader) ? reader.ReadInt64() : 0,
+        };
 
     public void Write(BinaryWriter writer)
     {
@@ -46,6 +58,7 @@ internal readonly record struct LeaseAnswer(bool IsGranted, bool IsInformed, boo
         writer.Write(IsSettled);
         LeaseFields.Write(writer, Record);
         writer.Write(Leaves);
+        writer.Write(LastRun);
     }
 }
 

@@ -7,6 +7,12 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 {
     private const int MaxLeases = 4096;
 
+    /// <summary>A candidate that has stopped asking for this long loses its turn.</summary>
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Then another candidate gets the turn, since it may reach more members.</summary>
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(3);
+
     private readonly Dictionary<string, Promise> _promises = new(StringComparer.Ordinal);
 
     /// <summary>Whether a holder has renewed or released the lease here. This member is then in the cluster in which the job runs.</summary>
@@ -15,6 +21,15 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
         lock (_promises)
         {
             return _promises.GetValueOrDefault(name)?.HasSeenHolder == true;
+        }
+    }
+
+    /// <summary>Notes that the job may have run with a fencing number, which ends all leases with lower ones.</summary>
+    public void NoteRun(string name, long fence)
+    {
+        lock (_promises)
+        {
+            _promises.GetValueOrDefault(name)?.NoteRun(fence);
         }
     }
 
@@ -37,6 +52,8 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
             if (uptime - promise.Since >= promise.Record.Duration)
             {
+                // A take that was never withdrawn may have succeeded.
+                promise.NoteRun(promise.Record.FencingNumber);
                 promise.Record = default;
             }
 
@@ -46,8 +63,10 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
             {
                 LeaseStep.Read => true,
                 LeaseStep.Take => isOpen && asked.FencingNumber > promise.HighestFence,
-                LeaseStep.Renew => isOpen && promise.Released != (asked.Holder, asked.FencingNumber),
+                LeaseStep.Renew => isOpen && asked.FencingNumber >= promise.LastRun
+                    && promise.Released != (asked.Holder, asked.FencingNumber),
                 LeaseStep.Release or LeaseStep.Withdraw => isOpen,
+                LeaseStep.Turn => promise.Record.Holder is null && promise.Turn?.Allows(asked.Holder, uptime) != false,
                 _ => false,
             };
             if (isGranted && request.Step != LeaseStep.Read)
@@ -55,9 +74,16 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
                 promise.Apply(uptime, request);
             }
 
-            return new LeaseAnswer(
-                isGranted, promise.HasSeenHolder || uptime >= asked.Duration, uptime >= meetingTime, promise.Record with { FencingNumber = promise.HighestFence });
+            var isInformed = promise.HasSeenHolder || uptime >= asked.Duration;
+            var record = promise.Record with { FencingNumber = promise.HighestFence };
+            return new LeaseAnswer(isGranted, isInformed, uptime >= meetingTime, record) { LastRun = promise.LastRun };
         }
+    }
+
+    private sealed record Turn(string? Candidate, TimeSpan Since, TimeSpan LastAsked)
+    {
+        public bool Allows(string? candidate, TimeSpan now) =>
+            candidate == Candidate || now - LastAsked >= TurnTimeout || now - Since >= LongestTurn;
     }
 
     private sealed class Promise
@@ -72,10 +98,35 @@ internal sealed class LeasePromises(TimeSpan meetingTime)
 
         public (string? Holder, long Fence) Released { get; private set; }
 
+        public long LastRun { get; private set; }
+
+        public Turn? Turn { get; private set; }
+
+        public void NoteRun(long fence)
+        {
+            LastRun = Math.Max(LastRun, fence);
+            HighestFence = Math.Max(HighestFence, fence);
+        }
+
         public void Apply(TimeSpan uptime, LeaseRequest request)
         {
-            (Record, Since, HighestFence) = (request.Record, uptime, Math.Max(HighestFence, request.Record.FencingNumber));
-            HasSeenHolder |= request.Step is LeaseStep.Renew or LeaseStep.Release;
+            var asked = request.Record;
+            if (request.Step == LeaseStep.Turn)
+            {
+                Turn = new Turn(asked.Holder, Turn is { } last && last.Candidate == asked.Holder ? last.Since : uptime, uptime);
+                return;
+            }
+
+            Record = asked;
+            Since = uptime;
+            HighestFence = Math.Max(HighestFence, asked.FencingNumber);
+            if (request.Step is LeaseStep.Renew or LeaseStep.Release && asked.FencingNumber >= LastRun)
+            {
+                HasSeenHolder = true;
+                LastRun = asked.FencingNumber;
+                Turn = null;
+            }
+
             if (request.Step is LeaseStep.Release or LeaseStep.Withdraw)
             {
                 (Released, Record) = ((Record.Holder, Record.FencingNumber), default);

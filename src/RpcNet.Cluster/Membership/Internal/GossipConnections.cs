@@ -54,6 +54,9 @@ internal sealed class GossipConnections
     /// <summary>Whether an address belongs to another member than the given one. Messages to it don't go over that member's connection.</summary>
     public Func<IPEndPoint, NodeId, bool> BelongsToAnother { get; init; } = static (_, _) => false;
 
+    /// <summary>Finds an open connection to an address that gossip may borrow, in place of opening one.</summary>
+    public Func<IPEndPoint, ITransportConnection?> FindShared { get; set; } = static _ => null;
+
     public GossipConnectionSettings Options { get; }
 
     public ILogger Logger { get; }
@@ -107,6 +110,11 @@ internal sealed class GossipConnections
                 peer = new GossipPeer(this, to);
                 _peers.Add(to, peer);
             }
+
+            if (!peer.IsConnected && FindShared(to) is { Closed.IsCompleted: false } shared)
+            {
+                Lend(shared, peer, isPreferred: false);
+            }
         }
 
         peer.Send(message);
@@ -142,20 +150,7 @@ internal sealed class GossipConnections
             }
 
             // When two nodes have connected to each other at once, both use the connection that the lower address opened.
-            if (peer.Borrow(connection, isPreferred: string.CompareOrdinal(sender.ToString(), local.ToString()) < 0))
-            {
-                if (_borrowed.TryGetValue(connection, out var former) && former != peer)
-                {
-                    // A connection has one sender, so it now has another address.
-                    former.GiveBack(connection);
-                    if (_peers.TryGetValue(former.Address, out var known) && known == former)
-                    {
-                        Retire(former);
-                    }
-                }
-
-                _borrowed[connection] = peer;
-            }
+            Lend(connection, peer, isPreferred: string.CompareOrdinal(sender.ToString(), local.ToString()) < 0);
         }
     }
 
@@ -301,6 +296,26 @@ internal sealed class GossipConnections
     }
 
     public void CountDropped(int count = 1) => Interlocked.Add(ref _dropped, count);
+
+    private void Lend(ITransportConnection connection, GossipPeer peer, bool isPreferred)
+    {
+        if (!peer.Borrow(connection, isPreferred))
+        {
+            return;
+        }
+
+        if (_borrowed.TryGetValue(connection, out var former) && former != peer)
+        {
+            // A connection has one sender, so it now has another address.
+            former.GiveBack(connection);
+            if (_peers.TryGetValue(former.Address, out var known) && known == former)
+            {
+                Retire(former);
+            }
+        }
+
+        _borrowed[connection] = peer;
+    }
 
     /// <summary>Closes connections until fewer than this many were opened from here.</summary>
     private void KeepBelow(int count)

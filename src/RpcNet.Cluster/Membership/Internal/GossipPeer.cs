@@ -50,7 +50,9 @@ internal sealed class GossipPeer
     /// <summary>See <see cref="GossipDialer.Failure"/>.</summary>
     public string? Failure => _dialer.Failure;
 
-    /// <summary>Whether messages go over a connection that the peer opened.</summary>
+    public bool IsConnected => Volatile.Read(ref _connection) is not null;
+
+    /// <summary>Whether messages go over a connection that the peer opened, or that was opened for topics.</summary>
     public bool IsBorrowing => _isBorrowing;
 
     /// <summary>

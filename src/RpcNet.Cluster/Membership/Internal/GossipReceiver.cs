@@ -31,7 +31,8 @@ internal sealed class GossipReceiver(
     private int _waiting;
 
     /// <summary>Serves and disposes a bidirectional stream, which isn't gossip. It must end with the stream's connection, and not throw.</summary>
-    public Func<ITransportStream, CancellationToken, Task> ServeLink { get; set; } = DeclineAsync;
+    public Func<ITransportStream, ITransportConnection, GossipSender, CancellationToken, Task> ServeLink { get; set; } =
+        static (stream, _, _, token) => DeclineAsync(stream, token);
 
     /// <summary>Messages received and understood.</summary>
     public long Received => Interlocked.Read(ref _received);
@@ -48,20 +49,20 @@ internal sealed class GossipReceiver(
         }
     }
 
-    /// <summary>Reads what comes over a connection that a peer opened, and disposes it at the end.</summary>
-    public async Task ServeAsync(ITransportConnection connection, CancellationToken cancellationToken)
+    /// <summary>Reads what comes over a connection that gossip may borrow, and disposes it at the end.</summary>
+    /// <param name="isDialed">Whether this node has opened the connection, so that the peer has no reason to close it.</param>
+    public async Task ServeAsync(ITransportConnection connection, bool isDialed, CancellationToken cancellationToken)
     {
-        await using (connection.ConfigureAwait(true))
+        TransportError? error = null;
+        try
         {
-            TransportError? error = null;
-            try
-            {
-                error = await ReadAsync(connection, cancellationToken).ConfigureAwait(true);
-            }
-            finally
-            {
-                connections.GiveBack(connection, isLost: error == TransportError.ConnectionIdle);
-            }
+            error = await ReadAsync(connection, cancellationToken).ConfigureAwait(true);
+        }
+        finally
+        {
+            await connection.DisposeAsync().ConfigureAwait(true);
+            var isLost = isDialed ? error is not (null or TransportError.Disposed) : error == TransportError.ConnectionIdle;
+            connections.GiveBack(connection, isLost);
         }
     }
 
@@ -87,7 +88,7 @@ internal sealed class GossipReceiver(
             {
                 var stream = await connection.AcceptStreamAsync(cancellationToken).ConfigureAwait(true);
                 streams.Add(stream.CanWrite
-                    ? Task.Run(() => ServeLink(stream, cancellationToken), CancellationToken.None)
+                    ? Task.Run(() => ServeLink(stream, connection, sender, cancellationToken), CancellationToken.None)
                     : ReadMessageAsync(stream, connection, sender, peer, cancellationToken));
                 if (streams.FirstOrDefault(static t => t.IsFaulted) is { } failed)
                 {

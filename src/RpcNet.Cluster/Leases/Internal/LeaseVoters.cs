@@ -1,0 +1,87 @@
+using RpcNet.Cluster.Links;
+using Answers = System.Collections.Generic.Dictionary<RpcNet.Cluster.NodeId, RpcNet.Cluster.Leases.LeaseAnswer>;
+
+namespace RpcNet.Cluster.Leases;
+
+/// <summary>Asks the members about leases, and answers them. Every member has one, whether or not it has singletons.</summary>
+/// <remarks>All members may be called concurrently.</remarks>
+internal sealed class LeaseVoters
+{
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Stands for a live member that keeps no promises, such as one of 0.2.</summary>
+    private static readonly LeaseAnswer Abstention = new(IsGranted: true, IsInformed: true, IsSettled: false, default) { Abstains = true };
+
+    public LeaseVoters(MemberLinks links)
+    {
+        Links = links;
+        Promises = new LeasePromises(links.Node.MeetingTime);
+        links.Serve(LinkKind.Lease, (link, request, token) =>
+            link.WriteFieldsAsync(Answer(LeaseRequest.Read(request)).Write, isLast: true, token).AsTask());
+    }
+
+    public MemberLinks Links { get; }
+
+    public LeasePromises Promises { get; }
+
+    /// <summary>Returns the local member's answer.</summary>
+    public LeaseAnswer Answer(LeaseRequest request) =>
+        Promises.Answer(Links.Node.Uptime, request) with { Leaves = (ushort)Links.Node.CountLeaves(request.Record.Duration) };
+
+    /// <summary>Asks all members, and returns those that granted the request.</summary>
+    /// <param name="patience">How long to wait for all answers.</param>
+    /// <param name="isEnough">Whether to stop waiting after that.</param>
+    public async Task<Answers> AskAllAsync(
+        LeaseRequest request, TimeSpan patience, Func<Answers, bool> isEnough, CancellationToken cancellationToken)
+    {
+        // The local member answers at once, so its own promises and its count of leaves are never missed.
+        var asked = Links.Node.Members.ToDictionary(static m => m.Id, member => AskAsync(member, request, AnswerTimeout));
+        Task all = Task.WhenAll(asked.Values);
+        Links.Track(all);
+        await all.WaitAsync(patience, Links.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (true)
+        {
+            var pending = asked.Values.Where(static answer => !answer.IsCompleted).ToList();
+            var granted = asked.Where(static a => a.Value.IsCompleted && a.Value.Result?.IsGranted == true)
+                .ToDictionary(static a => a.Key, static a => a.Value.Result!.Value);
+            if (pending.Count == 0 || isEnough(granted))
+            {
+                return granted;
+            }
+
+            await Task.WhenAny(pending).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null if the member doesn't answer within the limit.</returns>
+    public async Task<LeaseAnswer?> AskAsync(ClusterMember member, LeaseRequest request, TimeSpan limit)
+    {
+        if (member.IsLocal || !member.ServesLinks)
+        {
+            return member.IsLocal ? Answer(request) : member.State == MemberState.Alive ? Abstention : null;
+        }
+
+        using var timeout = new CancellationTokenSource(limit, Links.Time);
+        try
+        {
+            var link = await Links.OpenAsync(member, LinkKind.Lease, request.Write, isLast: true, timeout.Token).ConfigureAwait(false);
+            await using var closing = link.ConfigureAwait(false);
+            try
+            {
+                using var fields = await link.ReadFieldsAsync(timeout.Token).ConfigureAwait(false);
+                var answer = fields is null ? Abstention : LeaseAnswer.Read(fields);
+                Promises.NoteRun(request.Name, answer.LastRun);
+                return answer;
+            }
+            catch (OperationCanceledException)
+            {
+                link.Doubt();
+                throw;
+            }
+        }
+        catch (Exception e) when (Link.IsFailure(e))
+        {
+            return null;
+        }
+    }
+}
