@@ -128,9 +128,18 @@ internal sealed class ClusterClient : IAsyncDisposable
                 continue;
             }
 
-            await _console.Error.WriteLineAsync($"rpcnet: {Address} no longer answers ({reason}). Asking {other}").ConfigureAwait(false);
             await _connection.DisposeAsync().ConfigureAwait(false);
-            (_connection, Address) = (connection, other);
+            _connection = connection;
+
+            // The address may have passed to a member of another cluster.
+            var cluster = (await TryReadAsync(cancellationToken).ConfigureAwait(false)).Last.Cluster;
+            if (cluster is not null && view.Last.Cluster is not null && cluster != view.Last.Cluster)
+            {
+                continue;
+            }
+
+            await _console.Error.WriteLineAsync($"rpcnet: {Address} no longer answers ({reason}). Asking {other}").ConfigureAwait(false);
+            Address = other;
             return;
         }
 

@@ -17,6 +17,14 @@ internal sealed class LinkPool(ClusterNode node, TimeProvider time) : IAsyncDisp
     private readonly Lock _lock = new();
     private Task? _disposal;
 
+    public bool Has(ClusterMember member, LinkKind kind)
+    {
+        lock (_lock)
+        {
+            return FindUsable(member.Identity, kind) is not null;
+        }
+    }
+
     /// <summary>Enters the connection to a member, and opens it if there's none.</summary>
     public LinkConnection Enter(ClusterMember member, LinkKind kind)
     {

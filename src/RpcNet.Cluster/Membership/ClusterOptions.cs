@@ -76,6 +76,13 @@ public sealed class ClusterOptions
     public int StaticQuorum { get; set; } = 1;
 
     /// <summary>
+    /// Keeps the singletons of clusters apart that share a database or a Kubernetes namespace. It renames the leases, so stop or drain all
+    /// members before you change it. The quorum doesn't use it.
+    /// </summary>
+    /// <value>1 … 63 ASCII letters, digits, dots, hyphens and underscores. Default null: a lease has the name of its job alone.</value>
+    public string? LeasePrefix { get; set => field = string.IsNullOrWhiteSpace(value) ? null : TypedText.Clean(value); }
+
+    /// <summary>
     /// How long a failed member is remembered, and the longest time that it counts for the majority. Shorten it when machines often disappear
     /// for good without leaving, such as spot instances.
     /// </summary>

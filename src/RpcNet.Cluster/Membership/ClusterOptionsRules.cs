@@ -18,6 +18,7 @@ internal sealed class ClusterOptionsRules
         rules.Require(
             o.NodeId is null || NodeId.TryParse(o.NodeId, null, out _), "NodeId", o.NodeId,
             $"must be 1 to {NodeId.MaxLength} printable ASCII characters without spaces");
+        rules.Require(o.LeasePrefix is null || SharedName.IsValid(o.LeasePrefix), "LeasePrefix", o.LeasePrefix, SharedName.Rule);
         for (var i = 0; i < o.Seeds.Count; i++)
         {
             rules.Require(AddressText.Read(o.Seeds[i] ?? ""), $"Seeds:{i}", o.Seeds[i]);

@@ -38,6 +38,8 @@ internal static class MembershipMetrics
         CountTraffic("bytes.sent", "By", "Bytes of gossip messages sent, without QUIC's own.", static n => n.SentBytes);
     }
 
+    public static CoordinationMetrics Coordination { get; } = new(Meter);
+
     public static void Add(ClusterNode node) => Nodes[node] = 0;
 
     public static void Remove(ClusterNode node) => Nodes.TryRemove(node, out _);
@@ -70,5 +72,5 @@ internal static class MembershipMetrics
         .GroupBy(static m => m.State)
         .Select(g => new Measurement<int>(g.Count(), TagOf(node), new("rpcnet.state", g.Key.ToString())));
 
-    private static KeyValuePair<string, object?> TagOf(ClusterNode node) => new("rpcnet.node", node.Local.Id.Value);
+    public static KeyValuePair<string, object?> TagOf(ClusterNode node) => new("rpcnet.node", node.Local.Id.Value);
 }

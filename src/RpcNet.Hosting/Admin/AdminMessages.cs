@@ -148,6 +148,10 @@ internal sealed record MemberInfo
     [Key(19)]
     public bool NamesItself { get; init; }
 
+    /// <summary>What is wrong with a topic that the member reads; null if nothing is.</summary>
+    [Key(20)]
+    public string? TopicProblem { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Topics;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
@@ -24,6 +25,7 @@ internal static class AdminRegistration
             p.GetRequiredService<TimeProvider>())
         {
             Singletons = p.GetRequiredService<HostedSingletons>().All,
+            Topics = p.GetRequiredService<TopicServer>(),
         });
         services.AddSingleton(static p => new ClusterObserver(
             p.GetRequiredService<ClusterNode>(),

@@ -16,6 +16,7 @@ internal sealed class ClusterSummary(ClusterView view)
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
         .. Singletons.Select(static s => s.Problem).OfType<string>(),
+        .. view.Members.Values.Select(static m => m.TopicProblem).OfType<string>().Distinct().Order(StringComparer.Ordinal),
     ];
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>

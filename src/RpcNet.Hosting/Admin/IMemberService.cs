@@ -89,6 +89,10 @@ internal sealed record MemberReport
     /// <summary>The singletons that the member can run; null if there are none.</summary>
     [Key(14)]
     public List<SingletonInfo>? Singletons { get; init; }
+
+    /// <inheritdoc cref="MemberInfo.TopicProblem"/>
+    [Key(15)]
+    public string? TopicProblem { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Leases;
+using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
 using RpcNet.Input;
 
@@ -22,6 +23,8 @@ internal sealed class MemberService(
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
 
     public IReadOnlyList<Singleton> Singletons { get; init; } = [];
+
+    public TopicServer? Topics { get; init; }
 
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
     {
@@ -54,6 +57,7 @@ internal sealed class MemberService(
                 Incarnation = local.Incarnation,
             },
             FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
+            TopicProblem = Topics?.Problem,
             Singletons = Singletons.Count == 0 ? null
                 : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],
         });

@@ -70,6 +70,7 @@ internal sealed class ObservedMember(ClusterMember member)
             Version = report?.Version,
             RpcNetVersion = report?.RpcNetVersion,
             Problem = Problem,
+            TopicProblem = member.State == MemberState.Failed ? null : report?.TopicProblem,
             Singletons = (Info.Singletons ?? []).SequenceEqual(report?.Singletons ?? []) ? Info.Singletons : report?.Singletons,
         };
         Info = info == Info ? Info : info;

@@ -133,6 +133,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
         WarnOfExpiry();
         WarnOfMissingUsage();
+        CertificateMetrics.Add(this, () => Current, _time);
 
         // A source that doesn't answer must not keep expired members in the cluster, so each has its own timer.
         _watching = Task.WhenAll(RepeatAsync(WatchAsync), member ? RepeatAsync(() => RaiseAsync(TimePassed)) : Task.CompletedTask);
@@ -163,6 +164,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
     private async Task StopAsync()
     {
+        CertificateMetrics.Remove(this);
         await _stop.CancelAsync().ConfigureAwait(false);
         await _watching.ConfigureAwait(false);
         _stop.Dispose();

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -19,10 +18,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Runs a job on one member of a cluster, and sends messages to all members.</summary>
 public static class RpcNetCoordinationExtensions
 {
-    private const int MaxNameLength = 63;
-
-    private static readonly SearchValues<char> NameCharacters = SearchValues.Create("-._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
-
     /// <summary>
     /// Runs a hosted service on one of the members that make this call, for as long as that member holds a lease. Each run has a new instance and
     /// scope, and can inject its <see cref="ClusterLease"/>. The target <c>cluster:singleton=Name</c> reaches the holder.
@@ -46,10 +41,14 @@ public static class RpcNetCoordinationExtensions
             throw new ArgumentException($"LeaseDuration = {options.LeaseDuration}: must be whole seconds from 00:00:05 to 01:00:00.", nameof(configure));
         }
 
-        var job = new SingletonRegistration(typeof(TJob), CheckName(options.Name, typeof(TJob), nameof(configure)), options.LeaseDuration);
+        var job = new SingletonRegistration(typeof(TJob), CheckName(options.Name, typeof(TJob), nameof(configure)), options.LeaseDuration)
+        {
+            Origin = SharedName.FindOrigin(options.Name, typeof(TJob)),
+            IsSharedByClusters = options.IsSharedByClusters,
+        };
         if (Find<SingletonRegistration>(builder).FirstOrDefault(j => j.Name.Equals(job.Name, StringComparison.OrdinalIgnoreCase)) is { } other)
         {
-            return other == job ? builder
+            return other with { Origin = job.Origin } == job ? builder
                 : throw new ArgumentException($"The singleton {other.Name} was added before, with {other.Type}. Give one of them another Name.", nameof(configure));
         }
 
@@ -73,10 +72,10 @@ public static class RpcNetCoordinationExtensions
         where T : notnull
     {
         _ = RpcNetBuilder.ProcessOf(builder, nameof(AddClusterTopic));
-        var topic = new TopicRegistration(typeof(T), CheckName(name, typeof(T), nameof(name)));
+        var topic = new TopicRegistration(typeof(T), CheckName(name, typeof(T), nameof(name)), SharedName.FindOrigin(name, typeof(T)));
         if (Find<TopicRegistration>(builder).FirstOrDefault(t => t.Name == topic.Name || t.Type == topic.Type) is { } other)
         {
-            return other == topic ? builder
+            return other with { Origin = topic.Origin } == topic ? builder
                 : throw new ArgumentException($"The topic {other.Name} was added before, for {other.Type}. Each topic needs its own name and type.", nameof(name));
         }
 
@@ -98,10 +97,12 @@ public static class RpcNetCoordinationExtensions
     {
         services.AddSingleton(static p => new MemberLinks(p.GetRequiredService<ClusterNode>(), p.GetRequiredService<TimeProvider>()));
         services.AddSingleton(static p => new LeaseVoters(p.GetRequiredService<MemberLinks>()));
-        services.AddSingleton(static p => new TopicServer(p.GetRequiredService<MemberLinks>(), p.GetServices<TopicRegistration>().Select(static t => t.Name)));
+        services.AddSingleton(static p => new TopicServer(
+            p.GetRequiredService<MemberLinks>(), p.GetServices<TopicRegistration>().Select(static t => new TopicName(t.Name, t.Origin))));
         services.AddSingleton(p => p.GetServices<SingletonRegistration>().FirstOrDefault(job => services.Any(d => IsHosted(d, job.Type))) is { } twice
             ? throw new RpcNetStartupException($"{twice.Type} is a singleton of the cluster, but AddHostedService would also run it on every member. Remove that call.")
-            : new HostedSingletons(p, static member => MemberConditions.IsDraining(member.Tags)));
+            : new HostedSingletons(
+                p, p.GetRequiredService<RpcNetSettings>().Options.Cluster.LeasePrefix, static member => MemberConditions.IsDraining(member.Tags)));
     }
 
     private static bool IsHosted(ServiceDescriptor service, Type type) => service.ServiceType == typeof(IHostedService) && !service.IsKeyedService
@@ -110,10 +111,9 @@ public static class RpcNetCoordinationExtensions
     private static IEnumerable<T> Find<T>(IRpcNetBuilder builder) =>
         builder.Services.Where(static d => d.ServiceType == typeof(T)).Select(static d => (T)d.ImplementationInstance!);
 
-    private static string CheckName(string? given, Type type, string parameter) =>
-        (given ?? type.Name) is { Length: > 0 and <= MaxNameLength } name && !name.AsSpan().ContainsAnyExcept(NameCharacters) ? name : throw new ArgumentException(
-            $"The name '{RpcText.ToPrintable(given ?? type.Name)}' of {type} must have 1 to {MaxNameLength} ASCII letters, digits, dots, hyphens and underscores. Set such a name.",
-            parameter);
+    private static string CheckName(string? given, Type type, string parameter) => SharedName.IsValid(given ?? type.Name)
+        ? given ?? type.Name
+        : throw new ArgumentException($"The name '{RpcText.ToPrintable(given ?? type.Name)}' of {type} {SharedName.Rule}. Set such a name.", parameter);
 
-    private sealed record TopicRegistration(Type Type, string Name);
+    private sealed record TopicRegistration(Type Type, string Name, string? Origin);
 }

@@ -13,4 +13,8 @@ public sealed class ClusterSingletonOptions
     /// </summary>
     /// <value>Whole seconds, 5 s … 30 s with the quorum, and up to 1 h with another store; default 10 s.</value>
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether clusters that share a store are meant to run the job once between them. Its lease then has no prefix.</summary>
+    /// <value>Default false: a holder outside this cluster is reported as a problem.</value>
+    public bool IsSharedByClusters { get; set; }
 }

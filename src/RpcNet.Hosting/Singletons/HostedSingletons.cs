@@ -14,8 +14,9 @@ internal sealed class HostedSingletons
     private Task _running = Task.CompletedTask;
 
     /// <param name="services">The application's services.</param>
+    /// <param name="prefix">See <see cref="ClusterOptions.LeasePrefix"/>.</param>
     /// <param name="isDraining">Whether a member should hand its jobs over.</param>
-    public HostedSingletons(IServiceProvider services, Func<ClusterMember, bool> isDraining)
+    public HostedSingletons(IServiceProvider services, string? prefix, Func<ClusterMember, bool> isDraining)
     {
         // Every member answers the others, also one without singletons.
         var voters = services.GetRequiredService<LeaseVoters>();
@@ -29,7 +30,12 @@ internal sealed class HostedSingletons
         All =
         [
             .. jobs.Select(job => new Singleton(
-                new SingletonJob(job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining),
+                new SingletonJob(job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining)
+                {
+                    Key = prefix is null || job.IsSharedByClusters ? job.Name : $"{prefix}/{job.Name}",
+                    Class = job.Origin,
+                    ReportsStrangers = !job.IsSharedByClusters && services.GetService<ILeaseStore>() is not null,
+                },
                 services.GetRequiredService<ClusterNode>(),
                 services.GetService<ILeaseStore>() ?? new QuorumLeaseStore(voters, job.Name, job.Duration),
                 services.GetRequiredService<TimeProvider>(),

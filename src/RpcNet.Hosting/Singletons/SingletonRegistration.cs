@@ -7,6 +7,11 @@ namespace RpcNet.Hosting.Singletons;
 /// <summary>One AddClusterSingleton.</summary>
 internal sealed record SingletonRegistration(Type Type, string Name, TimeSpan Duration)
 {
+    /// <summary>See <see cref="SharedName.FindOrigin"/>.</summary>
+    public string? Origin { get; init; }
+
+    public bool IsSharedByClusters { get; init; }
+
     /// <summary>Runs a new instance in a scope of its own, since most hosted services can't be started twice.</summary>
     public async Task RunAsync(IServiceProvider services, ClusterLease lease, CancellationToken token, CancellationToken abandoning)
     {

@@ -18,6 +18,9 @@ internal sealed record Run(string Member, ClusterLease Lease, double From, Cance
 {
     /// <summary>When it returned, or its process was killed or paused.</summary>
     public double? To { get; set; }
+
+    /// <summary>When its machine last woke from a suspension.</summary>
+    public double? WokeAt { get; set; }
 }
 
 [RpcService("test.Who")]
@@ -53,6 +56,7 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _overlaps = new();
     private string? _preferred;
+    private long _highestFence;
 
     public Members Members { get; } = new(seed);
 
@@ -63,6 +67,11 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
     public Func<Run, TimeProvider, Task> Work { get; set; } = static (run, time) => Task.Delay(Timeout.InfiniteTimeSpan, time, run.Token);
 
     public Action<HostApplicationBuilder>? Configure { get; set; }
+
+    public int LeaseSeconds { get; init; } = 10;
+
+    /// <summary>Whether all members that remember the highest fencing number may be gone, while the clocks disagree.</summary>
+    public bool MayForgetFence { get; set; }
 
     public string? Holder => Runs.LastOrDefault(static r => r.To is null)?.Member;
 
@@ -75,21 +84,22 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
             await AddAsync();
         }
 
-        await Members.AdvanceUntilAsync(() => Holder is not null, 12);
+        await Members.AdvanceUntilAsync(() => Holder is not null, Math.Max(10, LeaseSeconds) + 2);
         _preferred = null;
         foreach (var member in Members.Running)
         {
             await Members.DrainAsync(member, isDraining: false);
         }
 
-        await Members.AdvanceAsync(16 - Members.Now);
+        await Members.AdvanceAsync(Math.Max(10, LeaseSeconds) + 6 - Members.Now);
         Assert.Equal(holder ?? Holder, Holder);
         return this;
     }
 
     public Task<string> AddAsync() => Members.AddAsync((builder, rpc) =>
     {
-        rpc.AddService<IWho, Who>().AddClusterSingleton<NightlyJob>().Services.AddSingleton(this);
+        rpc.AddService<IWho, Who>().AddClusterSingleton<NightlyJob>(o => o.LeaseDuration = TimeSpan.FromSeconds(LeaseSeconds))
+            .Services.AddSingleton(this);
         if (store == Store.Outside)
         {
             builder.Services.AddSingleton(p => Outside.Connect(builder.Environment.ApplicationName, p.GetRequiredService<TimeProvider>()));
@@ -107,15 +117,45 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
     {
         lock (Runs)
         {
-            if (Runs.FirstOrDefault(r => r.To is null || r.Lease.FencingNumber >= lease.FencingNumber) is { } other)
+            if (Runs.FirstOrDefault(r => r.To is null || (r.Lease.FencingNumber >= lease.FencingNumber && !MayForgetFence)) is { } other)
             {
                 _overlaps.Enqueue($"At {Members.Now:0.000}, {member} began with {lease.FencingNumber}, against {other.Member} with {other.Lease.FencingNumber}");
             }
 
             var run = new Run(member, lease, Members.Now, token);
             Runs.Enqueue(run);
+            _highestFence = lease.FencingNumber;
             return run;
         }
+    }
+
+    /// <summary>Work that writes to a fenced database. It may be refused only until a woken member's lease would have run out.</summary>
+    public async Task WriteAsync(Run run, TimeProvider time)
+    {
+        while (true)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(0.5), time, run.Token);
+            if (run.Lease.IsHeld && Members.Now - (run.WokeAt ?? double.MinValue) > 0.7 * LeaseSeconds)
+            {
+                run.To = run.WokeAt is null ? run.To : null;
+                if (run.Lease.FencingNumber != _highestFence)
+                {
+                    _overlaps.Enqueue($"At {Members.Now:0.000}, {run.Member} wrote with {run.Lease.FencingNumber}, after {_highestFence}");
+                }
+            }
+        }
+    }
+
+    public Task SuspendAsync(string member)
+    {
+        Runs.LastOrDefault(r => r.Member == member)?.To ??= Members.Now;
+        return Members.Cluster.SuspendAsync(member);
+    }
+
+    public Task WakeAsync(string member)
+    {
+        Runs.LastOrDefault(r => r.Member == member)?.WokeAt = Members.Now;
+        return Members.Cluster.ResumeAsync(member);
     }
 
     public Task KillAsync(string member)

@@ -1,3 +1,5 @@
+using RpcNet.Cluster;
+
 namespace RpcNet.Coordination.Tests.Singletons;
 
 /// <summary>Accidents that follow each other before the cluster has recovered.</summary>
@@ -12,62 +14,30 @@ public sealed class SeededLeaseTests
     [MemberData(nameof(Seeds))]
     public async Task Job_ThroughAccidents_NeverOverlaps_AndRunsInTheEnd(int seed)
     {
-        var (random, store) = (new Random(unchecked(seed * 1_000_003)), seed % 4 == 0 ? Store.Outside : Store.Quorum);
-        await using var jobs = await new JobCluster(store, seed).StartAsync(random.Next(2, 7));
-        var (members, isSplit) = (jobs.Members, false);
+        var random = new Random(unchecked(seed * 1_000_003));
+        var store = seed % 4 == 0 ? Store.Outside : Store.Quorum;
+        var rule = random.GetItems([QuorumRule.Majority, QuorumRule.Majority, QuorumRule.Static, QuorumRule.Static, QuorumRule.None], 1)[0];
+        var count = random.GetItems([2, 3, 3, 3, 4, 5, 6, 7], 1)[0];
+        await using var jobs = new JobCluster(store, seed) { LeaseSeconds = random.GetItems([5, 10, 10, 20, 30], 1)[0] };
+        var accidents = new Accidents(jobs, random, store == Store.Quorum ? rule : null, staticQuorum: (count / 2) + 1);
+        jobs.Work = jobs.WriteAsync;
+        jobs.Configure = builder =>
+        {
+            builder.Configuration["RpcNet:Cluster:Quorum"] = $"{rule}";
+            builder.Configuration["RpcNet:Cluster:StaticQuorum"] = $"{(count / 2) + 1}";
+        };
+        jobs.Members.Tell($"{count} members, {store}, {rule}, {jobs.LeaseSeconds} s");
+        await jobs.StartAsync(count);
+
         for (var step = 0; step < 8; step++)
         {
-            var victim = random.Next(2) == 0 && jobs.Holder is { } holder ? holder : random.GetItems(members.Running.ToArray(), 1)[0];
-            var seconds = random.GetItems([0, 0.3, 2, 6, 9, 14], 1)[0];
-
-            // A seed that restarts behind a partition begins a second cluster, which the quorum's guarantee leaves out.
-            var accident = random.Next(isSplit && victim == "a" && store == Store.Quorum ? 2 : 0, 9);
-            members.Tell($"accident {accident} at {victim}, for {seconds} s");
-            await (accident switch
-            {
-                0 => RestartAsync(jobs.KillAsync(victim)),
-                1 => RestartAsync(members.Cluster.StopAsync(victim)),
-                2 => jobs.PauseAsync(victim, seconds),
-                3 or 4 => SplitAsync([victim, .. members.Running.Where(m => m != victim && random.Next(3) == 0).Skip(members.Running.Count() > 3 ? 0 : 9).Take(1)]),
-                5 => jobs.AddAsync(),
-                6 => members.DrainAsync(victim, random.Next(2) == 0),
-                7 when victim != "a" && members.Running.Count() > 2 => members.Cluster.StopAsync(victim),
-                _ => HealAsync(),
-            });
-            await members.AdvanceAsync(random.GetItems([0.1, 1, 5, 12], 1)[0]);
-
-            async Task RestartAsync(Task ending)
-            {
-                await ending;
-                await members.AdvanceAsync(seconds);
-                await members.Cluster.StartAsync(victim);
-                await members.AdvanceAsync(victim == "a" ? 8 : 0);
-            }
+            await accidents.CauseAsync();
+            await jobs.Members.AdvanceAsync(random.GetItems([0.1, 1, 5, 12, jobs.LeaseSeconds + 3], 1)[0]);
         }
 
-        await HealAsync();
-        foreach (var member in members.Running)
-        {
-            await members.DrainAsync(member, isDraining: false);
-        }
-
-        await members.AdvanceAsync(10);
-        await members.AdvanceUntilAsync(() => jobs.Holder is not null, 90);
+        await accidents.EndAsync();
+        await jobs.Members.AdvanceAsync(jobs.LeaseSeconds);
+        await jobs.Members.AdvanceUntilAsync(() => jobs.Holder is not null, 90);
         jobs.AssertNoOverlap();
-
-        Task SplitAsync(string[] side)
-        {
-            members.Tell($"cut off {string.Join(' ', side)}");
-            isSplit = true;
-            jobs.Outside.OutageOf = member => side.Contains(member) ? Outage.Hangs : Outage.None;
-            return members.CutOffAsync(side);
-        }
-
-        Task HealAsync()
-        {
-            isSplit = false;
-            jobs.Outside.OutageOf = static _ => Outage.None;
-            return members.Cluster.HealAsync();
-        }
     }
 }

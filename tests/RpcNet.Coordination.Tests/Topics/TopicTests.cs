@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Coordination.Tests.Support;
 using RpcNet.Hosting;
+using RpcNet.Testing;
 using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Topics;
@@ -153,11 +154,16 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal((4, "c1"), (_members.Get<IClusterMembership>("a").Members.Length, Seen("a")[^1]));
     }
 
-    [Fact]
-    public async Task Sender_ThatLeavesWhileTheSubscriberLooksForTheCluster_IsAGap()
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(-50, true)]
+    [InlineData(-50, false)]
+    public async Task Sender_ThatLeavesWhileTheSubscriberLooksForTheCluster_IsAGap(int clockError, bool seedHasTopic)
     {
-        await StartAsync(2);
-        _members.Cluster.Add("c", builder => Configure(builder, builder.Services.AddRpcNet()));
+        await _members.AddAsync(seedHasTopic ? Configure : static (_, _) => { });
+        await StartAsync(1);
+        var options = new RpcTestNodeOptions { ConfigureServices = services => WrongClock.Use(services, clockError) };
+        _members.Cluster.Add("c", builder => Configure(builder, builder.Services.AddRpcNet()), options);
         await _members.CutOffAsync("c");
         await _members.Cluster.StartAsync("c");
 
@@ -289,7 +295,10 @@ public sealed class TopicTests : IAsyncDisposable
     {
         await StartAsync(2);
         var random = new Random(33);
-        byte[][] starts = [[], [1, 1, (byte)'a'], [2, 1, (byte)'a'], [9, 1, (byte)'a'], [1, 1, (byte)'a', 12, .. "PriceChanged"u8]];
+        byte[] addressee = [8, .. "a rpcnet"u8];
+        byte[] ends = [.. addressee, 1, (byte)'x', .. new byte[8]];
+        byte[][] starts =
+            [[], [1, 1, (byte)'a'], [1, .. addressee], [1, .. ends], [2, .. ends], [9, .. ends], [1, .. ends, 12, .. "PriceChanged"u8], [2]];
 
         await _members.RunAsync(async () =>
         {

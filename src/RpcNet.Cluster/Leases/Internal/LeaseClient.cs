@@ -5,13 +5,12 @@ namespace RpcNet.Cluster.Leases;
 
 /// <summary>Takes, renews and releases one lease in a store. No method throws, and each ends in time whatever the store does.</summary>
 /// <remarks>One call at a time. <see cref="Problem"/> and <see cref="Obstacle"/> may be read concurrently.</remarks>
-/// <param name="name">The singleton's name.</param>
+/// <param name="job">The singleton.</param>
 /// <param name="holder">This process's name in the store, which no other process has.</param>
-/// <param name="duration">How long a lease lasts.</param>
 /// <param name="store">The store.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Where to log.</param>
-internal sealed class LeaseClient(string name, string holder, TimeSpan duration, ILeaseStore store, TimeProvider time, ILogger logger)
+internal sealed class LeaseClient(SingletonJob job, string holder, ILeaseStore store, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(10);
 
@@ -23,6 +22,12 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
     private long _highestFence;
     private long? _failingSince;
     private string? _postponement;
+
+    /// <summary>The attributes of the singleton's metrics.</summary>
+    public required KeyValuePair<string, object?>[] Tags { get; init; }
+
+    /// <summary>The last record that was seen; the default value if it's this process's own.</summary>
+    public LeaseRecord RecordOfOthers => _record.Holder == holder ? default : _record;
 
     /// <summary>Why the store has been failing for more than a moment; null if it works.</summary>
     public string? Problem { get; private set; }
@@ -40,16 +45,18 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
     {
         (long, long)? taken = null;
         LostRace = false;
-        await TryAsync(TakeAsync, abandoning).ConfigureAwait(false);
+        await TryAsync(TakeAsync, showsHealth: true, abandoning).ConfigureAwait(false);
         return taken;
 
         async Task TakeAsync(CancellationToken token)
         {
-            var record = await store.ReadAsync(name, token).ConfigureAwait(false);
+            var record = await store.ReadAsync(job.Key, token).ConfigureAwait(false);
             token.ThrowIfCancellationRequested();
             if (!IsFree(record) || cancellationToken.IsCancellationRequested)
             {
-                Obstacle = record.Holder is null ? "the store has lost the lease" : $"waits until {record.Holder} releases the lease or it expires";
+                Obstacle = record.Holder is null
+                    ? "the store has lost the lease"
+                    : $"waits until {LeaseHolder.Parse(record.Holder).Process} releases the lease or it expires";
                 return;
             }
 
@@ -66,7 +73,7 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
     {
         var sent = time.GetTimestamp();
         var isRenewed = false;
-        await TryAsync(RenewAsync, cancellationToken).ConfigureAwait(false);
+        await TryAsync(RenewAsync, showsHealth: true, cancellationToken).ConfigureAwait(false);
         return isRenewed;
 
         async Task RenewAsync(CancellationToken token)
@@ -86,7 +93,8 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
     }
 
     /// <summary>Frees the lease if it's still this process's. If that fails, it expires.</summary>
-    public Task ReleaseAsync(long fence, CancellationToken cancellationToken) => TryAsync(token => WriteOwnAsync(null, fence, token), cancellationToken);
+    public Task ReleaseAsync(long fence, CancellationToken cancellationToken) =>
+        TryAsync(token => WriteOwnAsync(null, fence, token), showsHealth: false, cancellationToken);
 
     private bool IsFree(LeaseRecord record)
     {
@@ -101,13 +109,13 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
         _highestFence = Math.Max(_highestFence, record.FencingNumber);
         return record.Holder == holder
             || (record.Holder is null && !isForgotten)
-            || time.GetElapsedTime(_recordSince) >= (isForgotten && duration > record.Duration ? duration : record.Duration);
+            || time.GetElapsedTime(_recordSince) >= (isForgotten && job.Duration > record.Duration ? job.Duration : record.Duration);
     }
 
     private async Task<bool> WriteAsync(string? next, long fence, CancellationToken cancellationToken)
     {
-        var record = new LeaseRecord(next, fence, _record.Version + 1, duration);
-        var isWritten = await store.TryWriteAsync(name, _record, record, cancellationToken).ConfigureAwait(false);
+        var record = new LeaseRecord(next, fence, _record.Version + 1, job.Duration);
+        var isWritten = await store.TryWriteAsync(job.Key, _record, record, cancellationToken).ConfigureAwait(false);
 
         // A late answer must not change what the next attempt works with.
         cancellationToken.ThrowIfCancellationRequested();
@@ -125,7 +133,7 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
         // An earlier write may have happened although its answer was lost.
         while (!await WriteAsync(next, fence, cancellationToken).ConfigureAwait(false))
         {
-            var record = await store.ReadAsync(name, cancellationToken).ConfigureAwait(false);
+            var record = await store.ReadAsync(job.Key, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             if (record.Holder != holder || record.FencingNumber != fence)
             {
@@ -138,9 +146,10 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
         return true;
     }
 
-    private async Task TryAsync(Func<CancellationToken, Task> attempt, CancellationToken cancellationToken)
+    /// <param name="showsHealth">Whether success means that the store works. A release needs no majority.</param>
+    private async Task TryAsync(Func<CancellationToken, Task> attempt, bool showsHealth, CancellationToken cancellationToken)
     {
-        var (started, limit) = (time.GetTimestamp(), 0.3 * duration < LongestAttempt ? 0.3 * duration : LongestAttempt);
+        var (started, limit) = (time.GetTimestamp(), 0.3 * job.Duration < LongestAttempt ? 0.3 * job.Duration : LongestAttempt);
         using var timeout = new Deadline(limit, time, cancellationToken);
         try
         {
@@ -148,9 +157,14 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
             var running = attempt(timeout.Token);
             _ = running.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             await running.WaitAsync(timeout.Token).ConfigureAwait(false);
+            if (!showsHealth)
+            {
+                return;
+            }
+
             if (Problem is not null)
             {
-                LeaseLog.StoreRecovered(logger, name);
+                LeaseLog.StoreRecovered(logger, job.Name);
             }
 
             (_failingSince, Problem) = (null, null);
@@ -164,17 +178,18 @@ internal sealed class LeaseClient(string name, string holder, TimeSpan duration,
             Obstacle = e.Message;
             if (e.Message != _postponement)
             {
-                LeaseLog.Postponed(logger, name, _postponement = e.Message);
+                LeaseLog.Postponed(logger, job.Name, _postponement = e.Message);
             }
         }
         catch (Exception e)
         {
+            MembershipMetrics.Coordination.Errors.Add(1, Tags);
             Obstacle = timeout.Token.IsCancellationRequested ? $"the store doesn't answer within {limit}" : e.Message.TrimEnd('.');
             if (time.GetElapsedTime(_failingSince ??= started) >= Tolerance)
             {
                 if (Problem is null)
                 {
-                    LeaseLog.StoreFailed(logger, name, Obstacle);
+                    LeaseLog.StoreFailed(logger, job.Name, Obstacle);
                 }
 
                 Problem = Obstacle;

@@ -35,4 +35,7 @@ internal static partial class LeaseLog
 
     [LoggerMessage(3119, LogLevel.Information, "The singleton {Name} starts later: {Reason}")]
     public static partial void Postponed(ILogger logger, string name, string reason);
+
+    [LoggerMessage(3120, LogLevel.Error, "The singleton {Name} shares its lease: {Reason}")]
+    public static partial void Clash(ILogger logger, string name, string reason);
 }

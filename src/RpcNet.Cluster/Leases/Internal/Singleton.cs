@@ -5,13 +5,6 @@ using RpcNet.Diagnostics;
 
 namespace RpcNet.Cluster.Leases;
 
-/// <summary>What to run on one member.</summary>
-/// <param name="Name">The name of the lease.</param>
-/// <param name="Duration">How long the lease lasts.</param>
-/// <param name="RunAsync">Runs the job once, until it throws or the token is cancelled.</param>
-/// <param name="IsDraining">Whether a member should hand its jobs over.</param>
-internal sealed record SingletonJob(string Name, TimeSpan Duration, Func<ClusterLease, CancellationToken, Task> RunAsync, Func<ClusterMember, bool> IsDraining);
-
 /// <summary>Competes for a lease, and runs a job while it has it. This is the only renewal loop, whatever the store.</summary>
 /// <remarks>
 /// The job is stopped after 70 % of the lease's duration. The rest is for the job to end, and for clocks that run at different speeds. Longer
@@ -31,14 +24,21 @@ internal sealed class Singleton
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly LeaseClient _client;
+    private readonly LeaseClashes _clashes;
     private readonly Random _random;
     private volatile HeldLease? _lease;
     private volatile string? _jobProblem;
+    private volatile string? _clash;
 
     public Singleton(SingletonJob job, ClusterNode node, ILeaseStore store, TimeProvider time, ILoggerFactory loggers)
     {
         (_job, _node, _time, _logger) = (job, node, time, SafeLogger.Create(loggers, LeaseLog.Category));
-        _client = new LeaseClient(job.Name, $"{node.Local.Id}/{Guid.NewGuid().ToString("N")[..12]}", job.Duration, store, time, _logger);
+        var holder = new LeaseHolder($"{node.Local.Id}/{Guid.NewGuid().ToString("N")[..12]}", node.ClusterName, job.Name, job.Class);
+        _client = new LeaseClient(job, holder.ToString(), store, time, _logger)
+        {
+            Tags = [MembershipMetrics.TagOf(node), new("rpcnet.singleton", job.Name)],
+        };
+        _clashes = new LeaseClashes(job, node, time);
         _random = new Random((int)StableHash.Of($"{node.Local.Id}/{job.Name}"));
     }
 
@@ -48,7 +48,7 @@ internal sealed class Singleton
     public long? FencingNumber => _lease is { IsHeld: true } lease ? lease.FencingNumber : null;
 
     /// <summary>What is wrong with the job; null if nothing is.</summary>
-    public string? JobProblem => _jobProblem
+    public string? JobProblem => _jobProblem ?? _clash
         ?? (FencingNumber is not null && _node.Members.FirstOrDefault(m => m is { IsLocal: false, State: MemberState.Alive } && IsTagged(m)) is { } other
             ? $"{other.Name} says that it runs the job too; all members need the same store"
             : null);
@@ -64,6 +64,7 @@ internal sealed class Singleton
     public async Task RunAsync(CancellationToken stopping, CancellationToken abandoning)
     {
         var backoff = FirstBackoff;
+        MembershipMetrics.Coordination.Held[this] = () => new(FencingNumber is null ? 0 : 1, _client.Tags);
         try
         {
             while (true)
@@ -86,6 +87,10 @@ internal sealed class Singleton
         {
             // The host stops.
         }
+        finally
+        {
+            MembershipMetrics.Coordination.Held.TryRemove(this, out _);
+        }
     }
 
     private async Task<HeldLease> TakeAsync(CancellationToken stopping, CancellationToken abandoning)
@@ -98,7 +103,10 @@ internal sealed class Singleton
             while (true)
             {
                 stopping.ThrowIfCancellationRequested();
-                if (!_job.IsDraining(_node.Local) && await _client.TryTakeAsync(stopping, abandoning).ConfigureAwait(false) is var (fence, sent))
+                var isDraining = _job.IsDraining(_node.Local);
+                var taken = isDraining ? null : await _client.TryTakeAsync(stopping, abandoning).ConfigureAwait(false);
+                ReportClash(isDraining || _client.Problem is not null ? null : _clashes.Find(_client.RecordOfOthers));
+                if (taken is var (fence, sent))
                 {
                     return new HeldLease(Name, fence, sent, 0.7 * _job.Duration, _time, e => LeaseLog.JobFailed(_logger, Name, e));
                 }
@@ -124,6 +132,16 @@ internal sealed class Singleton
         }
     }
 
+    private void ReportClash(string? clash)
+    {
+        if (clash is not null && clash != _clash)
+        {
+            LeaseLog.Clash(_logger, Name, RpcText.ToPrintable(clash));
+        }
+
+        _clash = clash;
+    }
+
     private bool IsTagged(ClusterMember member) => SingletonTag.Lists(member, Name);
 
     /// <returns>What the job threw.</returns>
@@ -137,6 +155,7 @@ internal sealed class Singleton
         }
 
         _lease = lease;
+        MembershipMetrics.Coordination.Acquisitions.Add(1, _client.Tags);
         LeaseLog.Started(_logger, Name, lease.FencingNumber);
         using var holding = CancellationTokenSource.CreateLinkedTokenSource(abandoning);
         using var watching = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -171,6 +190,7 @@ internal sealed class Singleton
     {
         if (!lease.IsHeld)
         {
+            MembershipMetrics.Coordination.Losses.Add(1, _client.Tags);
             LeaseLog.Lost(_logger, Name, _client.Obstacle ?? "this process stood still");
         }
 

@@ -12,6 +12,10 @@ internal static class SingletonTag
 
     public static bool Lists(ClusterMember member, string name) => member.GetTag(Key)?.Split(',').Contains(name) == true;
 
+    /// <summary>Whether a member's tags have room for a singleton.</summary>
+    public static bool Fits(ClusterMember member, string name, int maxBytes) =>
+        AddTo(member.Tags, ImmutableSortedDictionary<string, bool>.Empty.Add(name, true), maxBytes) != member.Tags;
+
     /// <summary>Adds the singletons that run, and removes those that don't: an application may have copied the tag from the local member.</summary>
     /// <returns>The same tags if there's no room.</returns>
     public static FrozenDictionary<string, string> AddTo(FrozenDictionary<string, string> tags, ImmutableSortedDictionary<string, bool> runs, int maxBytes)

@@ -14,6 +14,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     private readonly TopicLog _log = server[name];
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
     private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
+    private readonly KeyValuePair<string, object?>[] _tags = [MembershipMetrics.TagOf(links.Node), new("rpcnet.topic", name)];
     private readonly List<TopicInbox> _inboxes = [];
     private readonly Lock _lock = new();
 
@@ -46,6 +47,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
             }
         }
 
+        MembershipMetrics.Coordination.Published.Add(1, _tags);
         return ValueTask.CompletedTask;
     }
 
@@ -58,13 +60,15 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
             _inboxes.Add(inbox);
         }
 
-        var subscription = new TopicSubscription(links, name, inbox, _logger);
+        var subscription = new TopicSubscription(links, server.Names[name], inbox, _logger);
         var following = Task.Run(() => subscription.RunAsync(stop.Token), CancellationToken.None);
         try
         {
             while (await inbox.ReadAsync(cancellationToken).ConfigureAwait(false) is { } delivery)
             {
-                yield return delivery.IsGap ? default : Read(delivery);
+                var item = delivery.IsGap ? default : Read(delivery);
+                (item.IsGap ? MembershipMetrics.Coordination.Gaps : MembershipMetrics.Coordination.Received).Add(1, _tags);
+                yield return item;
             }
 
             cancellationToken.ThrowIfCancellationRequested();

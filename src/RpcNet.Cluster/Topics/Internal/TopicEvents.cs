@@ -12,4 +12,7 @@ internal static partial class TopicEvents
     [LoggerMessage(3101, LogLevel.Warning,
         "A message of {Member} on the topic {Topic} can't be read, so the subscriber gets a gap: {Reason} ({Suppressed} similar messages suppressed)")]
     public static partial void Unreadable(ILogger logger, NodeId member, string topic, string reason, long suppressed);
+
+    [LoggerMessage(3102, LogLevel.Error, "Two topics have the same name: {Reason}")]
+    public static partial void Clash(ILogger logger, string reason);
 }

@@ -17,7 +17,7 @@ namespace RpcNet.Cluster.Topics;
 /// <param name="subscribed">The timestamp of the subscription.</param>
 /// <param name="inbox">Gets messages and gaps.</param>
 /// <param name="logger">Gets the reasons of gaps.</param>
-internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed, TopicInbox inbox, ILogger logger)
+internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscribed, TopicInbox inbox, ILogger logger)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(2);
@@ -33,6 +33,9 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
 
     /// <summary>Whether the subscriber has been out of touch with the member since the last link.</summary>
     public bool WasApart { get; set; }
+
+    /// <summary>Called if the member says that it has been running for longer than this one.</summary>
+    public Action? MetOlder { get; set; }
 
     private TimeSpan Age => links.Time.GetElapsedTime(subscribed);
 
@@ -79,18 +82,18 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
     private async Task ReceiveAsync(ClusterMember member, CancellationToken changed, CancellationToken unsubscribed)
     {
         using var timeout = new Deadline(GreetingTimeout, links.Time, changed);
-        var link = await links.OpenAsync(member, LinkKind.Topic, writer => writer.Write(topic), isLast: false, timeout.Token).ConfigureAwait(false);
+        var link = await links.OpenAsync(member, LinkKind.Topic, WriteRequest, isLast: false, timeout.Token).ConfigureAwait(false);
         await using var closing = link.ConfigureAwait(false);
         try
         {
             using var greeting = await link.ReadFieldsAsync(timeout.Token).ConfigureAwait(false);
-            var uptime = greeting is null ? TimeSpan.Zero : await StartAsync(link, greeting, timeout.Token).ConfigureAwait(false);
+            var uptime = greeting is null ? null : await StartAsync(member, link, greeting, timeout.Token).ConfigureAwait(false);
             if (WasApart || (uptime > links.Node.MeetingTime && Age > links.Node.MeetingTime))
             {
                 AddGap(member, "this member was out of touch with it");
             }
 
-            (_isLinked, WasApart) = (greeting is not null, false);
+            (_isLinked, WasApart) = (uptime is not null, false);
             while (_isLinked && await link.ReadAsync(changed).ConfigureAwait(false) is { } frame)
             {
                 Deliver(member, frame);
@@ -103,13 +106,42 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
             link.Doubt();
             throw;
         }
+        finally
+        {
+            topic.Clashes.TryRemove(this, out _);
+        }
+    }
+
+    private void WriteRequest(BinaryWriter writer)
+    {
+        writer.Write(topic.Value);
+
+        // Asks for a greeting even if the member doesn't have the topic.
+        writer.Write(true);
     }
 
     /// <summary>Asks for the messages after the last one, or else for those since the subscription.</summary>
-    /// <returns>For how long the member has been running.</returns>
-    private async Task<TimeSpan> StartAsync(Link link, BinaryReader greeting, CancellationToken cancellationToken)
+    /// <returns>For how long the member has been running; null if it doesn't have the topic.</returns>
+    private async Task<TimeSpan?> StartAsync(ClusterMember member, Link link, BinaryReader greeting, CancellationToken cancellationToken)
     {
         var (process, uptime) = (greeting.ReadInt32(), TimeSpan.FromTicks(greeting.ReadInt64()));
+        var type = Link.HasMore(greeting) ? greeting.ReadString() : null;
+        if (Link.HasMore(greeting) && greeting.ReadInt64() > links.Node.Uptime.Ticks)
+        {
+            MetOlder?.Invoke();
+        }
+
+        if (process == TopicServer.NoTopic)
+        {
+            return null;
+        }
+
+        if (topic.FindClash(member, type) is { } clash)
+        {
+            topic.Clashes[this] = clash;
+            TopicEvents.Clash(logger, clash);
+        }
+
         (_last, _process) = (process == _process ? _last : 0, process);
 
         // The greeting was written before Age is read, so a delay on the way can only make this time too early.
@@ -144,7 +176,7 @@ internal sealed class TopicFeed(MemberLinks links, string topic, long subscribed
 
     private void AddGap(ClusterMember member, string reason)
     {
-        TopicEvents.Gap(logger, topic, member.Name, reason);
+        TopicEvents.Gap(logger, topic.Value, member.Name, reason);
         inbox.AddGap();
     }
 }

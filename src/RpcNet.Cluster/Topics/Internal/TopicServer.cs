@@ -9,6 +9,9 @@ namespace RpcNet.Cluster.Topics;
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class TopicServer
 {
+    /// <summary>Stands in a greeting for the process's number if the member doesn't have the topic.</summary>
+    public const int NoTopic = 0;
+
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly MemberLinks _links;
@@ -20,10 +23,11 @@ internal sealed class TopicServer
     /// <summary>Tells a subscriber whether its position belongs to this process. A node's generation can change while it runs.</summary>
     private readonly int _process = RandomNumberGenerator.GetInt32(1, int.MaxValue);
 
-    public TopicServer(MemberLinks links, IEnumerable<string> topics)
+    public TopicServer(MemberLinks links, IEnumerable<TopicName> topics)
     {
         _links = links;
-        _logs = topics.ToDictionary(static name => name, static _ => new TopicLog(), StringComparer.Ordinal);
+        Names = topics.ToDictionary(static name => name.Value, StringComparer.Ordinal);
+        _logs = Names.Keys.ToDictionary(static name => name, static _ => new TopicLog(), StringComparer.Ordinal);
         _created = links.Time.GetTimestamp();
         links.Serve(LinkKind.Topic, ServeAsync);
     }
@@ -33,6 +37,11 @@ internal sealed class TopicServer
 
     /// <summary>Cancelled when the member is about to leave. That ends its own subscriptions.</summary>
     public CancellationToken Ended => _ended.Token;
+
+    public IReadOnlyDictionary<string, TopicName> Names { get; }
+
+    /// <summary>What is wrong with a topic that this member reads; null if nothing is.</summary>
+    public string? Problem => Names.Values.SelectMany(static name => name.Clashes.Values).Min(StringComparer.Ordinal);
 
     public TopicLog this[string topic] => _logs[topic];
 
@@ -61,13 +70,18 @@ internal sealed class TopicServer
 
     private async Task ServeAsync(Link link, BinaryReader request, CancellationToken cancellationToken)
     {
-        if (!_logs.TryGetValue(request.ReadString(), out var log))
+        var name = Names.GetValueOrDefault(request.ReadString());
+        if (name is null)
         {
-            await link.EndAsync(cancellationToken).ConfigureAwait(false);
+            // A subscriber of 0.3 would take any greeting for the topic's.
+            var declining = Link.HasMore(request) && request.ReadBoolean()
+                ? link.WriteFieldsAsync(writer => WriteGreeting(writer, name: null), isLast: true, cancellationToken)
+                : link.EndAsync(cancellationToken);
+            await declining.ConfigureAwait(false);
             return;
         }
 
-        var sending = SendAsync(link, log, cancellationToken);
+        var sending = SendAsync(link, name, cancellationToken);
         lock (_sending)
         {
             _sending.RemoveWhere(static t => t.IsCompleted);
@@ -77,9 +91,10 @@ internal sealed class TopicServer
         await sending.ConfigureAwait(false);
     }
 
-    private async Task SendAsync(Link link, TopicLog log, CancellationToken cancellationToken)
+    private async Task SendAsync(Link link, TopicName name, CancellationToken cancellationToken)
     {
-        await link.WriteFieldsAsync(WriteGreeting, isLast: false, cancellationToken).ConfigureAwait(false);
+        var log = _logs[name.Value];
+        await link.WriteFieldsAsync(writer => WriteGreeting(writer, name), isLast: false, cancellationToken).ConfigureAwait(false);
         using var start = await link.ReadFieldsAsync(cancellationToken).ConfigureAwait(false) ?? throw new EndOfStreamException();
         var (last, since) = (start.ReadInt64(), TimeSpan.FromTicks(start.ReadInt64()));
         var position = last > 0 ? last + 1 : log.Find(since);
@@ -109,9 +124,11 @@ internal sealed class TopicServer
         }
     }
 
-    private void WriteGreeting(BinaryWriter writer)
+    private void WriteGreeting(BinaryWriter writer, TopicName? name)
     {
-        writer.Write(_process);
+        writer.Write(name is null ? NoTopic : _process);
         writer.Write(Now.Ticks);
+        writer.Write(name?.Type ?? "");
+        writer.Write(_links.Node.Uptime.Ticks);
     }
 }

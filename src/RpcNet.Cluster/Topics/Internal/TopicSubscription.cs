@@ -4,7 +4,7 @@ using RpcNet.Cluster.Links;
 namespace RpcNet.Cluster.Topics;
 
 /// <summary>Keeps a <see cref="TopicFeed"/> running for each other member, and for those that have failed: one that the cluster keeps out for a while may still publish.</summary>
-internal sealed class TopicSubscription(MemberLinks links, string topic, TopicInbox inbox, ILogger logger)
+internal sealed class TopicSubscription(MemberLinks links, TopicName topic, TopicInbox inbox, ILogger logger)
 {
     /// <summary>How many failed members' positions are kept for their return.</summary>
     private const int MaxFailed = 1024;
@@ -41,7 +41,7 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
 
     private void AddGap(string member, string reason)
     {
-        TopicEvents.Gap(logger, topic, member, reason);
+        TopicEvents.Gap(logger, topic.Value, member, reason);
         inbox.AddGap();
     }
 
@@ -63,7 +63,6 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
 
                 break;
             case NodeJoined joined:
-                NoteJoin(joined.Member);
                 await FollowAsync(joined.Member, cancellationToken).ConfigureAwait(false);
                 break;
             case NodeFailed failed:
@@ -76,24 +75,31 @@ internal sealed class TopicSubscription(MemberLinks links, string topic, TopicIn
     }
 
     /// <summary>While this member was looking for its cluster, an older one may have published and left.</summary>
-    private void NoteJoin(ClusterMember member)
+    /// <param name="isLate">Whether this member heard of the older one only a while after the subscription.</param>
+    private void NoteOlder(bool isLate)
     {
-        if (!_knowsOlder && IsOlder(member) && links.Time.GetElapsedTime(_subscribed) > QuickJoin)
+        var knewOlder = Interlocked.Exchange(ref _knowsOlder, true);
+        if (isLate && !knewOlder)
         {
             AddGap("any member", "this member has only just joined the cluster");
         }
     }
 
-    private bool IsOlder(ClusterMember member) => member.Generation < links.Node.Local.Generation && member.State != MemberState.Failed;
-
     private async Task FollowAsync(ClusterMember member, CancellationToken cancellationToken)
     {
-        _knowsOlder |= IsOlder(member);
         var hasFailed = member.State == MemberState.Failed;
         var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger) { WasApart = hasFailed };
         if (member.IsLocal)
         {
             return;
+        }
+
+        // Members of 0.3 don't say how long they've been running, so the time of day in their generation must do.
+        var isLate = links.Time.GetElapsedTime(_subscribed) > QuickJoin;
+        feed.MetOlder = () => NoteOlder(isLate);
+        if (!member.NamesItself && !hasFailed && member.Generation < links.Node.Local.Generation)
+        {
+            NoteOlder(isLate);
         }
 
         var gone = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
