@@ -12,7 +12,7 @@ public static class RpcNetPostgreSqlExtensions
 {
     /// <summary>Keeps the leases of this host's singletons in a database, over connections that the application's queries can't use up.</summary>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
-    /// <param name="connectionString">An Npgsql connection string for the primary server.</param>
+    /// <param name="connectionString">An Npgsql connection string for the primary server, or with a list of hosts.</param>
     /// <returns>The builder.</returns>
     /// <exception cref="ArgumentException">The connection string is missing or malformed.</exception>
     public static IRpcNetBuilder AddPostgreSqlLeases(this IRpcNetBuilder builder, string? connectionString)
@@ -23,21 +23,28 @@ public static class RpcNetPostgreSqlExtensions
         }
 
         var source = new NpgsqlDataSourceBuilder(connectionString);
-        return Use(builder, _ => new PostgreSqlLeaseStore(source.Build(), ownsSource: true));
+        var settings = source.ConnectionStringBuilder;
+        if (settings.Host?.Contains(',') == true && !settings.ShouldSerialize(nameof(settings.Timeout)))
+        {
+            // By default, Npgsql waits for a silent host for longer than a lease lasts.
+            settings.Timeout = 3;
+        }
+
+        return Use(builder, _ => new PrimaryConnections(source.Build(), ownsSource: true));
     }
 
     /// <summary>Keeps the leases of this host's singletons in the database of the container's <see cref="NpgsqlDataSource"/>.</summary>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
     /// <returns>The builder.</returns>
-    public static IRpcNetBuilder AddPostgreSqlLeases(this IRpcNetBuilder builder) => Use(builder, static services => new PostgreSqlLeaseStore(
+    public static IRpcNetBuilder AddPostgreSqlLeases(this IRpcNetBuilder builder) => Use(builder, static services => new PrimaryConnections(
         services.GetService<NpgsqlDataSource>()
             ?? throw new RpcNetStartupException("AddPostgreSqlLeases needs a connection string, or an NpgsqlDataSource in the container."),
         ownsSource: false));
 
-    private static IRpcNetBuilder Use(IRpcNetBuilder builder, Func<IServiceProvider, ILeaseStore> create)
+    private static IRpcNetBuilder Use(IRpcNetBuilder builder, Func<IServiceProvider, PrimaryConnections> connect)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Replace(ServiceDescriptor.Singleton(create));
+        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(s => new PostgreSqlLeaseStore(connect(s))));
         return builder;
     }
 }

@@ -8,14 +8,8 @@ using RpcNet.Testing;
 namespace RpcNet.Coordination.Tests.Stores;
 
 /// <summary>What every store outside the cluster must do.</summary>
-public abstract class LeaseStoreConformance : IDisposable
+public abstract class LeaseStoreConformance : StoreTestBase
 {
-    protected static readonly LeaseRecord First = new("a/1", long.MaxValue - 9, 1, TimeSpan.FromSeconds(10));
-
-    private readonly List<ServiceProvider> _providers = [];
-
-    protected static CancellationToken Token => TestContext.Current.CancellationToken;
-
     [Theory]
     [InlineData("NightlyJob", "NightlyJob2")]
     [InlineData("night_job", "night.job")]
@@ -31,6 +25,21 @@ public abstract class LeaseStoreConformance : IDisposable
         Assert.True(await store.TryWriteAsync(name, First, released, Token));
         Assert.Equal(released, await store.ReadAsync(name, Token));
         Assert.True(await store.TryWriteAsync(name, released, First with { Version = 3 }, Token));
+    }
+
+    [Fact]
+    public async Task Record_WithALongNameAndHolder_IsReadBack()
+    {
+        var store = Open(await PrepareAsync());
+        var record = First with { Holder = string.Concat(Enumerable.Repeat(" ü'\"\\\n<😀 ", 70)) };
+        var stem = "/Shop.eu-1_a/".PadRight(126, 'x');
+
+        foreach (var name in new[] { $"{stem}/", $"{stem}.", new('x', 127), new('/', 127) })
+        {
+            Assert.True(await store.TryWriteAsync(name, default, record, Token));
+            Assert.Equal(record, await store.ReadAsync(name, Token));
+            Assert.True(await store.TryWriteAsync(name, record, Second, Token));
+        }
     }
 
     [Fact]
@@ -79,22 +88,8 @@ public abstract class LeaseStoreConformance : IDisposable
         Assert.True(fences[0] < fences[1]);
     }
 
-    public void Dispose()
-    {
-        _providers.ForEach(static p => p.Dispose());
-        GC.SuppressFinalize(this);
-    }
-
     /// <summary>Creates an empty place for leases, and returns the line that uses it.</summary>
     protected abstract Task<Action<IRpcNetBuilder>> PrepareAsync();
-
-    protected ILeaseStore Open(Action<IRpcNetBuilder> configure)
-    {
-        var services = new ServiceCollection();
-        configure(services.AddRpcNet());
-        _providers.Add(services.BuildServiceProvider());
-        return _providers[^1].GetRequiredService<ILeaseStore>();
-    }
 
     private sealed class Job(List<long> fences, ClusterLease lease) : BackgroundService
     {

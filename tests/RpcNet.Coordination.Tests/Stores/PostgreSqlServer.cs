@@ -13,6 +13,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"rpcnet-postgresql-{Guid.NewGuid():N}");
     private Task? _starting;
     private Child? _server;
+    private string _programs = "";
 
     public IPEndPoint Address { get; } = new(IPAddress.Loopback, Child.FindPort());
 
@@ -30,21 +31,55 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 
     public async Task<T?> QueryAsync<T>(string database, string sql)
     {
-        await using var connection = new NpgsqlConnection(ConnectTo(Address, database));
+        await using var connection = new NpgsqlConnection($"{ConnectTo(Address, database)};Pooling=false");
         await connection.OpenAsync();
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync() is T value ? value : default;
     }
 
+    public Task DropDatabaseAsync(string name) =>
+        name == "" ? Task.CompletedTask : QueryAsync<object>("postgres", $"DROP DATABASE {name} WITH (FORCE)");
+
+    public async Task<PostgreSqlServer> StartReplicaAsync()
+    {
+        var replica = new PostgreSqlServer { _programs = _programs };
+        using var backup = Start(
+            $"{_programs}/pg_basebackup",
+            $"--dbname=host=127.0.0.1 port={Address.Port} user=postgres",
+            $"--pgdata={replica._folder}/data",
+            "--write-recovery-conf",
+            "--checkpoint=fast",
+            "--no-sync");
+        Assert.True(await backup.ExitAsync() == 0, backup.ToString());
+        await replica.RestartAsync();
+        return replica;
+    }
+
+    public async Task PromoteAsync() => Assert.True(await QueryAsync<bool>("postgres", "SELECT pg_promote()"));
+
+    /// <summary>Restarts the server as a replica that follows no primary.</summary>
+    public async Task DemoteAsync()
+    {
+        await File.WriteAllTextAsync($"{_folder}/data/standby.signal", "");
+        await RestartAsync("primary_conninfo=");
+    }
+
+    /// <summary>Ends the server as a crash would, and starts it with settings of the form name=value.</summary>
+    public async Task RestartAsync(params string[] settings)
+    {
+        await StopAsync();
+        string[] all = [$"port={Address.Port}", "fsync=off", "jit=off", .. settings];
+        _server = Start(
+            $"{_programs}/postgres",
+            ["-D", $"{_folder}/data", "-h", "127.0.0.1", "-k", "", .. all.Select(static s => $"--{s}")]);
+        await Child.WaitAsync(
+            () => Task.FromResult(_server.Lines.Any(static l => l.Contains("ready to accept", StringComparison.Ordinal))),
+            _server.ToString);
+    }
+
     public async ValueTask DisposeAsync()
     {
-        if (_server is { HasExited: false })
-        {
-            _server.Signal(Child.Quit);
-            await _server.ExitAsync();
-        }
-
-        _server?.Dispose();
+        await StopAsync();
         if (Directory.Exists(_folder))
         {
             Directory.Delete(_folder, recursive: true);
@@ -63,8 +98,19 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 
         using var init = Start($"{programs}/initdb", "--no-sync", "--no-locale", "-E", "UTF8", "-A", "trust", "-U", "postgres", "-D", $"{_folder}/data");
         Assert.True(await init.ExitAsync() == 0, init.ToString());
-        _server = Start($"{programs}/postgres", "-D", $"{_folder}/data", "-h", "127.0.0.1", "-p", $"{Address.Port}", "-k", "", "-c", "fsync=off", "-c", "jit=off");
-        await Child.WaitAsync(() => Task.FromResult(_server.Lines.Any(static l => l.Contains("ready to accept connections", StringComparison.Ordinal))), _server.ToString);
+        _programs = programs;
+        await RestartAsync();
+    }
+
+    private async Task StopAsync()
+    {
+        if (_server is { HasExited: false })
+        {
+            _server.Signal(Child.Quit);
+            await _server.ExitAsync();
+        }
+
+        _server?.Dispose();
     }
 
     private static Child Start(string program, params string[] arguments) => Environment.IsPrivilegedProcess
