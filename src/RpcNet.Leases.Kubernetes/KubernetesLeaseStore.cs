@@ -10,7 +10,7 @@ using RpcNet.Cluster;
 namespace RpcNet.Leases.Kubernetes;
 
 /// <summary>A Lease object for each lease. The API server refuses an update whose resourceVersion is outdated, which makes a write atomic.</summary>
-internal sealed class KubernetesLeaseStore(IKubernetes client, string space, bool ownsClient) : ILeaseStore, IDisposable
+internal sealed class KubernetesLeaseStore(ApiConnection connection, string space) : ILeaseStore, IDisposable
 {
     // A Lease has no field of 64 bits.
     private const string FenceKey = "rpcnet/fencing-number";
@@ -40,30 +40,17 @@ internal sealed class KubernetesLeaseStore(IKubernetes client, string space, boo
             // Only for people who look at the object.
             RenewTime = TimeProvider.System.GetUtcNow().UtcDateTime,
         };
-        try
-        {
-            await (stored is null
-                ? client.CoordinationV1.CreateNamespacedLeaseAsync(lease, space, cancellationToken: cancellationToken)
-                : client.CoordinationV1.ReplaceNamespacedLeaseAsync(lease, name, space, cancellationToken: cancellationToken)).ConfigureAwait(false);
-            return true;
-        }
-        catch (HttpOperationException e) when (e.Response.StatusCode == HttpStatusCode.Conflict)
-        {
-            return false;
-        }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
-        {
-            throw Explain(name, e);
-        }
+        var written = await SendAsync(
+            name,
+            api => stored is null
+                ? api.CreateNamespacedLeaseAsync(lease, space, cancellationToken: cancellationToken)
+                : api.ReplaceNamespacedLeaseAsync(lease, name, space, cancellationToken: cancellationToken),
+            stored is null ? [HttpStatusCode.Conflict] : [HttpStatusCode.Conflict, HttpStatusCode.NotFound],
+            cancellationToken).ConfigureAwait(false);
+        return written is not null;
     }
 
-    public void Dispose()
-    {
-        if (ownsClient)
-        {
-            client.Dispose();
-        }
-    }
+    public void Dispose() => connection.Dispose();
 
     /// <summary>Objects have names of lowercase letters, digits and hyphens. A hash keeps names apart that differ in more than case.</summary>
     private static string ObjectName(string name)
@@ -84,18 +71,45 @@ internal sealed class KubernetesLeaseStore(IKubernetes client, string space, boo
         : lease.GetAnnotation(key) is null && string.IsNullOrEmpty(lease.Spec?.HolderIdentity) ? 0
         : throw new InvalidDataException($"The Lease {lease.Namespace()}/{lease.Name()} has no number in its annotation {key}, so another program uses it");
 
-    private async Task<V1Lease?> FindAsync(string name, CancellationToken cancellationToken)
+    private Task<V1Lease?> FindAsync(string name, CancellationToken cancellationToken) => SendAsync(
+        name,
+        api => api.ReadNamespacedLeaseAsync(name, space, cancellationToken: cancellationToken),
+        [HttpStatusCode.NotFound],
+        cancellationToken);
+
+    /// <returns>Null if the server answers with an expected error.</returns>
+    private async Task<V1Lease?> SendAsync(
+        string name,
+        Func<ICoordinationV1Operations, Task<V1Lease>> send,
+        HttpStatusCode[] expectedErrors,
+        CancellationToken cancellationToken)
     {
         try
         {
-            return await client.CoordinationV1.ReadNamespacedLeaseAsync(name, space, cancellationToken: cancellationToken).ConfigureAwait(false);
+            // The request itself may ignore the token.
+            using var watching = cancellationToken.Register(connection.OnSilence);
+            return await send(connection.Client.CoordinationV1).ConfigureAwait(false);
         }
-        catch (HttpOperationException e) when (e.Response.StatusCode == HttpStatusCode.NotFound)
+        catch (HttpOperationException e) when (expectedErrors.Contains(e.Response.StatusCode))
         {
             return null;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e is OperationCanceledException || cancellationToken.IsCancellationRequested)
         {
+            connection.OnSilence();
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Explain(name, e);
+        }
+        catch (Exception e)
+        {
+            var status = (e as HttpOperationException)?.Response.StatusCode;
+            connection.OnFailure();
+            if (status == HttpStatusCode.TooManyRequests)
+            {
+                // Retry-After may ask for more, but a longer pause would cost the holder its lease.
+                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            }
+
             throw Explain(name, e);
         }
     }
@@ -103,6 +117,8 @@ internal sealed class KubernetesLeaseStore(IKubernetes client, string space, boo
     private IOException Explain(string name, Exception e) => new(
         $"Kubernetes, Lease {space}/{name}: " + (e as HttpOperationException)?.Response.StatusCode switch
         {
+            HttpStatusCode.Forbidden when e.Message.Contains("NamespaceTerminating", StringComparison.Ordinal) =>
+                "the namespace is being deleted",
             HttpStatusCode.Forbidden => "forbidden; the service account needs the verbs get, create and update for leases in the group coordination.k8s.io",
             HttpStatusCode.NotFound => "the namespace doesn't exist",
             _ => e.Message,

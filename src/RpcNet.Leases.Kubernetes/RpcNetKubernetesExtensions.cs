@@ -29,13 +29,15 @@ public static class RpcNetKubernetesExtensions
     {
         try
         {
-            var configuration = given is not null && !string.IsNullOrEmpty(namespaceName) ? null
-                : KubernetesClientConfiguration.IsInCluster() ? KubernetesClientConfiguration.InClusterConfig()
-                : KubernetesClientConfiguration.BuildDefaultConfig();
+            var configuration = given is not null && !string.IsNullOrEmpty(namespaceName) ? null : ApiConnection.LoadConfiguration();
             var space = new[] { namespaceName, configuration?.Namespace?.Trim(), "default" }.First(static n => !string.IsNullOrEmpty(n))!;
-            return new KubernetesLeaseStore(given ?? new Kubernetes(configuration), space, ownsClient: given is null);
+            var connection = given is not null ? new ApiConnection(given)
+                : configuration is not null ? new ApiConnection(configuration)
+                : throw new KubeConfigException("There's no service account token and no kubeconfig file. "
+                    + "In a pod, set automountServiceAccountToken: true. Elsewhere, set KUBECONFIG.");
+            return new KubernetesLeaseStore(connection, space);
         }
-        catch (KubeConfigException e)
+        catch (Exception e)
         {
             throw new RpcNetStartupException($"AddKubernetesLeases can't read the configuration of Kubernetes: {e.Message}", e);
         }

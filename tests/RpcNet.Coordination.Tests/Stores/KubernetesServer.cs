@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using k8s;
 using RpcNet.Coordination.Tests.Support;
@@ -10,9 +11,12 @@ public sealed class KubernetesServer : IDisposable
     private static readonly string Programs = $"{Child.Stores}/kubernetes/bin";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet-kubernetes-");
+    private readonly List<Func<Child>> _commands = [];
     private readonly List<Child> _servers = [];
     private readonly int _port = Child.FindPort();
     private Task? _starting;
+
+    public IPEndPoint Address => new(IPAddress.Loopback, _port);
 
     public async Task<IKubernetes> ConnectAsync(string user)
     {
@@ -20,6 +24,16 @@ public sealed class KubernetesServer : IDisposable
         Assert.SkipUnless(File.Exists($"{Programs}/kube-apiserver"), "kube-apiserver is missing; eng/stores-prerequisites.sh gets it.");
         await (_starting ??= StartAsync());
         return Connect(user);
+    }
+
+    /// <summary>Kills etcd or the API server, and starts it again after leases have run out.</summary>
+    public async Task InterruptAsync(string program)
+    {
+        var index = program == "etcd" ? 0 : 1;
+        _servers[index].Dispose();
+        await Task.Delay(TimeSpan.FromSeconds(8));
+        _servers[index] = _commands[index]();
+        await WaitUntilReadyAsync();
     }
 
     public void Dispose()
@@ -36,7 +50,7 @@ public sealed class KubernetesServer : IDisposable
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync($"{folder}/accounts.key", key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync($"{folder}/tokens.csv", "admin-token,admin,1,system:masters\napp-token,app,2\n");
-        _servers.Add(new Child(
+        _commands.Add(() => new Child(
             $"{Programs}/etcd",
             $"--data-dir={folder}/etcd",
             $"--listen-client-urls={clients}",
@@ -44,7 +58,7 @@ public sealed class KubernetesServer : IDisposable
             $"--listen-peer-urls={peers}",
             $"--initial-advertise-peer-urls={peers}",
             $"--initial-cluster=default={peers}"));
-        _servers.Add(new Child(
+        _commands.Add(() => new Child(
             $"{Programs}/kube-apiserver",
             $"--etcd-servers={clients}",
             $"--cert-dir={folder}",
@@ -58,6 +72,12 @@ public sealed class KubernetesServer : IDisposable
             "--service-account-issuer=https://localhost",
             $"--service-account-key-file={folder}/accounts.key",
             $"--service-account-signing-key-file={folder}/accounts.key"));
+        _servers.AddRange(_commands.Select(static start => start()));
+        await WaitUntilReadyAsync();
+    }
+
+    private async Task WaitUntilReadyAsync()
+    {
         using var admin = Connect("admin");
         await Child.WaitAsync(
             async () => await Record.ExceptionAsync(() => admin.CoreV1.ReadNamespaceAsync("default")) is null, () => string.Join('\n', _servers));

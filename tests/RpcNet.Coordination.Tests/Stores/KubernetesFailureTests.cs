@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using k8s;
+using RpcNet.Hosting;
+
+namespace RpcNet.Coordination.Tests.Stores;
+
+[Collection(nameof(Kubeconfig))]
+public sealed class KubernetesFailureTests : StoreTestBase
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connection_Silent_IsReplaced(bool isShared)
+    {
+        await using var server = new MockApiServer { HasSilentHttp2 = true };
+        await using var name = new MovingAddress(server.Address);
+        using var file = new Kubeconfig(name.EndPoint);
+        var store = Open(file.Use(isShared));
+
+        Assert.Equal(First, await ReadWithRetriesAsync(store));
+        name.SilenceOpenConnections();
+        Assert.Equal(First, await ReadWithRetriesAsync(store));
+    }
+
+    [Fact]
+    public async Task Response_ThatStopsHalfway_CanBeCancelled()
+    {
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        using var limit = new CancellationTokenSource();
+        server.Answer = _ =>
+        {
+            limit.CancelAfter(300);
+            return MockApiServer.Lease[..^10];
+        };
+
+        var reading = Open(file.Use(isShared: false)).ReadAsync("job", limit.Token).AsTask();
+
+        var e = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(Patience, Token));
+        Assert.Equal(limit.Token, e.CancellationToken);
+    }
+
+    [Fact]
+    public async Task Server_ThatFailsBehindALoadBalancer_IsLeft()
+    {
+        await using var failing = new MockApiServer { Answer = static _ => MockApiServer.Respond(500) };
+        await using var healthy = new MockApiServer();
+        await using var name = new MovingAddress(failing.Address);
+        using var file = new Kubeconfig(name.EndPoint);
+        var store = Open(file.Use(isShared: false));
+        await Assert.ThrowsAsync<IOException>(() => store.ReadAsync("job", Token).AsTask());
+
+        name.Target = healthy.Address;
+
+        Assert.Equal(First, await ReadWithRetriesAsync(store));
+    }
+
+    [Theory]
+    [InlineData(404)]
+    [InlineData(409)]
+    public async Task Lease_DeletedDuringAWrite_IsNotWritten(int status)
+    {
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        server.Answer = method => method == "GET" ? MockApiServer.Lease : MockApiServer.Respond(status);
+
+        Assert.False(await Open(file.Use(isShared: false)).TryWriteAsync("job", First, Second, Token));
+    }
+
+    [Fact]
+    public async Task Namespace_Terminating_IsNotBlamedOnTheRole()
+    {
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        var refusal = MockApiServer.Respond(403, """{"details":{"causes":[{"reason":"NamespaceTerminating"}]}}""");
+        server.Answer = method => method == "GET" ? MockApiServer.Respond(404) : refusal;
+
+        var writing = Open(file.Use(isShared: false)).TryWriteAsync("job", default, First, Token).AsTask();
+
+        Assert.EndsWith("is being deleted", (await Assert.ThrowsAsync<IOException>(() => writing)).Message);
+    }
+
+    [Fact]
+    public async Task Server_Overloaded_GetsAPause()
+    {
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        var store = Open(file.Use(isShared: false));
+        await store.ReadAsync("job", Token);
+        server.Answer = static _ => MockApiServer.Respond(429);
+        var watch = Stopwatch.StartNew();
+
+        await Assert.ThrowsAsync<IOException>(() => store.ReadAsync("job", Token).AsTask());
+
+        Assert.True(watch.Elapsed > TimeSpan.FromSeconds(0.9));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    public async Task Configuration_Missing_IsAnErrorAtTheStart_UnlessTheContainerHasAClient(string? variable)
+    {
+        Assert.SkipWhen(File.Exists(KubernetesClientConfiguration.KubeConfigDefaultLocation), "There's a kubeconfig.");
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        Kubeconfig.Select(variable);
+
+        var e = Assert.Throws<RpcNetStartupException>(() => Open(file.Use(isShared: false)));
+
+        Assert.Contains("automountServiceAccountToken", e.Message);
+        Assert.Equal(First, await Open(file.Use(isShared: true)).ReadAsync("job", Token));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("{ not yaml")]
+    public async Task Kubeconfig_Unreadable_IsAnErrorAtTheStart(string? content)
+    {
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        await File.WriteAllTextAsync(file.FileName, content, Token);
+        Kubeconfig.Select(content is null ? $"{file.FileName}.missing" : file.FileName);
+
+        Assert.Throws<RpcNetStartupException>(() => Open(file.Use(isShared: false)));
+    }
+
+    [Fact]
+    public async Task Kubeconfig_InSeveralFiles_IsMerged()
+    {
+        await using var server = new MockApiServer();
+        using var first = new Kubeconfig(server.Address);
+        using var second = new Kubeconfig(server.Address);
+        await File.WriteAllTextAsync(first.FileName, "current-context: test", Token);
+        Kubeconfig.Select($"{first.FileName}{Path.PathSeparator}{second.FileName}");
+
+        Assert.Equal(First, await Open(first.Use(isShared: false)).ReadAsync("job", Token));
+    }
+}
