@@ -6,6 +6,8 @@ namespace RpcNet.Leases.Kubernetes;
 internal sealed class ApiConnection : IDisposable
 {
     private readonly IKubernetes? _shared;
+    private readonly string? _host;
+    private readonly Lock _reloading = new();
     private k8s.Kubernetes? _own;
 
     public ApiConnection(IKubernetes shared)
@@ -14,7 +16,11 @@ internal sealed class ApiConnection : IDisposable
         Client = shared;
     }
 
-    public ApiConnection(KubernetesClientConfiguration configuration) => Client = Connect(configuration);
+    public ApiConnection(KubernetesClientConfiguration configuration)
+    {
+        _host = configuration.Host;
+        Client = Connect(configuration);
+    }
 
     public IKubernetes Client { get; private set; }
 
@@ -36,16 +42,49 @@ internal sealed class ApiConnection : IDisposable
         }
     }
 
-    public void OnFailure()
+    public void OnFailure(bool mayNeedNewCredentials)
     {
         if (_shared is not null)
         {
             // The request may have needed a setting that the application's client doesn't reveal.
             Client = _shared;
         }
+        else if (mayNeedNewCredentials)
+        {
+            Reload();
+        }
     }
 
     public void Dispose() => _own?.Dispose();
+
+    private void Reload()
+    {
+        // A credential plugin can take minutes, and attempts mustn't queue up behind it.
+        var isFirst = _reloading.TryEnter();
+        if (!isFirst)
+        {
+            return;
+        }
+
+        try
+        {
+            // After a change of context, the file describes another cluster, with other leases.
+            if (LoadConfiguration() is { } configuration && configuration.Host == _host)
+            {
+                var previous = _own;
+                Client = Connect(configuration);
+                previous?.Dispose();
+            }
+        }
+        catch (Exception)
+        {
+            // The file may be half written. The caller reports the refusal, and the next one leads here again.
+        }
+        finally
+        {
+            _reloading.Exit();
+        }
+    }
 
     private Http11Client Connect(KubernetesClientConfiguration configuration)
     {

@@ -103,7 +103,8 @@ internal sealed class KubernetesLeaseStore(ApiConnection connection, string spac
         catch (Exception e)
         {
             var status = (e as HttpOperationException)?.Response.StatusCode;
-            connection.OnFailure();
+            var isTlsError = e is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
+            connection.OnFailure(mayNeedNewCredentials: status == HttpStatusCode.Unauthorized || isTlsError);
             if (status == HttpStatusCode.TooManyRequests)
             {
                 // Retry-After may ask for more, but a longer pause would cost the holder its lease.

@@ -55,6 +55,23 @@ public sealed class KubernetesFailureTests : StoreTestBase
         Assert.Equal(First, await ReadWithRetriesAsync(store));
     }
 
+    [Fact]
+    public async Task Token_Refused_IsReadAgain_ButNotForAnotherCluster()
+    {
+        await using var server = new MockApiServer { AcceptedToken = "new" };
+        await using var other = new MockApiServer { AcceptedToken = "new" };
+        using var file = new Kubeconfig(server.Address);
+        var store = Open(file.Use(isShared: false));
+
+        file.Write(other.Address, "new");
+        await Assert.ThrowsAsync<IOException>(() => store.ReadAsync("job", Token).AsTask());
+        await File.WriteAllTextAsync(file.FileName, "{ half written", Token);
+        await Assert.ThrowsAsync<IOException>(() => store.ReadAsync("job", Token).AsTask());
+        file.Write(server.Address, "new");
+
+        Assert.Equal(First, await ReadWithRetriesAsync(store));
+    }
+
     [Theory]
     [InlineData(404)]
     [InlineData(409)]
