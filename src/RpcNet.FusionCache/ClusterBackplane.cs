@@ -7,27 +7,37 @@ namespace RpcNet.Caching;
 
 /// <summary>Carries one cache's invalidations over a topic of the cluster.</summary>
 internal sealed partial class ClusterBackplane(
-    IClusterTopic<CacheNotice> topic, LocalEntries entries, FillLocks locks, FusionCacheOptions options, ILogger logger) : IFusionCacheBackplane
+    IClusterTopic<CacheNotice> topic, LocalEntries entries, Loads loads, FusionCacheOptions options, ILogger logger) : IFusionCacheBackplane
 {
     /// <summary>FusionCache ignores messages with its own id.</summary>
     private const string LocalSource = "rpcnet";
 
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>Begins the source of a notice that corrects the second level. A repair never causes another repair.</summary>
+    private const string RepairSource = "rpcnet-repair:";
 
-    private readonly string _tagPrefix = options.CacheKeyPrefix + options.InternalStrings.TagCacheKeyPrefix;
+    private readonly FusionCacheEntryOptions _tagRepair = options.TagsDefaultEntryOptions.Duplicate();
+    private readonly FusionCacheEntryOptions _keyRepair = new(TimeSpan.FromDays(1))
+    {
+        SkipMemoryCacheWrite = true,
+        AllowBackgroundBackplaneOperations = false,
+    };
+
     private readonly CancellationTokenSource _stop = new();
     private BackplaneSubscriptionOptions _subscription = null!;
-    private IFusionCache _cache = null!;
+    private FusionCache _cache = null!;
     private Task _receiving = Task.CompletedTask;
 
-    private string? Prefix => options.CacheKeyPrefix;
+    private int PrefixLength => options.CacheKeyPrefix?.Length ?? 0;
+
+    private SecondLevel? SecondLevel => entries.Cache?.DistributedCache as SecondLevel;
 
     /// <summary>Begins to receive. The cache has subscribed, and nobody has used it yet.</summary>
-    public void Start(IFusionCache cache)
+    public void Start(FusionCache cache)
     {
         _cache = cache;
-
-        locks.Repeat = (key, action) => _subscription.IncomingMessageHandler!(Translate(LocalSource, key, action, timestamp: 0));
+        entries.Cache = cache;
+        entries.BeforeUse = WrapSecondLevel;
+        WrapSecondLevel();
 
         // The first user of the cache may be a request, whose ambient data must not live on here.
         using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
@@ -58,32 +68,84 @@ internal sealed partial class ClusterBackplane(
 
     public async ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
     {
-        var (key, (isFill, isOutdated)) = (message.CacheKey!, locks.Classify(message));
-        if (isFill)
+        var key = message.CacheKey!;
+        var isSet = message.Action == BackplaneMessageAction.EntrySet;
+        var isRepair = options == _keyRepair || options == _tagRepair;
+        var last = loads.Current.Value;
+        var load = isSet && last?.State.Key == key && last.Owns(message.Timestamp) ? last : null;
+        if (load?.Kind == LoadKind.Fill || (isSet && loads.Find(key)?.FilledAt == message.Timestamp))
         {
             // A fill changes nothing for the others. Told of it, they would drop their entries and fill again, which would drop this one.
-            if (isOutdated && !IsTag(key))
+            // But auto-recovery forgets a key's unpublished invalidation as soon as the key is filled.
+            if (SecondLevel is { IsRecovering: true } && !options.SkipDistributedCacheWrite)
             {
-                await _cache.RemoveAsync(key[(Prefix?.Length ?? 0)..], options.Duplicate().SetSkipBackplaneNotifications(!_cache.HasDistributedCache), CancellationToken.None)
-                    .ConfigureAwait(false);
+                if (load is { MayStayInFirstLevel: false })
+                {
+                    await RemoveAsync(key).ConfigureAwait(false);
+                }
+
+                await SendAsync(key, message.Action, message.Timestamp, isRepair: true).ConfigureAwait(false);
             }
 
             return;
         }
 
-        // A fill of this member may have stored its older value a moment ago, or be about to. Newer entries stay.
-        Outdate(key, message.Action);
-        ApplyLocally(key, IsTag(key) ? message.Action : BackplaneMessageAction.EntryExpire, message.Timestamp);
+        int? written = null;
+        if (entries.IsTag(key))
+        {
+            ApplyLocally(LocalSource, key, message.Action, message.Timestamp);
+        }
+        else
+        {
+            written = Evict(key, message.Action, message.Timestamp, isRepair);
+            if (options.SkipMemoryCacheWrite && !isRepair)
+            {
+                ApplyLocally(LocalSource, key, BackplaneMessageAction.EntryExpire, loads.NextStamp());
+            }
+        }
 
-        // The change has happened, so the others must learn of it even if the caller has given up.
-        await topic.PublishAsync(new CacheNotice(_subscription.ChannelName!, message.SourceId!, message.Action, key, message.Timestamp), CancellationToken.None)
-            .ConfigureAwait(false);
+        await SendAsync(key, message.Action, message.Timestamp, isRepair).ConfigureAwait(false);
+
+        // A fill without the lock passes for a Set, so nothing has kept its value out of the second level.
+        await (load is { WasRefused: true } ? RemoveAsync(key) : RetractAsync(key, written)).ConfigureAwait(false);
     }
 
-    private static BackplaneMessage Create(string source, string key, BackplaneMessageAction action, long timestamp) =>
-        new(timestamp) { SourceId = source, CacheKey = key, Action = action };
+    /// <summary>The change has happened, so the others must learn of it even if the caller has given up.</summary>
+    private async Task SendAsync(string key, BackplaneMessageAction action, long stamp, bool isRepair)
+    {
+        var source = (isRepair ? RepairSource : "") + _subscription.CacheInstanceId;
+        var notice = new CacheNotice(_subscription.ChannelName!, source, action, key, stamp);
+        await topic.PublishAsync(notice, CancellationToken.None).ConfigureAwait(false);
+    }
 
-    private void ApplyLocally(string key, BackplaneMessageAction action, long timestamp) => _subscription.IncomingMessageHandler!(Create(LocalSource, key, action, timestamp));
+    private void ApplyLocally(string source, string key, BackplaneMessageAction action, long stamp) =>
+        _subscription.IncomingMessageHandler!(new BackplaneMessage(stamp) { SourceId = source, CacheKey = key, Action = action });
+
+    private int? Evict(string key, BackplaneMessageAction action, long stamp, bool isRepair)
+    {
+        var written = loads.Outdate(key, inBothLevels: !isRepair);
+        entries.EvictLoaded(key, keepsFallback: action != BackplaneMessageAction.EntryRemove, setAt: stamp);
+        return written;
+    }
+
+    /// <summary>The application can set up a second level at any time, and no event tells of it.</summary>
+    private void WrapSecondLevel()
+    {
+        if (_cache.DistributedCache is null or Caching.SecondLevel)
+        {
+            return;
+        }
+
+        lock (loads.Gate)
+        {
+            if (_cache.DistributedCache is { } store and not Caching.SecondLevel)
+            {
+                var serializer = FusionInternals.Serializer(_cache);
+                var wrapper = new SecondLevel(store, serializer, loads, entries, options, RetractAsync);
+                _cache.SetupDistributedCache(wrapper, wrapper).SetupSerializer(serializer);
+            }
+        }
+    }
 
     private async Task ReceiveAsync()
     {
@@ -91,14 +153,15 @@ internal sealed partial class ClusterBackplane(
         {
             await foreach (var item in topic.SubscribeAsync(_stop.Token).ConfigureAwait(false))
             {
-                try
+                if (item.IsGap)
                 {
-                    await (item.IsGap ? RecoverAsync() : ApplyAsync(item.Message)).ConfigureAwait(false);
+                    entries.DropAll();
+                    LogDropped(logger, _cache.CacheName);
                 }
-                catch (Exception e) when (!_stop.IsCancellationRequested)
+                else if (IsForThisCache(item.Message))
                 {
-                    LogFailed(logger, _cache.CacheName, e);
-                    DropAll();
+                    // Only a repair waits for the second level, and later notices must not. The task logs its failure.
+                    _ = ApplyAsync(item.Message);
                 }
             }
         }
@@ -108,67 +171,82 @@ internal sealed partial class ClusterBackplane(
         }
     }
 
+    private bool IsForThisCache(CacheNotice notice) => notice.Channel == _subscription.ChannelName
+        && notice.Source != _subscription.CacheInstanceId
+        && notice.Source != RepairSource + _subscription.CacheInstanceId
+        && !options.IgnoreIncomingBackplaneNotifications;
+
+    /// <summary>Applies a notice to all that this member has now, whatever the sender's clock says.</summary>
     private async Task ApplyAsync(CacheNotice notice)
     {
-        if (notice.Channel != _subscription.ChannelName || notice.Source == _subscription.CacheInstanceId)
+        try
         {
-            return;
-        }
-
-        Outdate(notice.Key, notice.Action);
-        await _subscription.IncomingMessageHandlerAsync!(Translate(notice.Source, notice.Key, notice.Action, notice.Timestamp)).ConfigureAwait(false);
-    }
-
-    /// <summary>Makes a message apply to all that this member has now, whatever the sender's clock says and in whatever order messages come.</summary>
-    private BackplaneMessage Translate(string source, string key, BackplaneMessageAction action, long timestamp)
-    {
-        if (!_cache.HasDistributedCache)
-        {
-            return Create(source, key, action, FillLocks.Now + 1);
-        }
-
-        // For a new value, FusionCache would read the second level at once, and all later messages would wait for that.
-        var isNewValue = action == BackplaneMessageAction.EntrySet && !IsTag(key);
-        return Create(source, key, isNewValue ? BackplaneMessageAction.EntryRemove : action, Math.Max(timestamp, FillLocks.Now + 1));
-    }
-
-    /// <summary>RemoveByTag and Clear set an entry with such a key to their time.</summary>
-    private bool IsTag(string key) => key.StartsWith(_tagPrefix, StringComparison.Ordinal);
-
-    private void Outdate(string key, BackplaneMessageAction action)
-    {
-        locks.Outdate(key, action);
-        if (IsTag(key))
-        {
-            locks.NoteRemovedTag();
-        }
-    }
-
-    private async Task RecoverAsync()
-    {
-        DropAll();
-        LogDropped(logger, _cache.CacheName);
-        if (!_cache.HasDistributedCache || options.DisableTagging)
-        {
-            return;
-        }
-
-        // FusionCache reads the times of tags from the second level again, but keeps those of Clear in fields.
-        var (names, reading) = (options.InternalStrings, options.TagsDefaultEntryOptions.Duplicate().SetDistributedCacheTimeouts(hardTimeout: ReadTimeout));
-        foreach (var key in new[] { names.TagCacheKeyPrefix + names.ClearRemoveTag, names.TagCacheKeyPrefix + names.ClearExpireTag })
-        {
-            if (await _cache.GetOrDefaultAsync(key, 0L, reading, _stop.Token).ConfigureAwait(false) is > 0 and var cleared)
+            var key = notice.Key;
+            var isRepair = notice.Source.StartsWith(RepairSource, StringComparison.Ordinal);
+            var stamp = loads.NextStamp(after: _cache.HasDistributedCache ? notice.Timestamp : 0);
+            if (entries.IsTag(key))
             {
-                ApplyLocally(Prefix + key, BackplaneMessageAction.EntrySet, cleared);
+                ApplyLocally(notice.Source, key, notice.Action, stamp);
+                if (!isRepair && SecondLevel?.NewestStamp(key) > notice.Timestamp)
+                {
+                    // The sender's stamp is too low for entries that this member has seen in the second level.
+                    await _cache.SetAsync(key[PrefixLength..], stamp, _tagRepair).ConfigureAwait(false);
+                }
+            }
+            else if (isRepair && notice.Action == BackplaneMessageAction.EntrySet)
+            {
+                // This fill may stand in for an invalidation, so it also replaces what was Set here.
+                entries.Remove(key);
+            }
+            else if (isRepair)
+            {
+                Evict(key, notice.Action, stamp: 0, isRepair);
+            }
+            else
+            {
+                // For a new value, FusionCache would read the second level at once, and all later notices would wait.
+                var wouldRead = notice.Action == BackplaneMessageAction.EntrySet && _cache.HasDistributedCache;
+                var written = loads.Outdate(key, inBothLevels: true);
+                var action = wouldRead ? BackplaneMessageAction.EntryRemove : notice.Action;
+                ApplyLocally(notice.Source, key, action, loads.NextStamp());
+                await RetractAsync(key, written).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            if (!_stop.IsCancellationRequested)
+            {
+                LogFailed(logger, _cache.CacheName, e);
+                entries.DropAll();
             }
         }
     }
 
-    private void DropAll()
+    /// <summary>Takes back what a fill wrote, if it reached the second level after an invalidation did.</summary>
+    private async Task RetractAsync(string key, int? writtenHash)
     {
-        locks.OutdateAll();
-        entries.DropAll();
+        if (writtenHash is null || SecondLevel is not { } secondLevel || entries.IsTag(key))
+        {
+            return;
+        }
+
+        // If the read fails, the removal is the safe choice. FusionCache logs and repeats a removal that fails too.
+        var reading = secondLevel.ReadHashAsync(key, _stop.Token);
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var found = reading.IsCompletedSuccessfully ? await reading.ConfigureAwait(false) : writtenHash;
+        if (found == writtenHash)
+        {
+            await RemoveAsync(key).ConfigureAwait(false);
+        }
+        else if (found is not null)
+        {
+            // A member may have read the value before it was replaced.
+            Evict(key, BackplaneMessageAction.EntryExpire, stamp: 0, isRepair: true);
+            await SendAsync(key, BackplaneMessageAction.EntryExpire, loads.NextStamp(), isRepair: true).ConfigureAwait(false);
+        }
     }
+
+    private Task RemoveAsync(string key) => _cache.RemoveAsync(key[PrefixLength..], _keyRepair).AsTask();
 
     [LoggerMessage(6200, LogLevel.Information, "The cache {Cache} has dropped its local entries, because it may have missed invalidations")]
     private static partial void LogDropped(ILogger logger, string cache);

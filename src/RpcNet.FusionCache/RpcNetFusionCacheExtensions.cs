@@ -15,7 +15,7 @@ public static class RpcNetFusionCacheExtensions
     /// Makes what this cache removes, expires or sets invalid in the caches with the same name at all members. A member that may have missed
     /// something drops its local entries. This adds the host to the cluster, as AddCluster does.
     /// </summary>
-    /// <remarks>The backplane brings its own memory locker, and wraps the memory cache. See docs/run-a-cluster/caches.md.</remarks>
+    /// <remarks>The backplane brings its own memory locker, and wraps both levels. See docs/run-a-cluster/caches.md.</remarks>
     /// <param name="builder">The builder that AddFusionCache returned.</param>
     /// <returns>The builder.</returns>
     public static IFusionCacheBuilder WithRpcNetBackplane(this IFusionCacheBuilder builder)
@@ -38,7 +38,7 @@ public static class RpcNetFusionCacheExtensions
 
     private sealed class Parts(IFusionCacheBuilder builder, FusionCacheOptions options)
     {
-        private readonly FillLocks _locks = new();
+        private readonly Loads _loads = new();
         private LocalEntries? _entries;
         private ClusterBackplane? _backplane;
 
@@ -47,18 +47,25 @@ public static class RpcNetFusionCacheExtensions
             options.WaitForInitialBackplaneSubscribe = true;
             var findMemory = FindMemory();
             builder
-                .WithMemoryLocker(_locks)
+                .WithMemoryLocker(_ => new FillLocks(_loads, _entries!))
                 .WithMemoryCache(services =>
                 {
                     // Without a second level, the advisor warns that fills evict the entries of other members. Here they don't.
                     options.EnableBestPracticesAdvisor &= HasSecondLevel(services);
-                    return _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions()));
+                    return _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions()), _loads, options);
                 })
                 .WithBackplane(CreateBackplane);
             builder.PostSetupAction = Start + builder.PostSetupAction;
         }
 
-        private void Start(IServiceProvider services, IFusionCache cache) => _backplane!.Start(cache);
+        private void Start(IServiceProvider services, IFusionCache cache)
+        {
+            // A NullFusionCache holds nothing to invalidate.
+            if (cache is FusionCache real)
+            {
+                _backplane!.Start(real);
+            }
+        }
 
         private bool HasSecondLevel(IServiceProvider services) => builder.UseRegisteredDistributedCache
             ? services.GetKeyedService<IDistributedCache>(builder.DistributedCacheServiceKey) is not (null or MemoryDistributedCache)
@@ -77,7 +84,7 @@ public static class RpcNetFusionCacheExtensions
         private ClusterBackplane CreateBackplane(IServiceProvider services) => _backplane = new ClusterBackplane(
             services.GetRequiredService<IClusterTopic<CacheNotice>>(),
             _entries!,
-            _locks,
+            _loads,
             options,
             SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.FusionCache"));
     }
