@@ -25,7 +25,7 @@ internal sealed class Dashboard
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         _admin = admin;
         _feed = new ClusterFeed(admin, time);
-        _calls = new CallConsole(connect, _feed.FindAddress, time);
+        _calls = new CallConsole(connect, _feed.GetView, time);
         _stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
     }
 

@@ -1,16 +1,18 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
+using RpcNet.Client;
 using RpcNet.Descriptions;
 using RpcNet.Descriptions.Internal;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Calls;
 
 /// <summary>Calls methods for the page: with JSON, and without their contracts.</summary>
 /// <param name="connect">Connects to a member; null if this dashboard can't call.</param>
-/// <param name="findAddress">Finds a member of the cluster, since the page must not choose any other address.</param>
+/// <param name="getView">Returns the members of the cluster, since the page must not choose any other address.</param>
 /// <param name="time">Measures the calls.</param>
-internal sealed class CallConsole(MemberConnector? connect, Func<string, string?> findAddress, TimeProvider time)
+internal sealed class CallConsole(MemberConnector? connect, Func<ClusterView> getView, TimeProvider time)
 {
     private const string Advice = """
         Outside the environment Development, a member doesn't call others for the users of its dashboard, because it may call more than they may. Run 'rpcnet dashboard' on your own machine: it calls with your certificate.
@@ -117,10 +119,23 @@ internal sealed class CallConsole(MemberConnector? connect, Func<string, string?
         await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
     }
 
-    private ValueTask<MemberChannel> ConnectAsync(string member, CancellationToken cancellationToken) =>
-        connect is null ? throw new RpcFaultException(RpcStatusCode.PermissionDenied, Advice)
-        : findAddress(member) is not { } address ? throw new RpcFaultException(RpcStatusCode.NotFound, $"No member is called '{member}'.")
-        : connect(address, cancellationToken);
+    private async ValueTask<MemberChannel> ConnectAsync(string id, CancellationToken cancellationToken)
+    {
+        var view = connect is null ? throw new RpcFaultException(RpcStatusCode.PermissionDenied, Advice) : getView();
+        if (view.Members.GetValueOrDefault(id) is not { Address: { } address } member)
+        {
+            throw new RpcFaultException(RpcStatusCode.NotFound, $"No member is called '{id}'.");
+        }
+
+        var channel = await connect(address, cancellationToken).ConfigureAwait(false);
+        if ((channel.Invoker as RpcChannel)?.FindMismatch(member.Expect(view.Last.Cluster)) is { } mismatch)
+        {
+            await channel.DisposeAsync().ConfigureAwait(false);
+            throw new RpcFaultException(RpcStatusCode.Unavailable, $"Cannot connect to {address}: {mismatch}.");
+        }
+
+        return channel;
+    }
 
     internal sealed record Services
     {

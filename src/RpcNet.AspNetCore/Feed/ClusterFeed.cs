@@ -34,12 +34,12 @@ internal sealed class ClusterFeed(IAdminService admin, TimeProvider time)
         }
     }
 
-    /// <summary>Returns the address of a member that the browsers see; null if there's none with this id.</summary>
-    public string? FindAddress(string id)
+    /// <summary>Returns the cluster as the browsers see it.</summary>
+    public ClusterView GetView()
     {
         lock (_gate)
         {
-            return _watch?.FindAddress(id);
+            return _watch?.GetView() ?? ClusterView.Empty;
         }
     }
 

@@ -53,11 +53,11 @@ internal sealed class ClusterWatch : IAsyncDisposable
         return browser.Reader;
     }
 
-    public string? FindAddress(string id)
+    public ClusterView GetView()
     {
         lock (_gate)
         {
-            return _view.Members.GetValueOrDefault(id)?.Address;
+            return _view;
         }
     }
 

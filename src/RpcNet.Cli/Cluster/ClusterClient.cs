@@ -116,8 +116,9 @@ internal sealed class ClusterClient : IAsyncDisposable
 
     private async Task MoveAsync(ClusterView view, string reason, CancellationToken cancellationToken)
     {
-        foreach (var other in view.Members.Values.Where(m => m is { State: MemberState.Alive, Problem: null } && m.Id != view.Last.Observer).Select(static m => m.Address!))
+        foreach (var member in view.Members.Values.Where(m => m is { State: MemberState.Alive, Problem: null } && m.Id != view.Last.Observer))
         {
+            var other = member.Address!;
             ServerConnection connection;
             try
             {
@@ -128,18 +129,15 @@ internal sealed class ClusterClient : IAsyncDisposable
                 continue;
             }
 
-            await _connection.DisposeAsync().ConfigureAwait(false);
-            _connection = connection;
-
-            // The address may have passed to a member of another cluster.
-            var cluster = (await TryReadAsync(cancellationToken).ConfigureAwait(false)).Last.Cluster;
-            if (cluster is not null && view.Last.Cluster is not null && cluster != view.Last.Cluster)
+            if (connection.Channel.FindMismatch(member.Expect(view.Last.Cluster)) is not null)
             {
+                await connection.DisposeAsync().ConfigureAwait(false);
                 continue;
             }
 
             await _console.Error.WriteLineAsync($"rpcnet: {Address} no longer answers ({reason}). Asking {other}").ConfigureAwait(false);
-            Address = other;
+            await _connection.DisposeAsync().ConfigureAwait(false);
+            (_connection, Address) = (connection, other);
             return;
         }
 

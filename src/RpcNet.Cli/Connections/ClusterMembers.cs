@@ -3,7 +3,6 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using RpcNet.Client;
 using RpcNet.Cluster;
-using RpcNet.Framing;
 using RpcNet.Hosting.Admin;
 using RpcNet.Resolvers;
 
@@ -39,7 +38,7 @@ internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : 
         {
             Name = member.Name,
             ServerId = member.Id,
-            Expected = new ExpectedMember(member.Id, cluster, member.NamesItself),
+            Expected = member.Expect(cluster),
             Tags = member.Tags.ToFrozenDictionary(StringComparer.Ordinal),
             State = member.IsDraining ? ResolvedState.Draining
                 : member.State == MemberState.Suspect ? ResolvedState.Suspect

@@ -27,13 +27,19 @@ internal sealed class LinkConnection(TimeProvider time)
 
     public bool Is(ITransportConnection connection) => Connected.IsCompletedSuccessfully && Connected.Result == connection;
 
-    /// <summary>Uses a connection that the member has opened, and completes when it has ended.</summary>
-    public async Task BorrowAsync(ITransportConnection connection, CancellationToken stop)
+    /// <summary>Uses a connection that gossip or the member has opened, and completes when it has ended.</summary>
+    /// <param name="isOwn">Whether this side must close it.</param>
+    public async Task AdoptAsync(ITransportConnection connection, bool isOwn, CancellationToken stop)
     {
-        _isBorrowed = true;
+        _isBorrowed = !isOwn;
         _connected.SetResult(connection);
-        await ((Task)connection.Closed).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)connection.Closed).WaitAsync(stop).WaitAsync(_closing.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         End();
+        if (isOwn)
+        {
+            await connection.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Connects, and completes when the connection has ended. Doesn't throw.</summary>

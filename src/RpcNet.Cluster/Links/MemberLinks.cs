@@ -10,8 +10,6 @@ namespace RpcNet.Cluster.Links;
 /// </remarks>
 internal sealed class MemberLinks : IAsyncDisposable
 {
-    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(50);
-
     private readonly Dictionary<LinkKind, Func<Link, BinaryReader, CancellationToken, Task>> _handlers = [];
     private readonly LinkPool _pool;
 
@@ -34,13 +32,7 @@ internal sealed class MemberLinks : IAsyncDisposable
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public async Task<Link> OpenAsync(ClusterMember member, LinkKind kind, Action<BinaryWriter> request, bool isLast, CancellationToken cancellationToken)
     {
-        // Members that hear of each other at the same moment would both connect, so the one with the lower id goes first.
-        if (kind == LinkKind.Topic && member.NamesItself && member.Id < Node.Local.Id && !_pool.Has(member, kind))
-        {
-            await Task.Delay(HeadStart, Time, cancellationToken).ConfigureAwait(false);
-        }
-
-        var connection = _pool.Enter(member, kind);
+        var connection = await _pool.EnterAsync(member, kind, cancellationToken).ConfigureAwait(false);
         Link? link = null;
         try
         {

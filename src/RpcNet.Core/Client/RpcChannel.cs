@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
 
@@ -152,6 +153,10 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         },
         time,
         logger);
+
+    /// <returns>Why a server that this channel is connected to isn't a certain member; null if nothing speaks against it.</returns>
+    internal string? FindMismatch(ExpectedMember member) => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? [])
+        .Select(connection => member.FindMismatch(connection.Peer.Member)).FirstOrDefault(static reason => reason is not null);
 
     /// <summary>Ejects a server for a while.</summary>
     internal void Eject(RpcEndpoint endpoint, string reason) => _selector.Health.Eject(endpoint, reason);

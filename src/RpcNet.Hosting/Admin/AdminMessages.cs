@@ -1,5 +1,6 @@
 using Nerdbank.MessagePack;
 using RpcNet.Cluster;
+using RpcNet.Framing;
 using RpcNet.Input;
 
 namespace RpcNet.Hosting.Admin;
@@ -154,6 +155,8 @@ internal sealed record MemberInfo
 
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
+
+    public ExpectedMember Expect(string? cluster) => new(Id, cluster, NamesItself);
 }
 
 /// <summary>What a member says about a job that runs on one member.</summary>

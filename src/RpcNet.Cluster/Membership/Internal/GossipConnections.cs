@@ -111,7 +111,7 @@ internal sealed class GossipConnections
                 _peers.Add(to, peer);
             }
 
-            if (!peer.IsConnected && FindShared(to) is { Closed.IsCompleted: false } shared)
+            if (peer.Connection is null && FindShared(to) is { Closed.IsCompleted: false } shared)
             {
                 Lend(shared, peer, isPreferred: false);
             }
@@ -174,29 +174,30 @@ internal sealed class GossipConnections
         }
     }
 
-    /// <summary>Whether messages to an address wait for this process's thread pool.</summary>
-    public bool IsHeldUp(IPEndPoint to)
+    /// <summary>Returns what sends to an address; null if nothing was sent lately.</summary>
+    public GossipPeer? Find(IPEndPoint to)
     {
         lock (_lock)
         {
-            return _peers.TryGetValue(to, out var peer) && peer.IsHeldUp;
+            return _peers.GetValueOrDefault(to);
         }
     }
+
+    /// <summary>Leaves it to the caller to close a connection. Gossip goes on using it.</summary>
+    /// <returns>False if gossip hasn't opened it.</returns>
+    public bool GiveAway(ITransportConnection connection)
+    {
+        lock (_lock)
+        {
+            return _peers.Values.Any(peer => peer.GiveAway(connection));
+        }
+    }
+
+    /// <summary>Whether messages to an address wait for this process's thread pool.</summary>
+    public bool IsHeldUp(IPEndPoint to) => Find(to)?.IsHeldUp == true;
 
     /// <summary>See <see cref="GossipPeer.Doubt"/>.</summary>
-    public void Doubt(IPEndPoint to)
-    {
-        GossipPeer? peer;
-        lock (_lock)
-        {
-            if (_closed || !_peers.TryGetValue(to, out peer))
-            {
-                return;
-            }
-        }
-
-        peer.Doubt();
-    }
+    public void Doubt(IPEndPoint to) => Find(to)?.Doubt();
 
     /// <summary>Why one of the addresses couldn't be reached; null when none failed.</summary>
     public string? FailureOf(IReadOnlyList<IPEndPoint> addresses)

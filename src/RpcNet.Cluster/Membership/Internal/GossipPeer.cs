@@ -50,9 +50,9 @@ internal sealed class GossipPeer
     /// <summary>See <see cref="GossipDialer.Failure"/>.</summary>
     public string? Failure => _dialer.Failure;
 
-    public bool IsConnected => Volatile.Read(ref _connection) is not null;
+    public ITransportConnection? Connection => Volatile.Read(ref _connection);
 
-    /// <summary>Whether messages go over a connection that the peer opened, or that was opened for topics.</summary>
+    /// <summary>Whether messages go over a connection that the peer opened, or that belongs to topics.</summary>
     public bool IsBorrowing => _isBorrowing;
 
     /// <summary>
@@ -193,6 +193,17 @@ internal sealed class GossipPeer
             _connection = null;
             _isBorrowing = false;
             return true;
+        }
+    }
+
+    /// <inheritdoc cref="GossipConnections.GiveAway"/>
+    public bool GiveAway(ITransportConnection connection)
+    {
+        lock (_lock)
+        {
+            var isInUse = _connection == connection && !_isBorrowing;
+            _isBorrowing |= isInUse;
+            return isInUse || _surplus.Remove(connection);
         }
     }
 
@@ -422,7 +433,6 @@ internal sealed class GossipPeer
     private async Task WatchAsync(ITransportConnection connection, Task previous)
     {
         var reading = ReadAsync(connection);
-        await previous.ConfigureAwait(true);
         var reason = await connection.Closed.ConfigureAwait(true);
         bool unexpected;
         lock (_lock)
@@ -447,6 +457,7 @@ internal sealed class GossipPeer
 
         await reading.ConfigureAwait(true);
         _owner.GiveBack(connection, unexpected);
+        await previous.ConfigureAwait(true);
     }
 
     private async Task ReadAsync(ITransportConnection connection)

@@ -24,7 +24,7 @@ internal sealed class GossipReceiver(
     private readonly LogLimiter _log = new(time, TimeSpan.FromSeconds(10));
 
     private readonly uint _clusterHash = SwimMachine.ClusterHash(cluster);
-    private readonly ConcurrentDictionary<ITransportConnection, byte> _open = [];
+    private readonly ConcurrentDictionary<ITransportConnection, GossipSender> _open = [];
     private long _received;
     private long _malformed;
     private long _overflowed;
@@ -39,6 +39,10 @@ internal sealed class GossipReceiver(
 
     /// <summary>Messages dropped because they couldn't be read.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
+
+    /// <summary>Whether a connection is open, and its last message came from this process.</summary>
+    public bool LeadsTo(ITransportConnection connection, NodeIdentity process) =>
+        _open.GetValueOrDefault(connection)?.Is(process) == true;
 
     /// <summary>Closes the connections, whichever side opened them, to peers that aren't accepted any more.</summary>
     public async Task CloseAsync(Func<ITransportConnection, bool> isRefused, long errorCode = UnauthorizedCode)
@@ -81,7 +85,7 @@ internal sealed class GossipReceiver(
         }
 
         var sender = new GossipSender(certified);
-        _open[connection] = 0;
+        _open[connection] = sender;
         try
         {
             while (true)
@@ -168,6 +172,7 @@ internal sealed class GossipReceiver(
                 }
                 else
                 {
+                    sender.Generation = message.From.Generation;
                     Deliver(message, connection, peer);
                 }
             }

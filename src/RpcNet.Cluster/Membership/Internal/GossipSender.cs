@@ -10,6 +10,11 @@ internal sealed class GossipSender(MemberName? certified)
     private readonly Lock _lock = new();
     private NodeId _id = certified?.NodeId ?? default;
 
+    /// <summary>That of the last message.</summary>
+    public ulong Generation { get; set; }
+
+    public bool Is(NodeIdentity process) => process.Id == _id && process.Generation == Generation;
+
     /// <summary>Checks the sender of a message.</summary>
     /// <returns>Why the connection can't speak for it, or null.</returns>
     public string? Check(NodeId from)
