@@ -34,7 +34,13 @@ get_kubernetes() {
     { say "micromamba could not fetch kubernetes-server; is the machine offline?"; return 1; }
 }
 
+get_faketime() {
+  compgen -G "/usr/lib/*/faketime/libfaketimeMT.so.1" >/dev/null && return 0
+  install_packages "The tests of caches move the clock of a process." libfaketime
+}
+
 missing=0
 get_postgresql || missing=1
 [[ ${RPCNET_TESTS-} != all ]] || get_kubernetes || missing=1
+[[ ${RPCNET_TESTS-} != all ]] || get_faketime || missing=1
 exit $missing

@@ -102,7 +102,9 @@ public static class RpcNetCoordinationExtensions
         services.AddSingleton(p => p.GetServices<SingletonRegistration>().FirstOrDefault(job => services.Any(d => IsHosted(d, job.Type))) is { } twice
             ? throw new RpcNetStartupException($"{twice.Type} is a singleton of the cluster, but AddHostedService would also run it on every member. Remove that call.")
             : new HostedSingletons(
-                p, p.GetRequiredService<RpcNetSettings>().Options.Cluster.LeasePrefix, static member => MemberConditions.IsDraining(member.Tags)));
+                p,
+                p.GetRequiredService<RpcNetSettings>().Options.Cluster.LeasePrefix,
+                static member => MemberConditions.IsDraining(member.Tags)));
     }
 
     private static bool IsHosted(ServiceDescriptor service, Type type) => service.ServiceType == typeof(IHostedService) && !service.IsKeyedService
@@ -113,7 +115,8 @@ public static class RpcNetCoordinationExtensions
 
     private static string CheckName(string? given, Type type, string parameter) => SharedName.IsValid(given ?? type.Name)
         ? given ?? type.Name
-        : throw new ArgumentException($"The name '{RpcText.ToPrintable(given ?? type.Name)}' of {type} {SharedName.Rule}. Set such a name.", parameter);
+        : throw new ArgumentException(
+            $"The name '{RpcText.ToPrintable(given ?? type.Name)}' of {type} {SharedName.Rule}. Set such a name.", parameter);
 
     private sealed record TopicRegistration(Type Type, string Name, string? Origin);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using RpcNet.Coordination.Tests.Support;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Internals.Distributed;
 using ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson;
@@ -7,10 +8,6 @@ using ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson;
 namespace RpcNet.Coordination.Tests.Caches;
 
 /// <summary>The time of day doesn't decide what an invalidation covers.</summary>
-/// <remarks>
-/// The tests that move the process's clock need libfaketime. Run only this class, with LD_PRELOAD set to
-/// libfaketimeMT.so.1, and with FAKETIME=+0 FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0.
-/// </remarks>
 public sealed class ClockTests
 {
     private const string StoredKey = "v2:shop:tea";
@@ -38,6 +35,22 @@ public sealed class ClockTests
         Assert.InRange((new DateTime(stored.LogicalExpirationTimestamp) - DateTime.UtcNow).TotalMinutes, 50, 60);
     }
 
+    /// <summary>FusionCache reads the process's clock, which only a preloaded library can move.</summary>
+    [Fact]
+    public async Task TestsThatMoveTheClock_InAProcessWithLibfaketime_Pass()
+    {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "It runs in the slow tier: ./run-tests.sh --all");
+        var library = Directory.EnumerateDirectories("/usr/lib").Select(static d => $"{d}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
+        Assert.SkipWhen(library is null, "libfaketime is missing.");
+        string[] settings = ["FAKETIME=+0", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"];
+        string[] tests = [typeof(ClockTests).Assembly.Location, "-noColor", "-method", $"*{nameof(Change_WhenClocksJumpOrDisagree_ReachesAll)}"];
+
+        using var child = new Child("env", [$"LD_PRELOAD={library}", .. settings, "dotnet", .. tests]);
+
+        Assert.True(await child.ExitAsync(minutes: 15) == 0, string.Join('\n', child.Lines));
+        Assert.Contains(child.Lines, static line => line.Contains("Failed: 0, Skipped: 0"));
+    }
+
     [Theory]
     [InlineData(0, -50, 0)]
     [InlineData(0, 50, 0)]
@@ -48,7 +61,7 @@ public sealed class ClockTests
     [InlineData(-50, -50, 0)]
     public async Task Change_WhenClocksJumpOrDisagree_ReachesAll(int readerBefore, int readerAfter, int othersAfter)
     {
-        Assert.SkipWhen(Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null, "This test needs libfaketime.");
+        Assert.SkipWhen(Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null, "It runs in a process of its own.");
         var clocks = new Clocks(readerBefore, readerAfter, othersAfter);
         var afterFills =
             from change in Enum.GetValues<Change>()

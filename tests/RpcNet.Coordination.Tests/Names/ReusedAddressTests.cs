@@ -33,7 +33,9 @@ public sealed class ReusedAddressTests : IAsyncDisposable
     [MemberData(nameof(Cases))]
     public async Task Calls_NeverRunAtTheStranger_AndMoveToAnotherWorker(string target, string replacement)
     {
-        await AddAsync("a", rpc => rpc.AddDirector().Services.AddRpcClient<IVisits>(target));
+        // A director connects to its workers at once, and that connection would hide the stranger from a "cluster:" client.
+        var isDirector = target.StartsWith("director:", StringComparison.Ordinal);
+        await AddAsync("a", rpc => (isDirector ? rpc.AddDirector() : rpc.AddCluster()).Services.AddRpcClient<IVisits>(target));
         await AddAsync("b", MakeWorker);
         await AddAsync("c", MakeWorker);
         await _members.AdvanceAsync(2);

@@ -22,7 +22,7 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
         var victim = random.Next(2) == 0 && jobs.Holder is { } holder ? holder : Draw(Awake);
         var seconds = Draw([0, 0.3, 2, 6, 9, 14]);
         var running = _members.Running.Count();
-        var accident = random.Next(14);
+        var accident = random.Next(15);
         _members.Tell($"accident {accident} at {victim}, for {seconds} s");
         await (accident switch
         {
@@ -36,7 +36,8 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
             8 or 9 => _suspended is null ? SuspendAsync(victim) : WakeAsync(),
             10 => ChangeClockAsync(victim, Draw([-3600, -50, 50, 3600])),
             11 => RestartOthersAsync(victim, seconds),
-            12 when rule == QuorumRule.Static => CutOffAndRestartOthersAsync(victim),
+            12 when rule == QuorumRule.Static => CutOffAndRestartOthersAsync(jobs.Holder ?? victim),
+            13 when _suspended is null => SleepThroughARunAsync(jobs.Holder ?? victim),
             _ => HealAsync(),
         });
     }
@@ -52,6 +53,18 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
     }
 
     private T Draw<T>(T[] choices) => choices[random.Next(choices.Length)];
+
+    private async Task SleepThroughARunAsync(string member)
+    {
+        await SuspendAsync(member);
+        await _members.AdvanceAsync(jobs.LeaseSeconds + 4);
+        foreach (var other in Awake)
+        {
+            await _members.DrainAsync(other);
+        }
+
+        await WakeAsync();
+    }
 
     private async Task CutOffAndRestartOthersAsync(string member)
     {
@@ -99,6 +112,12 @@ internal sealed class Accidents(JobCluster jobs, Random random, QuorumRule? rule
 
     private Task SuspendAsync(string member)
     {
+        // Without a rule, a member that can't reach its seed is a side of its own.
+        if (rule == QuorumRule.None && member == Seed)
+        {
+            return Task.CompletedTask;
+        }
+
         _members.Tell($"suspend {member}");
         _suspended = member;
         return jobs.SuspendAsync(member);

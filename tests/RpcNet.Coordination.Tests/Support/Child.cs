@@ -62,9 +62,9 @@ internal sealed class Child : IDisposable
 
     public void Signal(int signal) => Assert.Equal(0, SendSignal(Id, signal));
 
-    public async Task<int> ExitAsync()
+    public async Task<int> ExitAsync(int minutes = 2)
     {
-        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(minutes));
         return _process.ExitCode;
     }
 

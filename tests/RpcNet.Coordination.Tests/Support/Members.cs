@@ -37,7 +37,7 @@ internal sealed class Members : IAsyncDisposable
 
     public void Tell(string text) => Log.Enqueue((Now, "TEST", LogLevel.None, 0, text));
 
-    public async Task<string> AddAsync(Action<HostApplicationBuilder, IRpcNetBuilder> configure)
+    public async Task<string> AddAsync(Action<HostApplicationBuilder, IRpcNetBuilder> configure, RpcTestNodeOptions? options = null)
     {
         var name = ((char)('a' + Cluster.Nodes.Count)).ToString();
         Cluster.Add(name, builder =>
@@ -45,7 +45,7 @@ internal sealed class Members : IAsyncDisposable
             builder.Logging.AddProvider(new Logger(this, name));
             builder.Services.AddHealthChecks().AddRpcNet();
             configure(builder, builder.Services.AddRpcNet().AddCluster(cluster => cluster.NodeId = name));
-        });
+        }, options);
         await Cluster.StartAsync(name);
         return name;
     }

@@ -156,14 +156,14 @@ public sealed class TopicTests : IAsyncDisposable
 
     [Theory]
     [InlineData(0, true)]
-    [InlineData(-50, true)]
-    [InlineData(-50, false)]
-    public async Task Sender_ThatLeavesWhileTheSubscriberLooksForTheCluster_IsAGap(int clockError, bool seedHasTopic)
+    [InlineData(50, true)]
+    [InlineData(50, false)]
+    public async Task Sender_ThatLeavesWhileTheSubscriberLooksForTheCluster_IsAGap(int seedClockError, bool seedHasTopic)
     {
-        await _members.AddAsync(seedHasTopic ? Configure : static (_, _) => { });
+        var options = new RpcTestNodeOptions { ConfigureServices = services => WrongClock.Use(services, seedClockError) };
+        await _members.AddAsync(seedHasTopic ? Configure : static (_, _) => { }, options);
         await StartAsync(1);
-        var options = new RpcTestNodeOptions { ConfigureServices = services => WrongClock.Use(services, clockError) };
-        _members.Cluster.Add("c", builder => Configure(builder, builder.Services.AddRpcNet()), options);
+        _members.Cluster.Add("c", builder => Configure(builder, builder.Services.AddRpcNet()));
         await _members.CutOffAsync("c");
         await _members.Cluster.StartAsync("c");
 

@@ -49,5 +49,6 @@ internal sealed class LeaseClashes(SingletonJob job, ClusterNode node, TimeProvi
 
     /// <summary>An id isn't enough, because two clusters can have the same ids.</summary>
     private bool MayRunJob(ClusterMember member) => !member.IsLocal
-        && (SingletonTag.Lists(member, job.Name) || job.IsDraining(member) || !SingletonTag.Fits(member, job.Name, node.Settings.MaxTagBytes));
+        && (SingletonTag.Lists(member, job.Name) || member.State == MemberState.Failed || job.IsDraining(member)
+            || !SingletonTag.Fits(member, job.Name, node.Settings.MaxTagBytes));
 }

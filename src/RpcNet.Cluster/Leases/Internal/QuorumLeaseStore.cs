@@ -141,7 +141,8 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
     }
 
     private async Task TellAllAsync(LeaseStep step, LeaseRecord record, TimeSpan patience, CancellationToken cancellationToken) =>
-        await voters.AskAllAsync(new LeaseRequest(step, lease, record), patience, static _ => true, cancellationToken).ConfigureAwait(false);
+        await voters.AskAllAsync(new LeaseRequest(step, lease, record), patience, static _ => true, cancellationToken)
+            .ConfigureAwait(false);
 
     private bool IsSuperseded(LeaseRecord record) => voters.Answer(_read).LastRun > record.FencingNumber;
 
