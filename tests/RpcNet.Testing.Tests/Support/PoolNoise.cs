@@ -25,6 +25,9 @@ internal sealed class PoolNoise : IDisposable
         while (!_stop)
         {
             await Task.Run(static () => Thread.SpinWait(50));
+
+            // A thread empties its own queue first. Without this, four loops on four threads would starve all other work.
+            await Task.Yield();
         }
     }
 }
