@@ -37,6 +37,7 @@ internal sealed partial class ClusterBackplane(
         _cache = cache;
         entries.Cache = cache;
         entries.BeforeUse = WrapSecondLevel;
+        cache.Events.BackgroundFactorySuccess += (_, e) => DiscardIfUnlocked(e.Key);
         WrapSecondLevel();
 
         // The first user of the cache may be a request, whose ambient data must not live on here.
@@ -91,13 +92,20 @@ internal sealed partial class ClusterBackplane(
         }
 
         int? written = null;
+        var isOvertaken = false;
         if (entries.IsTag(key))
         {
             ApplyLocally(LocalSource, key, message.Action, message.Timestamp);
         }
         else
         {
-            written = Evict(key, message.Action, message.Timestamp, isRepair);
+            lock (loads.Gate)
+            {
+                isOvertaken = load is { WasRefused: true } or { MayBeFill: true, MayStayInSecondLevel: false };
+                written = Evict(key, message.Action, message.Timestamp, isRepair);
+                load?.State.WrittenHash = load.WrittenHash;
+            }
+
             if (options.SkipMemoryCacheWrite && !isRepair)
             {
                 ApplyLocally(LocalSource, key, BackplaneMessageAction.EntryExpire, loads.NextStamp());
@@ -107,7 +115,7 @@ internal sealed partial class ClusterBackplane(
         await SendAsync(key, message.Action, message.Timestamp, isRepair).ConfigureAwait(false);
 
         // A fill without the lock passes for a Set, so nothing has kept its value out of the second level.
-        await (load is { WasRefused: true } ? RemoveAsync(key) : RetractAsync(key, written)).ConfigureAwait(false);
+        await (isOvertaken ? RemoveAsync(key) : RetractAsync(key, written)).ConfigureAwait(false);
     }
 
     /// <summary>The change has happened, so the others must learn of it even if the caller has given up.</summary>
@@ -126,6 +134,16 @@ internal sealed partial class ClusterBackplane(
         var written = loads.Outdate(key, inBothLevels: !isRepair);
         entries.EvictLoaded(key, keepsFallback: action != BackplaneMessageAction.EntryRemove, setAt: stamp);
         return written;
+    }
+
+    /// <summary>Nothing tells when a fill began that had no lock and ended in the background, so its value may be outdated.</summary>
+    private void DiscardIfUnlocked(string key)
+    {
+        if (loads.Current.Value is { MayBeFill: true } load && load.State.Key == key)
+        {
+            entries.Remove(key);
+            _cache.Remove(key[PrefixLength..], _keyRepair);
+        }
     }
 
     /// <summary>The application can set up a second level at any time, and no event tells of it.</summary>

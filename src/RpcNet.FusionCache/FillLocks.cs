@@ -8,11 +8,13 @@ namespace RpcNet.Caching;
 internal sealed class FillLocks(Loads loads, LocalEntries entries) : IFusionCacheMemoryLocker
 {
     public ValueTask<object?> AcquireLockAsync(
-        string cacheName, string cacheInstanceId, string operationId, string key, TimeSpan timeout, ILogger? logger, CancellationToken token) =>
+        string cacheName, string cacheInstanceId, string operationId, string key, TimeSpan timeout, ILogger? logger,
+        CancellationToken token) =>
         new(AcquireAsync(key, semaphore => semaphore.WaitAsync(timeout, token)));
 
     public object? AcquireLock(
-        string cacheName, string cacheInstanceId, string operationId, string key, TimeSpan timeout, ILogger? logger, CancellationToken token) =>
+        string cacheName, string cacheInstanceId, string operationId, string key, TimeSpan timeout, ILogger? logger,
+        CancellationToken token) =>
         AcquireAsync(key, semaphore => Task.FromResult(semaphore.Wait(timeout, token))).GetAwaiter().GetResult();
 
     public void ReleaseLock(string cacheName, string cacheInstanceId, string operationId, string key, object? lockObj, ILogger? logger)

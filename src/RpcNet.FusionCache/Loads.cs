@@ -132,6 +132,12 @@ internal sealed record Load(LoadKind Kind, KeyState State, long Stamp)
 
     public bool WasRefused { get; init; }
 
+    /// <summary>Whether what looks like a Set may be a fill that gave up waiting for the key's lock.</summary>
+    public bool MayBeFill { get; init; }
+
+    /// <summary>Identifies what such a load wrote to the second level.</summary>
+    public int? WrittenHash { get; set; }
+
     public string[]? Tags { get; set; }
 
     /// <summary>The time of day from which the entry's duration counts. Null if the value skipped the first level.</summary>
@@ -144,8 +150,10 @@ internal sealed record Load(LoadKind Kind, KeyState State, long Stamp)
     public bool MayStayInSecondLevel => Stamp > State.InvalidatedAt;
 
     /// <summary>Recognizes this load's entry. An entry that skipped the first level still has its time of day.</summary>
-    public bool Owns(long stamp) =>
-        CreatedAt is null ? stamp >= _beganAt && (stamp <= EndedAt || TimeOfDay < _beganAt) : stamp == Stamp;
+    /// <remarks>Expire gives a stored entry a new stamp.</remarks>
+    public bool Owns(long stamp) => CreatedAt is null
+        ? stamp >= _beganAt && (stamp <= EndedAt || TimeOfDay < _beganAt)
+        : stamp == Stamp || (Entry is not null && stamp == GetStamp(Entry));
 }
 
 /// <summary>What the loads of one key share.</summary>

@@ -180,6 +180,7 @@ internal sealed class LocalEntries(IMemoryCache memory, Loads loads, FusionCache
             Entry = entry,
             CreatedAt = createdAt,
             WasRefused = isRefused,
+            MayBeFill = mayBeFill && state.WasLockRefused,
         };
         loads.Leave(state);
         return !isRefused;

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Caching.Distributed;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Internals.Distributed;
@@ -108,10 +109,12 @@ internal sealed class SecondLevel(
 
     private Task WriteAsync(string key, byte[]? data, Func<Task> write) => UseAsync(key, async state =>
     {
-        if (loads.FindOrigin(data) is not { Kind: LoadKind.Fill } fill)
+        var origin = loads.FindOrigin(data);
+        if (origin is not { Kind: LoadKind.Fill } fill)
         {
             // This write replaces what earlier fills wrote.
             state.WrittenHash = null;
+            origin?.WrittenHash = origin.MayBeFill ? Hash(data) : null;
             await write().ConfigureAwait(false);
         }
         else if (fill.MayStayInSecondLevel)
@@ -161,7 +164,8 @@ internal sealed class SecondLevel(
         SetExpiration(entry, Math.Min(GetExpiration(entry) - stamp + createdAt, DateTime.MaxValue.Ticks));
         if (load is { CreatedAt: null })
         {
-            entry.GetType().GetProperty(nameof(FusionCacheDistributedEntry<>.Timestamp))!.SetValue(entry, load.Stamp);
+            var property = typeof(FusionCacheDistributedEntry<>).GetProperty(nameof(FusionCacheDistributedEntry<>.Timestamp))!;
+            ((PropertyInfo)entry.GetType().GetMemberWithSameMetadataDefinitionAs(property)).SetValue(entry, load.Stamp);
         }
 
         // A removed tag outdates this load, but not the key's other loads.
@@ -176,6 +180,11 @@ internal sealed class SecondLevel(
             read.CreatedAt = GetStamp(entry);
             loads.Mark(entry, read);
             NoteTags(entry);
+            if (IsRecovering && !read.MayStayInFirstLevel)
+            {
+                // Auto-recovery copies what it has read into the existing entry, past the first level's check.
+                entries.EvictLoaded(read.State.Key, keepsFallback: false);
+            }
         }
 
         return entry;

@@ -22,6 +22,8 @@ public enum Way
     BackgroundWrite,
     LockTimeout,
     LockTimeoutWithExpiredEntry,
+    LockTimeoutWithFallback,
+    LockAndFactoryTimeout,
     AutoRecovery,
 }
 
@@ -105,6 +107,32 @@ public sealed class OvertakenLoadTests
     }
 
     [Theory]
+    [InlineData(Change.Remove)]
+    [InlineData(Change.Expire)]
+    [InlineData(Change.Set)]
+    public async Task Change_WhileAutoRecoveryReads_IsNotUndoneByIt(Change change)
+    {
+        using var caches = new SteppedCaches(hasSecondLevel: true) { PauseAt = Step.InRead };
+        var a = caches.Add(static o => o.AutoRecoveryDelay = TimeSpan.FromMilliseconds(1));
+        var b = caches.Add();
+        var failed = a.CreateEntryOptions(static o => o.SetFailSafe(true), TimeSpan.FromMinutes(10));
+        await caches.ChangeAsync(b, Change.Set);
+        await caches.DeliverAsync();
+        caches.FailingWrites = 1;
+        await a.SetAsync("tea", caches.Price, failed, TestContext.Current.CancellationToken);
+        await caches.Paused;
+
+        await caches.ChangeAsync(b, change);
+        await caches.DeliverAsync();
+        var updated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        a.Events.Memory.Set += (_, _) => updated.TrySetResult();
+        caches.Resume();
+        await updated.Task.WaitAsync(SteppedCaches.Limit, TestContext.Current.CancellationToken);
+
+        await caches.AssertCurrentAsync();
+    }
+
+    [Theory]
     [InlineData(Step.InFactory, CacheKeyModifierMode.None)]
     [InlineData(Step.BeforeWrite, CacheKeyModifierMode.Suffix)]
     public async Task Load_ThatOutlastsManyOthers_IsStillRetracted(Step step, CacheKeyModifierMode mode)
@@ -147,7 +175,7 @@ public sealed class OvertakenLoadTests
     {
         Way.TryGet or Way.SyncGetOrDefault => step < Step.InFactory,
         Way.DefaultValue or Way.AutoRecovery => step > Step.InFactory,
-        Way.FailSafe or Way.SoftTimeout or Way.HardTimeout => step == Step.InFactory,
+        Way.FailSafe or Way.SoftTimeout or Way.HardTimeout or Way.LockAndFactoryTimeout => step == Step.InFactory,
         >= Way.EagerRefresh => step >= Step.InFactory,
         _ => true,
     };
@@ -170,7 +198,7 @@ public sealed class OvertakenLoadTests
         await caches.Paused;
         lockHolder.SetCanceled();
         await holding;
-        if (way is Way.SoftTimeout or Way.HardTimeout)
+        if (way is Way.SoftTimeout or Way.HardTimeout or Way.LockAndFactoryTimeout)
         {
             await loading;
         }
@@ -182,15 +210,16 @@ public sealed class OvertakenLoadTests
             await caches.DeliverAsync(gapAt: arrival == Arrival.AsAGap ? a : null);
         }
 
-        // Publishing is the last step of a fill that ends in the background.
+        // One of these events is the last step of a fill that ends in the background.
         var published = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         a.Events.Backplane.MessagePublished += (_, e) =>
         {
-            if (e.Message.Action == BackplaneMessageAction.EntrySet)
+            if (e.Message.Action == BackplaneMessageAction.EntrySet && way != Way.LockAndFactoryTimeout)
             {
                 published.TrySetResult();
             }
         };
+        a.Events.BackgroundFactorySuccess += (_, _) => published.TrySetResult();
         caches.OnTurn?.Invoke(a);
         caches.Resume();
         await Task.WhenAll(loading, way >= Way.EagerRefresh ? published.Task : loading).WaitAsync(SteppedCaches.Limit);
@@ -208,7 +237,7 @@ public sealed class OvertakenLoadTests
         options.IsFailSafeEnabled = way is Way.FailSafe or Way.SoftTimeout;
         options.AllowBackgroundDistributedCacheOperations = way == Way.BackgroundWrite;
         options.FactorySoftTimeout = way == Way.SoftTimeout ? moment : Timeout.InfiniteTimeSpan;
-        options.FactoryHardTimeout = way == Way.HardTimeout ? moment : Timeout.InfiniteTimeSpan;
+        options.FactoryHardTimeout = way is Way.HardTimeout or Way.LockAndFactoryTimeout ? moment : Timeout.InfiniteTimeSpan;
         options.Size = 1;
         caches.FailingWrites = way == Way.AutoRecovery ? 1 : 0;
         if (way == Way.DistributedLocker)
@@ -222,14 +251,16 @@ public sealed class OvertakenLoadTests
             caches.Stored.Clear();
         }
 
-        if (options.IsFailSafeEnabled || way == Way.LockTimeoutWithExpiredEntry)
+        if (options.IsFailSafeEnabled || way is > Way.LockTimeout and < Way.AutoRecovery)
         {
-            await caches.ReadAsync(cache, options.Duplicate().SetFactoryTimeouts(Timeout.InfiniteTimeSpan));
-            await cache.ExpireAsync("tea", options);
+            var earlier = options.Duplicate().SetFactoryTimeouts(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            earlier.IsFailSafeEnabled = way != Way.LockTimeoutWithExpiredEntry;
+            await caches.ReadAsync(cache, earlier);
+            await cache.ExpireAsync("tea", earlier);
             await caches.DeliverAsync();
         }
 
-        if (way is not (Way.LockTimeout or Way.LockTimeoutWithExpiredEntry))
+        if (way is < Way.LockTimeout or Way.AutoRecovery)
         {
             return (options, Task.CompletedTask);
         }
@@ -249,7 +280,8 @@ public sealed class OvertakenLoadTests
             Way.TryGet => cache.TryGetAsync<int>("tea").AsTask(),
             Way.SyncGetOrDefault => Task.FromResult(cache.GetOrDefault<int>("tea")),
             Way.FailSafe => cache.GetOrSetAsync<int>("tea", FailAsync, options, tags).AsTask(),
-            Way.HardTimeout => Assert.ThrowsAsync<SyntheticTimeoutException>(() => caches.ReadAsync(cache, options)),
+            Way.HardTimeout or Way.LockAndFactoryTimeout =>
+                Assert.ThrowsAsync<SyntheticTimeoutException>(() => caches.ReadAsync(cache, options)),
             _ => caches.ReadAsync(cache, options),
         };
 
