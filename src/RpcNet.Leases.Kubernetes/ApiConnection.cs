@@ -35,10 +35,10 @@ internal sealed class ApiConnection : IDisposable
 
     public void OnSilence()
     {
-        // The application's connections can't be closed, only avoided. A subclass may send requests in its own way.
-        if (Client is k8s.Kubernetes client && client.GetType() == typeof(k8s.Kubernetes))
+        // The application's connections can't be closed, only avoided.
+        if (Client.CoordinationV1 is k8s.Kubernetes client && Http11Client.CanWrap(client))
         {
-            Client = new Http11Client(client, tlsServerName: null);
+            Client = new Http11Client(client);
         }
     }
 
@@ -91,6 +91,6 @@ internal sealed class ApiConnection : IDisposable
         // A new connection may reach a healthier server, before the lease runs out.
         configuration.FirstMessageHandlerSetup = static h => h.PooledConnectionLifetime = TimeSpan.FromSeconds(3);
         _own = new k8s.Kubernetes(configuration);
-        return new Http11Client(_own, configuration.TlsServerName);
+        return new Http11Client(_own);
     }
 }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Reflection;
 using k8s;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting;
 
 namespace RpcNet.Coordination.Tests.Stores;
@@ -19,6 +21,21 @@ public sealed class KubernetesFailureTests : StoreTestBase
 
         Assert.Equal(First, await ReadWithRetriesAsync(store));
         name.SilenceOpenConnections();
+        Assert.Equal(First, await ReadWithRetriesAsync(store));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connection_Silent_OfASubclassOrWrapper_IsReplaced(bool isWrapped)
+    {
+        await using var server = new MockApiServer { HasSilentHttp2 = true, AcceptedToken = "own" };
+        using var client = new ClientWithToken(new() { Host = $"https://{server.Address}", SkipTlsVerify = true });
+        var wrapper = DispatchProxy.Create<IKubernetes, Wrapper>();
+        ((Wrapper)wrapper).Inner = client;
+
+        var store = Open(rpc => rpc.AddKubernetesLeases("default").Services.AddSingleton(isWrapped ? wrapper : client));
+
         Assert.Equal(First, await ReadWithRetriesAsync(store));
     }
 
@@ -152,5 +169,22 @@ public sealed class KubernetesFailureTests : StoreTestBase
         Kubeconfig.Select($"{first.FileName}{Path.PathSeparator}{second.FileName}");
 
         Assert.Equal(First, await Open(first.Use(isShared: false)).ReadAsync("job", Token));
+    }
+
+    public class Wrapper : DispatchProxy
+    {
+        public IKubernetes? Inner { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(Inner, args);
+    }
+
+    private sealed class ClientWithToken(KubernetesClientConfiguration configuration) : Kubernetes(configuration)
+    {
+        protected override Task<HttpResponseMessage> SendRequestRaw(
+            string requestContent, HttpRequestMessage httpRequest, CancellationToken cancellationToken)
+        {
+            httpRequest.Headers.Authorization = new("Bearer", "own");
+            return base.SendRequestRaw(requestContent, httpRequest, cancellationToken);
+        }
     }
 }
