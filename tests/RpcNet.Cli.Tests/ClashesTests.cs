@@ -30,7 +30,7 @@ public sealed class ClashesTests
         var output = (await Tool.RunAsync("members", "--cluster", a.Address)).Output;
 
         Assert.Equal((1, 2), (atB.Current.Message.Number, atA.Current.Message.Number));
-        Assert.Contains("PROBLEM  The topic Changed has two types", output);
+        Assert.Single(output.Split('\n'), static line => line.Contains("PROBLEM  The topic Changed has two types"));
         Assert.Contains($"{typeof(Mail.Changed)}", output);
         Assert.Contains($"{typeof(Billing.Changed)}", output);
     }

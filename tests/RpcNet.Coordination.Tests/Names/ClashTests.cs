@@ -112,7 +112,8 @@ public sealed class ClashTests : IAsyncDisposable
         await _members.AdvanceAsync(5);
 
         Assert.Equal([new(7)], _members.Get<Listener<Billing.Changed>>("a").Messages);
-        Assert.Equal(reports, Logged(TopicClash).Count(static t => t.Contains($"{typeof(Mail.Changed)} from b are read as {typeof(Billing.Changed)}")));
+        var both = $"{typeof(Billing.Changed)} and {typeof(Mail.Changed)}";
+        Assert.Equal(reports, Logged(TopicClash).Count(t => t.Contains("Messages of b") && t.Contains(both)));
     }
 
     public ValueTask DisposeAsync() => _members.DisposeAsync();

@@ -260,6 +260,22 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal(Expect("b", 1, 100), Seen("a"));
         Assert.Equal([Gap, .. Expect("b", 68, 100)], Seen("c").TakeLast(34));
         Assert.InRange(Seen("c").Count, 34, 36);
+        Assert.Contains(_members.Log, static l => l is { Member: "c", Id: 3100 });
+    }
+
+    [Fact]
+    public async Task Gaps_ForTheSameReason_AreLoggedOnce()
+    {
+        await StartAsync(2);
+
+        for (var burst = 0; burst < 3; burst++)
+        {
+            await PublishAsync("b", 1, 40, bytes: 1_000_000);
+            await _members.AdvanceAsync(1);
+        }
+
+        Assert.True(Seen("a").Count(static item => item == Gap) >= 3);
+        Assert.Single(_members.Log, static l => l is { Member: "a", Id: 3100 } && l.Text.Contains("publishes faster"));
     }
 
     [Fact]

@@ -14,6 +14,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     private readonly TopicLog _log = server[name];
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
     private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
+    private readonly LogLimiter _gapLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly KeyValuePair<string, object?>[] _tags = [MembershipMetrics.TagOf(links.Node), new("rpcnet.topic", name)];
     private readonly List<TopicInbox> _inboxes = [];
     private readonly Lock _lock = new();
@@ -53,7 +54,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
 
     public async IAsyncEnumerable<TopicItem<T>> SubscribeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var inbox = new TopicInbox();
+        var inbox = new TopicInbox(LogGap);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.Ended);
         lock (_lock)
         {
@@ -82,6 +83,14 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
 
             await stop.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
+        }
+    }
+
+    private void LogGap(string member, string reason)
+    {
+        if (_gapLog.ShouldLog(member + reason))
+        {
+            TopicEvents.Gap(_logger, name, member, reason);
         }
     }
 

@@ -13,6 +13,6 @@ internal static partial class TopicEvents
         "A message of {Member} on the topic {Topic} can't be read, so the subscriber gets a gap: {Reason} ({Suppressed} similar messages suppressed)")]
     public static partial void Unreadable(ILogger logger, NodeId member, string topic, string reason, long suppressed);
 
-    [LoggerMessage(3102, LogLevel.Error, "Two topics have the same name: {Reason}")]
-    public static partial void Clash(ILogger logger, string reason);
+    [LoggerMessage(3102, LogLevel.Error, "Messages of {Member} are read as another type: {Reason}")]
+    public static partial void Clash(ILogger logger, string member, string reason);
 }

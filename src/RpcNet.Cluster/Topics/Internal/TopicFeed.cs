@@ -16,7 +16,7 @@ namespace RpcNet.Cluster.Topics;
 /// <param name="topic">The topic's name.</param>
 /// <param name="subscribed">The timestamp of the subscription.</param>
 /// <param name="inbox">Gets messages and gaps.</param>
-/// <param name="logger">Gets the reasons of gaps.</param>
+/// <param name="logger">Where to log.</param>
 internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscribed, TopicInbox inbox, ILogger logger)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
@@ -90,7 +90,7 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
             var uptime = greeting is null ? null : await StartAsync(member, link, greeting, timeout.Token).ConfigureAwait(false);
             if (WasApart || (uptime > links.Node.MeetingTime && Age > links.Node.MeetingTime))
             {
-                AddGap(member, "this member was out of touch with it");
+                inbox.AddGap(member.Name, "this member was out of touch with it");
             }
 
             (_isLinked, WasApart) = (uptime is not null, false);
@@ -136,10 +136,10 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
             return null;
         }
 
-        if (topic.FindClash(member, type) is { } clash)
+        if (topic.FindClash(type) is { } clash)
         {
             topic.Clashes[this] = clash;
-            TopicEvents.Clash(logger, clash);
+            TopicEvents.Clash(logger, member.Name, clash);
         }
 
         (_last, _process) = (process == _process ? _last : 0, process);
@@ -160,7 +160,7 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
     {
         if (!BinaryPrimitives.TryReadInt64LittleEndian(frame, out var number) || number == TopicLog.Gap)
         {
-            AddGap(member, "it publishes faster than this member receives");
+            inbox.AddGap(member.Name, "it publishes faster than this member receives");
             return;
         }
 
@@ -171,12 +171,6 @@ internal sealed class TopicFeed(MemberLinks links, TopicName topic, long subscri
     private void Lose(ClusterMember member, string reason)
     {
         (_isLinked, WasApart) = (false, true);
-        AddGap(member, reason);
-    }
-
-    private void AddGap(ClusterMember member, string reason)
-    {
-        TopicEvents.Gap(logger, topic.Value, member.Name, reason);
-        inbox.AddGap();
+        inbox.AddGap(member.Name, reason);
     }
 }

@@ -2,7 +2,8 @@ namespace RpcNet.Cluster.Topics;
 
 /// <summary>What a subscriber hasn't read yet. When it's full, a gap replaces the oldest messages.</summary>
 /// <remarks>Any thread may add. There's one reader.</remarks>
-internal sealed class TopicInbox
+/// <param name="logGap">Gets the member and the reason of each gap.</param>
+internal sealed class TopicInbox(Action<string, string> logGap)
 {
     private readonly Queue<Delivery> _queue = new();
     private readonly Lock _lock = new();
@@ -14,7 +15,11 @@ internal sealed class TopicInbox
 
     public void Add(NodeId sender, ReadOnlyMemory<byte> payload) => Add(new Delivery(sender, payload));
 
-    public void AddGap() => Add(default);
+    public void AddGap(string member, string reason)
+    {
+        logGap(member, reason);
+        Add(default);
+    }
 
     public void Complete()
     {
@@ -37,7 +42,7 @@ internal sealed class TopicInbox
                 if (_startsWithGap)
                 {
                     _startsWithGap = false;
-                    return default(Delivery);
+                    break;
                 }
 
                 if (_queue.TryDequeue(out var next))
@@ -56,6 +61,9 @@ internal sealed class TopicInbox
 
             await filled.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+
+        logGap("any member", "the subscriber reads too slowly");
+        return default(Delivery);
     }
 
     private void Add(Delivery delivery)

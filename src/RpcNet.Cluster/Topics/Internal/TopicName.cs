@@ -14,9 +14,9 @@ internal sealed class TopicName(string value, string? type)
     /// <summary>What <see cref="FindClash"/> has said to each feed that is linked to its member.</summary>
     public ConcurrentDictionary<object, string> Clashes { get; } = new();
 
-    /// <returns>What is wrong, and what to do about it; null if nothing is.</returns>
-    public string? FindClash(ClusterMember member, string? otherType) =>
+    /// <returns>What is wrong, and what to do about it; null if nothing is. All members use the same words.</returns>
+    public string? FindClash(string? otherType) =>
         type is null || string.IsNullOrEmpty(otherType) || otherType == type ? null : RpcText.ToPrintable(
-            $"The topic {value} has two types. Messages of {otherType} from {member.Name} are read as {type}; "
+            $"The topic {value} has two types, {string.Join(" and ", new[] { type, otherType }.Order(StringComparer.Ordinal))}; "
             + "pass a name to AddClusterTopic, the same for both if that's intended");
 }

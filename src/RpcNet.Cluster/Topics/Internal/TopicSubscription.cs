@@ -19,7 +19,7 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
     /// <summary>Runs until the token is cancelled or the node is disposed, and then completes the inbox.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        links.Node.MayHaveOverlooked += AddGap;
+        links.Node.MayHaveOverlooked += inbox.AddGap;
         try
         {
             await foreach (var change in links.Node.SubscribeAsync(cancellationToken).ConfigureAwait(false))
@@ -33,16 +33,10 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         }
         finally
         {
-            links.Node.MayHaveOverlooked -= AddGap;
+            links.Node.MayHaveOverlooked -= inbox.AddGap;
             await EndAllAsync().ConfigureAwait(false);
             inbox.Complete();
         }
-    }
-
-    private void AddGap(string member, string reason)
-    {
-        TopicEvents.Gap(logger, topic.Value, member, reason);
-        inbox.AddGap();
     }
 
     private async Task ApplyAsync(ClusterEvent change, CancellationToken cancellationToken)
@@ -81,7 +75,7 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         var knewOlder = Interlocked.Exchange(ref _knowsOlder, true);
         if (isLate && !knewOlder)
         {
-            AddGap("any member", "this member has only just joined the cluster");
+            inbox.AddGap("any member", "this member has only just joined the cluster");
         }
     }
 
