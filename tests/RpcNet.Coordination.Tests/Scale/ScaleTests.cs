@@ -35,7 +35,7 @@ public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
         var pairs = size * (size - 1) / 2;
         output.WriteLine($"{size} members, {pairs} pairs: {_connections.Count} connections opened in 10 s");
         Assert.All(listeners, listener => Assert.Equal((size, 0), (listener.Messages.Count, listener.Gaps)));
-        Assert.InRange(_connections.Count, pairs, 1.8 * pairs);
+        Assert.InRange(_connections.Count, pairs, 1.5 * pairs);
     }
 
     [Theory]
