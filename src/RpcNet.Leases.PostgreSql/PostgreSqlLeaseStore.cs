@@ -4,7 +4,7 @@ using RpcNet.Cluster;
 
 namespace RpcNet.Leases.PostgreSql;
 
-/// <summary>A row for each lease. Every step is one round trip, so a frozen process holds no lock, and a pooler may sit in between.</summary>
+/// <summary>A row for each lease. Every step is one round trip, so a frozen process holds no lock, and poolers work.</summary>
 internal sealed class PostgreSqlLeaseStore(PrimaryConnections connections) : ILeaseStore, IDisposable
 {
     private const int MaxTries = 10;

@@ -116,7 +116,8 @@ internal sealed class ClusterClient : IAsyncDisposable
 
     private async Task MoveAsync(ClusterView view, string reason, CancellationToken cancellationToken)
     {
-        foreach (var member in view.Members.Values.Where(m => m is { State: MemberState.Alive, Problem: null } && m.Id != view.Last.Observer))
+        var healthy = view.Members.Values.Where(static m => m is { State: MemberState.Alive, Problem: null });
+        foreach (var member in healthy.Where(m => m.Id != view.Last.Observer))
         {
             var other = member.Address!;
             ServerConnection connection;

@@ -30,12 +30,13 @@ internal sealed class DirectorResolver : IRpcResolver
     private readonly Func<RpcTarget, RpcChannelOptions> _configure;
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _logger;
+    private readonly LogLimiter _strangerLog;
     private readonly TimeProvider _time;
     private readonly string _subsetKey = Guid.NewGuid().ToString("N", CultureInfo.InvariantCulture);
     private readonly KnownWorkers _known = new();
     private readonly BackgroundTasks _reports = new();
 
-    /// <summary>The cluster whose workers each director has reported last.</summary>
+    /// <summary>The cluster that each director belonged to when it was last followed.</summary>
     private readonly string?[] _clusters;
     private volatile Followed? _followed;
     private int _endedStreams;
@@ -62,6 +63,7 @@ internal sealed class DirectorResolver : IRpcResolver
         _loggers = loggers ?? NullLoggerFactory.Instance;
         _logger = SafeLogger.Create<DirectorResolver>(_loggers);
         _time = time ?? TimeProvider.System;
+        _strangerLog = new LogLimiter(_time, TimeSpan.FromMinutes(1));
     }
 
     public bool WatchesHealth => true;
@@ -82,7 +84,7 @@ internal sealed class DirectorResolver : IRpcResolver
             {
                 Credentials = Credentials,
                 SendsToken = Credentials is not null && o.Tls.SelectIdentity?.Invoke() is null,
-                Check = workers => CheckCluster(index, workers.FirstOrDefault()?.Cluster, isConnected),
+                Check = view => CheckCluster(index, view.Cluster, isConnected),
             }).ToList();
         var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -97,7 +99,7 @@ internal sealed class DirectorResolver : IRpcResolver
                     continue;
                 }
 
-                var named = reported.Select(w => ToEndpoint(w, options[0].Host)).OfType<ResolvedEndpoint>().ToList();
+                var named = reported.Select(w => ToEndpoint(w.Worker, w.Cluster, options[0].Host)).OfType<ResolvedEndpoint>().ToList();
                 var unconfirmed = _known.Unconfirmed;
                 var workers = _known.Update(_endedStreams + watches.Sum(static w => w.EndedStreams), named, isConnected);
                 if (_known.Unconfirmed > unconfirmed)
@@ -130,19 +132,25 @@ internal sealed class DirectorResolver : IRpcResolver
         var former = _clusters[director];
         if (former is not null && cluster is not null && cluster != former && StillRuns(former))
         {
-            var message = $"The director at {_directors[director]} now belongs to the cluster '{cluster}', not to '{former}'.";
-            throw new RpcFaultException(RpcStatusCode.Unavailable, RpcText.ToPrintable(message));
+            var message = RpcText.ToPrintable(
+                $"The director at {_directors[director]} now belongs to the cluster '{cluster}', not to '{former}'.");
+            if (_strangerLog.ShouldLog(_directors[director]))
+            {
+                RoutingLog.DirectorIgnored(_logger, message);
+            }
+
+            throw new RpcFaultException(RpcStatusCode.Unavailable, message);
         }
 
         _clusters[director] = cluster ?? former;
 
         bool StillRuns(string name) => _known.All.Any(w => w.Expected?.Cluster == name && isConnected(w.Id))
-            || _followed?.Watches.Exists(w => w.Workers?.FirstOrDefault()?.Cluster == name) == true;
+            || _followed?.Watches.Exists(w => w.View?.Cluster == name) == true;
     }
 
     /// <summary>Returns each worker as the director with the best news sees it; null while it's too early to say.</summary>
     /// <exception cref="RpcFaultException">No director can be followed; the message says why for each.</exception>
-    private static List<DirectorWorker>? Merge(List<DirectorWatch> watches)
+    private static List<(DirectorWorker Worker, string? Cluster)>? Merge(List<DirectorWatch> watches)
     {
         var failures = watches.ConvertAll(static w => w.Failure);
         if (!failures.Contains(null))
@@ -150,12 +158,13 @@ internal sealed class DirectorResolver : IRpcResolver
             throw new RpcFaultException(RpcStatusCode.Unavailable, string.Join(' ', failures.Select(static f => f!.Message).Distinct()));
         }
 
-        var lists = watches.Select(static w => w.Workers).OfType<List<DirectorWorker>>().ToList();
-        var workers = lists.SelectMany(static l => l)
-            .GroupBy(static w => (w.Id, w.Generation), static (_, views) => views.MaxBy(static w => (!w.IsDoubtful, w.Load?.Sequence))!)
+        var lists = watches.Select(static w => w.View).OfType<DirectorView>().ToList();
+        var workers = lists.SelectMany(static l => l.Workers, static (list, worker) => (Worker: worker, list.Cluster))
+            .GroupBy(static w => (w.Worker.Id, w.Worker.Generation))
+            .Select(static views => views.MaxBy(static w => (!w.Worker.IsDoubtful, w.Worker.Load?.Sequence)))
             .ToList();
         var isComplete = lists.Count > 0 && lists.Count + failures.Count(static f => f is not null) >= watches.Count;
-        return isComplete || DirectorWatch.HasHealthy(workers) ? workers : null;
+        return isComplete || DirectorWatch.HasHealthy(workers.Select(static w => w.Worker)) ? workers : null;
     }
 
     /// <summary>Reports a failed worker to the director, which ejects it for all clients once enough of them have reported it.</summary>
@@ -163,7 +172,7 @@ internal sealed class DirectorResolver : IRpcResolver
     {
         if (_followed is { } followed)
         {
-            foreach (var watch in followed.Watches.Where(static w => w.Workers is not null))
+            foreach (var watch in followed.Watches.Where(static w => w.View is not null))
             {
                 _reports.Add(ReportAsync(watch, id[..id.LastIndexOf('/')], reason, followed.Stopping));
             }
@@ -187,7 +196,7 @@ internal sealed class DirectorResolver : IRpcResolver
         }
     }
 
-    private ResolvedEndpoint? ToEndpoint(DirectorWorker worker, LocalHost? host)
+    private ResolvedEndpoint? ToEndpoint(DirectorWorker worker, string? cluster, LocalHost? host)
     {
         if (!NodeId.TryParse(worker.Id, provider: null, out var id) || !IPEndPoint.TryParse(worker.Address, out var address))
         {
@@ -199,8 +208,8 @@ internal sealed class DirectorResolver : IRpcResolver
         {
             Name = worker.Tags.GetValueOrDefault(ClusterMember.LabelTag, worker.Id),
             ServerId = worker.Id,
-            Expected = new ExpectedMember(worker.Id, worker.Cluster, worker.NamesItself),
-            OwnHost = host?.MemberId == worker.Id && (worker.Cluster ?? host.ClusterName) == host.ClusterName ? host : null,
+            Expected = new ExpectedMember(worker.Id, cluster, worker.NamesItself),
+            OwnHost = host?.MemberId == worker.Id && (cluster ?? host.ClusterName) == host.ClusterName ? host : null,
             Tags = TagText.Freeze(worker.Tags),
             State = worker.IsDoubtful ? ResolvedState.Suspect : ResolvedState.Ready,
             Load = worker.Load?.ToServerLoad(),

@@ -116,7 +116,7 @@ public sealed class DirectorServer : IDirectorService
             {
                 sent = workers;
                 sentAt = _registry.Time.GetTimestamp();
-                yield return new DirectorView { Workers = workers };
+                yield return new DirectorView { Workers = workers, Cluster = _registry.ClusterName };
             }
 
             try
@@ -223,7 +223,6 @@ public sealed class DirectorServer : IDirectorService
             IsDoubtful = isDoubtful,
             Load = report,
             NamesItself = worker.Member.NamesItself,
-            Cluster = worker.Member.ClusterName,
         };
         _descriptions.AddOrUpdate(worker, new Description(tags, description));
         return description;

@@ -6,7 +6,7 @@ namespace RpcNet.Cluster.Director;
 
 /// <summary>Follows the workers of one director, and connects again when the stream ends.</summary>
 /// <param name="channel">The channel to the director.</param>
-/// <param name="changed">Called when <see cref="Workers"/> or <see cref="Failure"/> has changed.</param>
+/// <param name="changed">Called when <see cref="View"/> or <see cref="Failure"/> has changed.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Where to log.</param>
 internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProvider time, ILogger logger)
@@ -17,7 +17,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
     /// <summary>A director sends its list every second. One that is paused keeps its connection, but its list gets old.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
 
-    private volatile List<DirectorWorker>? _workers;
+    private volatile DirectorView? _view;
     private volatile Exception? _failure;
     private int _streams;
 
@@ -27,13 +27,13 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
     public DirectorCredentials? Credentials { get; init; }
 
     /// <summary>Gets each list first, and throws if the client must not follow it.</summary>
-    public required Action<List<DirectorWorker>> Check { get; init; }
+    public required Action<DirectorView> Check { get; init; }
 
     /// <summary>Whether calls have the token. It changes after a refusal: a director may want the certificate, or no identity.</summary>
     public bool SendsToken { get; set; }
 
     /// <summary>The director's current list; null while it isn't followed.</summary>
-    public List<DirectorWorker>? Workers => _workers;
+    public DirectorView? View => _view;
 
     /// <summary>Why the director can't be followed; null before the first failure, and after each list.</summary>
     public Exception? Failure => _failure;
@@ -65,15 +65,15 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                 var client = await CreateClientAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
                 await foreach (var view in client.WatchAsync(request, ended.Token).ConfigureAwait(false))
                 {
-                    Check(view.Workers);
+                    Check(view);
                     if (!isReported)
                     {
                         RoutingLog.DirectorFollowed(logger, channel.Target.Name, view.Workers.Count);
                     }
 
-                    var isRepeated = _workers is not null;
+                    var isRepeated = _view is not null;
                     silence.CancelAfter(MaxSilence);
-                    (_workers, _failure, failures, isReported) = (view.Workers, null, 0, true);
+                    (_view, _failure, failures, isReported) = (view, null, 0, true);
                     changed();
                     if (isRepeated && channel.Endpoints.Length > 1 && !HasHealthy(view.Workers))
                     {
@@ -82,14 +82,14 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                     }
                 }
             }
-            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unauthenticated && SendsToken && _workers is not null)
+            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unauthenticated && SendsToken && _view is not null)
             {
                 // The token has expired, and the next call gets a new one.
             }
             catch (Exception e)
             {
                 var failure = silence.IsCancellationRequested ? new TimeoutException($"The director at {channel.Target} has stopped answering.") : e;
-                if (Credentials is not null && _workers is null && e is RpcFaultException { Status: not RpcStatusCode.Unavailable })
+                if (Credentials is not null && _view is null && e is RpcFaultException { Status: not RpcStatusCode.Unavailable })
                 {
                     SendsToken = !SendsToken;
                     if (refusal is null)
@@ -104,15 +104,15 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
 
                 if (isReported && !cancellationToken.IsCancellationRequested)
                 {
-                    RoutingLog.DirectorLost(logger, channel.Target.Name, _workers?.Count ?? 0, failure.Message);
+                    RoutingLog.DirectorLost(logger, channel.Target.Name, _view?.Workers.Count ?? 0, failure.Message);
                 }
 
                 (_failure, isReported) = (failure, false);
             }
 
             refusal = null;
-            Interlocked.Add(ref _streams, _workers is null ? 0 : 1);
-            _workers = null;
+            Interlocked.Add(ref _streams, _view is null ? 0 : 1);
+            _view = null;
             changed();
             await Task.Delay(BackOff.Growing(FirstPause, failures, LongestPause, random), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -40,6 +40,10 @@ internal sealed record DirectorView
 {
     [Key(0)]
     public List<DirectorWorker> Workers { get; init; } = [];
+
+    /// <summary>The name of the director's cluster; null from a director of 0.3 or older.</summary>
+    [Key(1)]
+    public string? Cluster { get; init; }
 }
 
 /// <summary>A worker as the director sees it.</summary>
@@ -68,8 +72,4 @@ internal sealed record DirectorWorker
     /// <inheritdoc cref="ClusterMember.NamesItself"/>
     [Key(6)]
     public bool NamesItself { get; init; }
-
-    /// <summary>The name of the worker's cluster; null from a director of 0.3 or older.</summary>
-    [Key(7)]
-    public string? Cluster { get; init; }
 }

@@ -35,4 +35,7 @@ internal static partial class RoutingLog
 
     [LoggerMessage(4053, LogLevel.Debug, "Reporting the failure of worker {Id} to the director failed: {Reason}")]
     public static partial void ReportFailed(ILogger logger, string id, string reason);
+
+    [LoggerMessage(4056, LogLevel.Warning, "This client ignores a director: {Reason}")]
+    public static partial void DirectorIgnored(ILogger logger, string reason);
 }

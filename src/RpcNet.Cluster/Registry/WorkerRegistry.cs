@@ -148,6 +148,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>The host of the local member.</summary>
     internal LocalHost? Host { get; init; }
 
+    internal string? ClusterName => _membership.Local.ClusterName;
+
     /// <summary>
     /// Returns the members with certain tags as the target of a channel. The channel uses this registry's view of them and, by default, its
     /// connections.

@@ -72,7 +72,7 @@ internal static partial class HostingLog
     [LoggerMessage(2032, LogLevel.Information, "Closed the gossip connection with {RemoteEndPoint}, so that the member presents its current certificate: {Reason}")]
     public static partial void MemberConnectionOutdated(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 
-    [LoggerMessage(2022, LogLevel.Information, "Joined the cluster {Cluster} through a seed")]
+    [LoggerMessage(2022, LogLevel.Information, "Joined the cluster {Cluster}")]
     public static partial void Joined(ILogger logger, string cluster);
 
     [LoggerMessage(2023, LogLevel.Information, "The configuration changed the tag '{Tag}' to '{Value}'")]

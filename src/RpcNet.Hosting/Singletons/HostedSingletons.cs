@@ -30,7 +30,8 @@ internal sealed class HostedSingletons
         All =
         [
             .. jobs.Select(job => new Singleton(
-                new SingletonJob(job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining)
+                new SingletonJob(
+                    job.Name, job.Duration, (lease, token) => job.RunAsync(services, lease, token, _abandoning.Token), isDraining)
                 {
                     Key = prefix is null || job.IsSharedByClusters ? job.Name : $"{prefix}/{job.Name}",
                     Class = job.Origin,

@@ -44,6 +44,7 @@ public sealed class ReusedAddressTests : IAsyncDisposable
         await CallAsync("a", rounds: 10);
 
         Assert.Equal(Enumerable.Repeat("c", 30), _visited);
+        Assert.InRange(_members.Log.Count(static l => l.Id == 1007), 1, 2);
     }
 
     [Fact]
@@ -64,6 +65,22 @@ public sealed class ReusedAddressTests : IAsyncDisposable
         await _members.AdvanceAsync(10);
         await CallAsync("client", rounds: 1);
         Assert.Equal(Stranger, _visited.Last());
+    }
+
+    [Fact]
+    public async Task Director_OfAnotherCluster_WithoutMatchingWorkers_IsIgnoredToo()
+    {
+        await AddAsync("a", static rpc => rpc.AddDirector());
+        await AddAsync("b", static rpc => rpc.AddService<IVisits, Visits>().AddCluster(static c => c.Tags["role"] = "biller"));
+        await AddAsync("client", static rpc => rpc.Services.AddRpcClient<IVisits>("director:a:61000?role=biller"));
+        await CallAsync("client", rounds: 1);
+
+        await ReplaceAsync("a", "other cluster");
+        await _members.AdvanceAsync(20);
+        await CallAsync("client", rounds: 1);
+
+        Assert.Single(_members.Log, static l => l.Id == 4050);
+        Assert.Contains("'other'", Assert.Single(_members.Log, static l => l.Id == 4056).Text);
     }
 
     [Fact]
@@ -120,6 +137,7 @@ public sealed class ReusedAddressTests : IAsyncDisposable
             var replacement = _replacement;
             var rpc = builder.Services.AddSingleton(new Visitor(replacement is null ? name : Stranger, _visited)).AddRpcNet();
             builder.Services.AddHealthChecks().AddRpcNet();
+            _members.RecordLog(builder, name);
             configure(rpc);
             if (replacement is "other cluster" or "other id")
             {

@@ -37,12 +37,14 @@ internal sealed class Members : IAsyncDisposable
 
     public void Tell(string text) => Log.Enqueue((Now, "TEST", LogLevel.None, 0, text));
 
+    public void RecordLog(HostApplicationBuilder builder, string name) => builder.Logging.AddProvider(new Logger(this, name));
+
     public async Task<string> AddAsync(Action<HostApplicationBuilder, IRpcNetBuilder> configure, RpcTestNodeOptions? options = null)
     {
         var name = ((char)('a' + Cluster.Nodes.Count)).ToString();
         Cluster.Add(name, builder =>
         {
-            builder.Logging.AddProvider(new Logger(this, name));
+            RecordLog(builder, name);
             builder.Services.AddHealthChecks().AddRpcNet();
             configure(builder, builder.Services.AddRpcNet().AddCluster(cluster => cluster.NodeId = name));
         }, options);

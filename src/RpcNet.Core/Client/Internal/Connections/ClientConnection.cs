@@ -306,11 +306,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.Host?.Id ?? 0, Pauses = Pauses.Settings };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (_options.Resolved?.Expected?.FindMismatch(_peer.Member) is { } mismatch)
-        {
-            throw Faults.Unreachable($"Cannot connect to {_options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
-        }
-
         Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;
         await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));

@@ -354,7 +354,21 @@ internal sealed partial class Connector(
         async Task<ClientConnection> StartAsync(bool defersIdleTimeout)
         {
             connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired, defersIdleTimeout), linked.Token).ConfigureAwait(false);
-            return await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
+            var started = await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
+            if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
+            {
+                return started;
+            }
+
+            // Other servers take the calls, so no caller may ever see this fault.
+            var refusal = Faults.Unreachable($"Cannot connect to {options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
+            if (refusal.Message != _lastFailure?.Message)
+            {
+                LogStranger(logger, refusal.Message);
+            }
+
+            await started.CloseAsync(refusal.Message).ConfigureAwait(false);
+            throw refusal;
         }
     }
 
@@ -459,6 +473,9 @@ internal sealed partial class Connector(
 
     [LoggerMessage(1006, LogLevel.Debug, "The connection to {EndPoint} stays with TCP: {Reason}")]
     private static partial void LogStaysWithTcp(ILogger logger, string endPoint, string reason);
+
+    [LoggerMessage(1007, LogLevel.Warning, "A server isn't the expected member, so it gets no calls. {Reason}")]
+    private static partial void LogStranger(ILogger logger, string reason);
 
     [LoggerMessage(1003, LogLevel.Error, "Disposing a connection to {EndPoint} failed")]
     private static partial void LogDisposalFailed(ILogger logger, string endPoint, Exception exception);
