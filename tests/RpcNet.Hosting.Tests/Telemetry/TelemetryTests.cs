@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Tests.Support;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
@@ -37,6 +39,9 @@ public sealed class TelemetryTests
         listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) => Add(instrument, tags));
         listener.SetMeasurementEventCallback<int>((instrument, _, tags, _) => Add(instrument, tags));
         listener.Start();
+
+        // Test hosts load no certificates, so nothing here would create that instrument.
+        RuntimeHelpers.RunClassConstructor(typeof(CertificateMetrics).TypeHandle);
         await using var director = await StartDirectorAsync();
         await using var worker = await StartWorkerAsync(director);
         var greeter = await ReadyGreeterAsync(director);
