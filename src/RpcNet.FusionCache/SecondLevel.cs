@@ -170,6 +170,12 @@ internal sealed class SecondLevel(
 
         // A removed tag outdates this load, but not the key's other loads.
         var removedAt = NoteTags(entry);
+        if (load is { MayBeFill: true } && stamp <= removedAt)
+        {
+            // This write can't be skipped, because it may be a Set. So the key is removed after it.
+            loads.Outdate(load.State.Key, inBothLevels: true);
+        }
+
         return load?.Stamp <= removedAt ? load with { Stamp = 0 } : load;
     }
 
