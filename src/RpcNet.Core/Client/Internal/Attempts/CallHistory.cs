@@ -8,6 +8,7 @@ namespace RpcNet.Client.Internal;
 internal sealed class CallHistory
 {
     private const int Shown = 5;
+    private const int ReachedRank = 3;
 
     private readonly Lock _gate = new();
     private readonly List<RpcEndpoint> _failedAt = [];
@@ -28,6 +29,9 @@ internal sealed class CallHistory
     /// <summary>The start of the <see cref="Outage"/> that the call waits out.</summary>
     public long? AwaitedOutage { get; set; }
 
+    /// <summary>Whether an attempt has failed at a server that was running and knew the method.</summary>
+    public bool HasReachedServer => _rank == ReachedRank;
+
     /// <summary>The most telling fault so far.</summary>
     public RpcFaultException? Fault { get; private set; }
 
@@ -46,7 +50,7 @@ internal sealed class CallHistory
             { Origin: FaultOrigin.Connecting } when !isKnownServer => 0,
             { Status: RpcStatusCode.Unimplemented, MayHaveExecuted: false } => 1,
             { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => 2,
-            _ => 3,
+            _ => ReachedRank,
         };
         lock (_gate)
         {

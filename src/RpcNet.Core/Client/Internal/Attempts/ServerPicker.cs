@@ -16,6 +16,9 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
     /// <summary>How long a call waits for a connection when there are other servers: RFC 8305's Connection Attempt Delay.</summary>
     private static readonly TimeSpan MaxConnectWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long a connecting server is a better hope than a busy one. A handshake that loses a packet takes over 1 s.</summary>
+    private static readonly TimeSpan MaxExpectedConnect = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan MaxResolveWait = TimeSpan.FromSeconds(5);
 
     private readonly EndpointPool _pool = selector.Pool;
@@ -48,6 +51,14 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
 
     /// <summary>Whether there's a server that the call hasn't tried.</summary>
     public bool HasOtherServer(ClientCall call) => selector.HasRoom(call.History.Servers.Excluded);
+
+    /// <summary>Like <see cref="HasOtherServer"/>, with the servers that the call has passed over only because they were connecting.</summary>
+    public bool ExpectsOtherServer(ClientCall call)
+    {
+        var servers = call.History.Servers;
+        servers.AllowConnected();
+        return HasOtherServer(call) || servers.ExpectsConnection(_pool.Time.GetTimestamp());
+    }
 
     /// <summary>Whether a server is connected that has the method. If none is, connects for the next time.</summary>
     public bool HasConnectedServer(RpcMethod method)
@@ -136,7 +147,7 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
             if (lease.Subchannel.StartConnecting(isUrgent: history.IsWaiting && recorder.Outage.IsRecent) is { } connection
                 && !await WaitForConnectionAsync(call, connection).ConfigureAwait(false))
             {
-                history.Servers.AddConnecting(endpoint, connection);
+                history.Servers.AddConnecting(endpoint, connection, ExpectedUntil(call, connection));
                 _pool.Refresh();
                 if (HasOtherServer(call))
                 {
@@ -196,9 +207,20 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
     /// </summary>
     private ValueTask<bool> WaitForConnectionAsync(ClientCall call, PendingConnection connection)
     {
-        var wait = call.Remaining / 2 is { } half && half < MaxConnectWait ? half : MaxConnectWait;
+        var wait = AtMostHalfOfTheRest(call, MaxConnectWait);
         return connection.StartedAt is { } started ? call.WaitAsync(connection.Ended, wait - _pool.Time.GetElapsedTime(started)) : new(false);
     }
+
+    /// <summary>The list is empty if a hedge has taken the last server.</summary>
+    private static ValueTask<bool> WaitForAnyAsync(ClientCall call, List<(RpcEndpoint Server, Task Ended)> connecting) =>
+        call.WaitAsync(Task.WhenAny(connecting.Select(static c => c.Ended).DefaultIfEmpty(Task.CompletedTask)), Pause);
+
+    private long? ExpectedUntil(ClientCall call, PendingConnection connection) =>
+        connection is { StartedAt: { } started, HasFailedBefore: false }
+            ? Deadlines.After(AtMostHalfOfTheRest(call, MaxExpectedConnect), _pool.Time, started)
+            : null;
+
+    private static TimeSpan AtMostHalfOfTheRest(ClientCall call, TimeSpan wait) => call.Remaining / 2 is { } half && half < wait ? half : wait;
 
     private bool IsConnected(RpcEndpoint endpoint)
     {
@@ -224,6 +246,13 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
             return;
         }
 
+        var now = _pool.Time.GetTimestamp();
+        if (history.HasReachedServer && servers.ExpectsConnection(now))
+        {
+            await WaitForAnyAsync(call, servers.Connecting(now)).ConfigureAwait(false);
+            return;
+        }
+
         if (servers.Allow(RetryAction.Wait))
         {
             await call.PauseAsync(history.TakePause() + BackOff.Growing(Pause, history.Returns++, LongestPause, _pool.Random)).ConfigureAwait(false);
@@ -239,9 +268,9 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
 
         var isFull = shortage.Status == RpcStatusCode.ResourceExhausted;
         var waits = !isFull && !RetryPolicy.IsUnknownMethod(history.Fault) && (AwaitsReplacement(call) || call.WaitsForReady);
-        if (servers.Connecting(_pool.Time.GetTimestamp()) is { Count: > 0 } connecting)
+        if (servers.Connecting(now) is { Count: > 0 } connecting)
         {
-            await call.WaitAsync(Task.WhenAny(connecting.Select(static c => c.Ended)), Pause).ConfigureAwait(false);
+            await WaitForAnyAsync(call, connecting).ConfigureAwait(false);
         }
         else if (waits)
         {

@@ -34,12 +34,24 @@ internal sealed class TriedServers
     }
 
     /// <summary>Passes over a server until its connection is ready or has failed.</summary>
-    public void AddConnecting(RpcEndpoint server, PendingConnection connection)
+    /// <param name="server">The server.</param>
+    /// <param name="connection">Its connection.</param>
+    /// <param name="expectedUntil">The timestamp until which the call counts on the connection; null if it doesn't.</param>
+    public void AddConnecting(RpcEndpoint server, PendingConnection connection, long? expectedUntil)
     {
         lock (_gate)
         {
             var until = connection.StartedAt is null ? null : _visits.GetValueOrDefault(server)?.ReconnectUntil;
-            _visits[server] = new Visit { Connecting = connection.Ended, ReconnectUntil = until ?? long.MaxValue };
+            _visits[server] = new Visit { Connecting = connection.Ended, ReconnectUntil = until ?? long.MaxValue, ExpectedUntil = expectedUntil };
+        }
+    }
+
+    /// <summary>Whether the call has passed over a server whose connection it still counts on.</summary>
+    public bool ExpectsConnection(long now)
+    {
+        lock (_gate)
+        {
+            return _visits.Values.Any(v => now < v.ExpectedUntil && now < v.ReconnectUntil);
         }
     }
 
@@ -96,6 +108,8 @@ internal sealed class TriedServers
         public bool WasUnavailable { get; init; }
 
         public Task? Connecting { get; init; }
+
+        public long? ExpectedUntil { get; init; }
 
         public required long ReconnectUntil { get; init; }
     }

@@ -101,7 +101,9 @@ internal sealed partial class Connector(
 
         lock (_gate)
         {
-            return !_disposed && StartOrJoin(isUrgent).Connecting is { IsCompleted: false } connecting ? new(connecting, _attemptedAt) : null;
+            return !_disposed && StartOrJoin(isUrgent).Connecting is { IsCompleted: false } connecting
+                ? new(connecting, _attemptedAt, HasFailedBefore: _lastFailure is not null)
+                : null;
         }
     }
 

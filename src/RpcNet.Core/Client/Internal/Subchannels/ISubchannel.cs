@@ -59,4 +59,5 @@ internal interface ISubchannel
 /// <summary>A connection that calls can wait for.</summary>
 /// <param name="Ended">Completes when the connection is ready or has failed.</param>
 /// <param name="StartedAt">The timestamp at which connecting started; null if the connection exists, but its server is silent.</param>
-internal readonly record struct PendingConnection(Task Ended, long? StartedAt);
+/// <param name="HasFailedBefore">Whether the last try to connect has failed.</param>
+internal readonly record struct PendingConnection(Task Ended, long? StartedAt, bool HasFailedBefore = false);
