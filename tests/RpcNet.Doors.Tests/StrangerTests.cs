@@ -15,11 +15,14 @@ public sealed class StrangerTests
 {
     private const int Limit = 120_000;
     private const int Large = 3_000_000;
+    private const string SlowRow = "set RPCNET_TESTS=all for the slow tier";
+
+    public static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
 
     [Theory(Timeout = Limit)]
-    [InlineData(Door.HttpLocal, true)]
+    [InlineData(Door.HttpLocal, true, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
     [InlineData(Door.HttpLocal, false)]
-    [InlineData(Door.HttpForwarded, true)]
+    [InlineData(Door.HttpForwarded, true, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
     [InlineData(Door.GrpcWeb, true)]
     public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
     {
@@ -51,7 +54,7 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded)]
-    [InlineData(Door.GrpcWeb)]
+    [InlineData(Door.GrpcWeb, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
     public Task WholeBodies_ThatWaitForAWorker_AreRefusedBeyondATotal(Door door) => CappedProcess.RunAsync(512, async () =>
     {
         var waiting = 0;
@@ -237,8 +240,8 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
-    [InlineData(Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
-    [InlineData(Door.Gateway, RpcMethodKind.ClientStreaming)]
+    [InlineData(Door.HttpForwarded, RpcMethodKind.ServerStreaming, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
+    [InlineData(Door.Gateway, RpcMethodKind.ClientStreaming, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
     [InlineData(Door.Gateway, RpcMethodKind.Bidirectional)]
     public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
     {
