@@ -166,6 +166,7 @@ internal class ClientCall : ICallOwner
         recorder.OnFault(this, attempt, fault);
         history.Add(attempt, fault, isKnownServer: HasOneServer || server.HasAnswered || Router.Selector.Pool.WatchesHealth);
         history.Servers.Add(server);
+        history.Servers.AllowConnected();
         var hasOther = Router.Picker.ExpectsOtherServer(this);
         var state = new RetryState(Method.Idempotent, IsCommitted || OnlyServer is not null || IsOrphaned, HasAttemptsLeft(Router), hasOther, Router.WaitsForBusyServers);
         var decision = Advisor?.Decide(fault, state, Remaining) ?? RetryPolicy.Decide(fault, state);

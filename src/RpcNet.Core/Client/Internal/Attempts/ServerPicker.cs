@@ -52,13 +52,9 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
     /// <summary>Whether there's a server that the call hasn't tried.</summary>
     public bool HasOtherServer(ClientCall call) => selector.HasRoom(call.History.Servers.Excluded);
 
-    /// <summary>Like <see cref="HasOtherServer"/>, with the servers that the call has passed over only because they were connecting.</summary>
-    public bool ExpectsOtherServer(ClientCall call)
-    {
-        var servers = call.History.Servers;
-        servers.AllowConnected();
-        return HasOtherServer(call) || servers.ExpectsConnection(_pool.Time.GetTimestamp());
-    }
+    /// <summary>Like <see cref="HasOtherServer"/>, but servers that are still connecting count too.</summary>
+    public bool ExpectsOtherServer(ClientCall call) =>
+        HasOtherServer(call) || call.History.Servers.ExpectsConnection(_pool.Time.GetTimestamp());
 
     /// <summary>Whether a server is connected that has the method. If none is, connects for the next time.</summary>
     public bool HasConnectedServer(RpcMethod method)
@@ -220,7 +216,8 @@ internal sealed class ServerPicker(EndpointSelector selector, SubchannelPool sub
             ? Deadlines.After(AtMostHalfOfTheRest(call, MaxExpectedConnect), _pool.Time, started)
             : null;
 
-    private static TimeSpan AtMostHalfOfTheRest(ClientCall call, TimeSpan wait) => call.Remaining / 2 is { } half && half < wait ? half : wait;
+    private static TimeSpan AtMostHalfOfTheRest(ClientCall call, TimeSpan wait) =>
+        call.Remaining / 2 is { } half && half < wait ? half : wait;
 
     private bool IsConnected(RpcEndpoint endpoint)
     {

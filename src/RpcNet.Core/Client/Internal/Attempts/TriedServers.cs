@@ -42,7 +42,8 @@ internal sealed class TriedServers
         lock (_gate)
         {
             var until = connection.StartedAt is null ? null : _visits.GetValueOrDefault(server)?.ReconnectUntil;
-            _visits[server] = new Visit { Connecting = connection.Ended, ReconnectUntil = until ?? long.MaxValue, ExpectedUntil = expectedUntil };
+            _visits[server] =
+                new Visit { Connecting = connection.Ended, ReconnectUntil = until ?? long.MaxValue, ExpectedUntil = expectedUntil };
         }
     }
 
