@@ -65,7 +65,7 @@ public sealed partial class RpcChannel
         ArgumentNullException.ThrowIfNull(call);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxParallelCalls, 1);
         var contract = RpcContracts.Get<TService>();
-        var endpoints = await _router.ListAsync(options, cancellationToken).ConfigureAwait(false);
+        var endpoints = await _context.ListAsync(options, cancellationToken).ConfigureAwait(false);
         var outcomes = new RpcEndpointOutcome<TResult>[endpoints.Length];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = maxParallelCalls, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, endpoints.Length, parallel, async (i, token) =>
@@ -94,7 +94,7 @@ public sealed partial class RpcChannel
     public RpcInvoker ForEndpoint(RpcEndpoint endpoint)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        return new EndpointInvoker(_router, endpoint);
+        return new ChannelInvoker(_context, endpoint);
     }
 
     private RpcUnaryMethod<TRequest, TResponse> Named<TRequest, TResponse>(

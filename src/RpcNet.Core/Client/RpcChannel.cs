@@ -20,7 +20,7 @@ namespace RpcNet.Client;
 /// </remarks>
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 {
-    private readonly CallRouter _router;
+    private readonly ChannelContext _context;
     private readonly EndpointSelector _selector;
     private readonly SubchannelPool _subchannels;
 
@@ -47,7 +47,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         Target = options.Target;
         _subchannels = Target.Subchannels ?? CreateSubchannels(transport, options, logger, time, random);
         _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateEndpoints(transport, options, logger, time, random).CreateSelector(Target.Name);
-        _router = new CallRouter(_selector, _subchannels, options, logger);
+        _context = new ChannelContext(_selector, _subchannels, options, logger);
         _subchannels.StateChanged += OnStateChanged;
         if (Target.Subchannels is null)
         {
@@ -72,7 +72,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     public ImmutableArray<RpcEndpoint> Endpoints => _selector.Endpoints;
 
     /// <summary>Whether a connection is ready for calls.</summary>
-    public bool IsReady => !_router.IsClosed && Endpoints.Any(_subchannels.IsConnected);
+    public bool IsReady => !_context.IsClosed && Endpoints.Any(_subchannels.IsConnected);
 
     /// <summary>Unary calls in flight on this channel's connections. Streams aren't counted.</summary>
     public int CallsInFlight => Connections.Sum(static c => c.CallsInFlight);
@@ -97,12 +97,12 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// </summary>
     /// <exception cref="RpcFaultException">Unavailable; the message says why.</exception>
     public ValueTask ConnectAsync(bool waitForReady = false, CancellationToken cancellationToken = default) =>
-        _router.ConnectAsync(waitForReady, cancellationToken);
+        _context.ConnectAsync(waitForReady, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        UnaryClientCall<TRequest, TResponse>.InvokeAsync(_router, method, request, options, onlyServer: null, cancellationToken);
+        UnaryCall<TRequest, TResponse>.InvokeAsync(_context, method, request, options, onlyServer: null, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
@@ -111,7 +111,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput> input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.SendAsync(_router, method, request, input, options, onlyServer: null, cancellationToken);
+        StreamingCall.SendAsync(_context, method, request, input, options, onlyServer: null, cancellationToken);
 
     /// <inheritdoc/>
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
@@ -120,7 +120,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.ReceiveAsync(_router, method, request, input, options, onlyServer: null, cancellationToken);
+        StreamingCall.ReceiveAsync(_context, method, request, input, options, onlyServer: null, cancellationToken);
 
     /// <summary>Closes the connections permanently. Calls in flight and later calls fail with Unavailable and the reason.</summary>
     /// <param name="reason">The end of a sentence, such as "worker-a failed". Only the first call's reason is used.</param>
@@ -194,7 +194,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 
     private async ValueTask CloseAsync(string? reason)
     {
-        if (_router.TryClose(reason))
+        if (_context.TryClose(reason))
         {
             _subchannels.StateChanged -= OnStateChanged;
             _selector.Pool.Release(_selector);

@@ -20,7 +20,7 @@ internal class ClientCall : ICallOwner
     private volatile bool _isCommitted;
 
     /// <summary>Null while the object is pooled.</summary>
-    public CallRouter Router { get; private set; } = null!;
+    public ChannelContext Router { get; private set; } = null!;
 
     public RpcMethod Method { get; private set; } = null!;
 
@@ -73,7 +73,7 @@ internal class ClientCall : ICallOwner
 
     private bool IsCommitted => Advisor?.IsCommitted ?? _isCommitted;
 
-    public void Start(CallRouter router, RpcMethod method, RpcCallOptions? options, RpcEndpoint? onlyServer, CancellationToken cancellationToken)
+    public void Start(ChannelContext router, RpcMethod method, RpcCallOptions? options, RpcEndpoint? onlyServer, CancellationToken cancellationToken)
     {
         var handled = RpcContextAccessor.Current;
         handled?.OnNestedCall();
@@ -87,7 +87,7 @@ internal class ClientCall : ICallOwner
     public bool CanMove() =>
         Router is { } router && Method.Idempotent && !HasOneServer && !IsCommitted && HasAttemptsLeft(router) && router.Picker.HasConnectedServer(Method);
 
-    public bool HasAttemptsLeft(CallRouter router) => (_history?.Attempts ?? 0) + 1 < router.Retries.MaxAttempts;
+    public bool HasAttemptsLeft(ChannelContext router) => (_history?.Attempts ?? 0) + 1 < router.Retries.MaxAttempts;
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _isCommitted = true;

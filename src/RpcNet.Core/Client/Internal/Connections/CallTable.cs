@@ -65,7 +65,7 @@ internal sealed class CallTable
     public void ReturnUnused(int index) => Push(index);
 
     /// <summary>Puts a call into a rented slot. From then on the call can be taken.</summary>
-    public void Activate(int index, PendingCall call, long deadline)
+    public void Activate(int index, LaneAttempt call, long deadline)
     {
         ref var slot = ref _slots[index];
         var generation = (slot.State >> 2) + 1;
@@ -76,7 +76,7 @@ internal sealed class CallTable
     }
 
     /// <summary>Takes the call with this id, if it hasn't been taken yet.</summary>
-    public PendingCall? TryTake(uint callId)
+    public LaneAttempt? TryTake(uint callId)
     {
         var index = callId & 0xFFFF;
         if (index >= _slots.Length)
@@ -90,7 +90,7 @@ internal sealed class CallTable
     }
 
     /// <summary>Returns the call with this id without taking it, so it can end at any moment.</summary>
-    public PendingCall? Peek(uint callId) => IsActive(callId) ? Volatile.Read(ref _slots[callId & 0xFFFF].Call) : null;
+    public LaneAttempt? Peek(uint callId) => IsActive(callId) ? Volatile.Read(ref _slots[callId & 0xFFFF].Call) : null;
 
     /// <summary>Whether the call with this id is still active.</summary>
     public bool IsActive(uint callId)
@@ -133,7 +133,7 @@ internal sealed class CallTable
     }
 
     /// <summary>Takes every call whose deadline has passed, and returns the earliest remaining deadline.</summary>
-    public long TakeDue(long now, Action<PendingCall> taken)
+    public long TakeDue(long now, Action<LaneAttempt> taken)
     {
         var next = long.MaxValue;
         for (var i = 0; i < _slots.Length; i++)
@@ -160,9 +160,9 @@ internal sealed class CallTable
     }
 
     /// <summary>Takes the calls that a filter chooses. The filter may also see calls that have just ended.</summary>
-    public List<PendingCall> Take(Func<PendingCall, bool> filter)
+    public List<LaneAttempt> Take(Func<LaneAttempt, bool> filter)
     {
-        var taken = new List<PendingCall>();
+        var taken = new List<LaneAttempt>();
         foreach (ref var slot in _slots.AsSpan())
         {
             var state = Volatile.Read(ref slot.State);
@@ -176,10 +176,10 @@ internal sealed class CallTable
     }
 
     /// <summary>Takes every call after the connection has ended.</summary>
-    public void TakeAll(Action<PendingCall> taken) => TakeDue(long.MaxValue, taken);
+    public void TakeAll(Action<LaneAttempt> taken) => TakeDue(long.MaxValue, taken);
 
     // Doesn't clear the slot's reference: that would race with the slot's next call.
-    private static PendingCall? TryTake(ref Slot slot, long activeState)
+    private static LaneAttempt? TryTake(ref Slot slot, long activeState)
     {
         var call = slot.Call;
         var taken = (activeState & ~StateMask) | Taken;
@@ -209,7 +209,7 @@ internal sealed class CallTable
         /// <summary>The generation shifted left by two bits, and Free, Active or Taken.</summary>
         public long State;
         public long Deadline;
-        public PendingCall? Call;
+        public LaneAttempt? Call;
         public int Next;
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class ClientConnection
         tookSlot = false;
         if (Parameters.NeedsProbe(method))
         {
-            response = StreamCall.UnaryAsync(this, method, request, serialized: null, setup, timeout, _time, cancellationToken);
+            response = StreamAttempt.UnaryAsync(this, method, request, serialized: null, setup, timeout, _time, cancellationToken);
             return true;
         }
 
@@ -44,7 +44,7 @@ internal sealed partial class ClientConnection
         }
 
         var buffer = Scratch.Rent();
-        UnaryCall<TRequest, TResponse>? call = null;
+        LaneAttempt<TRequest, TResponse>? call = null;
         try
         {
             var serializer = SerializerOf(method);
@@ -60,7 +60,7 @@ internal sealed partial class ClientConnection
                 SerializedMessage? message = payloadLength > MessageLimit.Bytes
                     ? null
                     : new SerializedMessage(buffer, extensionLength, Compression.Compress(buffer, extensionLength)).Detach();
-                response = StreamCall.UnaryAsync(this, method, request, message, setup, timeout, _time, cancellationToken);
+                response = StreamAttempt.UnaryAsync(this, method, request, message, setup, timeout, _time, cancellationToken);
                 if (tookSlot)
                 {
                     response = KeepSlotAsync(slot, response);
@@ -76,7 +76,7 @@ internal sealed partial class ClientConnection
             var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method);
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
-            call = UnaryCall<TRequest, TResponse>.Rent(method);
+            call = LaneAttempt<TRequest, TResponse>.Rent(method);
 
             // A filter may go on after its call has ended, and then the owner belongs to another call.
             var deadline = timeout is { } t ? (setup.Context is null ? setup.Owner.Deadline : null) ?? _deadlines.DeadlineAfter(t) : long.MaxValue;
@@ -171,7 +171,7 @@ internal sealed partial class ClientConnection
         }
     }
 
-    public bool TryTake(PendingCall call, uint callId, long generation)
+    public bool TryTake(LaneAttempt call, uint callId, long generation)
     {
         if (_calls.TryTake(callId, generation))
         {
@@ -194,7 +194,7 @@ internal sealed partial class ClientConnection
 
     /// <summary>Withdraws a request: removes it if it's unsent, otherwise cancels it at the server.</summary>
     /// <returns>Whether the request was removed before it was sent.</returns>
-    public bool Withdraw(PendingCall call, uint reason)
+    public bool Withdraw(LaneAttempt call, uint reason)
     {
         if (call.Lane.Writer.TryWithdraw(call.Ticket))
         {
@@ -210,13 +210,13 @@ internal sealed partial class ClientConnection
     public void Recall(Func<ICallOwner, bool> filter, string message)
     {
         var calls = _calls.Take(IsChosen);
-        KeyValuePair<uint, PendingCall>[] large;
+        KeyValuePair<uint, LaneAttempt>[] large;
         lock (_largeGate)
         {
             large = [.. _largeResponses];
         }
 
-        calls.AddRange(large.Where(l => IsChosen(l.Value)).Select(l => TakeLarge(l.Key)).OfType<PendingCall>());
+        calls.AddRange(large.Where(l => IsChosen(l.Value)).Select(l => TakeLarge(l.Key)).OfType<LaneAttempt>());
         foreach (var call in calls)
         {
             call.CompleteWith(Faults.Unavailable(message, mayHaveExecuted: !Withdraw(call, CancelReason.Cancelled)));
@@ -225,7 +225,7 @@ internal sealed partial class ClientConnection
         Streams.Recall(filter, message);
         OnCallEnded();
 
-        bool IsChosen(PendingCall call) => call.Owner is { } owner && filter(owner);
+        bool IsChosen(LaneAttempt call) => call.Owner is { } owner && filter(owner);
     }
 
     private void MoveCalls()
@@ -322,7 +322,7 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>The connection failed while this call was starting. The party that takes the call completes it.</summary>
-    private void FailStarted(PendingCall call)
+    private void FailStarted(LaneAttempt call)
     {
         if (_calls.TryTake(call.CallId) is not null)
         {
@@ -375,7 +375,7 @@ internal sealed partial class ClientConnection
     private async Task ReadLargeResponseAsync(ITransportStream stream, FrameReader reader)
     {
         uint? named = null;
-        PendingCall? call = null;
+        LaneAttempt? call = null;
         try
         {
             var id = await reader.ReadVarIntAsync(CancellationToken.None).ConfigureAwait(false)
@@ -431,7 +431,7 @@ internal sealed partial class ClientConnection
         }
     }
 
-    private PendingCall? TakeLarge(uint callId)
+    private LaneAttempt? TakeLarge(uint callId)
     {
         lock (_largeGate)
         {

@@ -49,6 +49,6 @@ internal sealed partial class ClientConnection
         _ => $"The connection to {_options.EndPoint} failed: {error.Message}",
     };
 
-    private static void CompleteFailed(PendingCall call, RpcFaultException failure) =>
+    private static void CompleteFailed(LaneAttempt call, RpcFaultException failure) =>
         call.CompleteWith(Faults.Unavailable(failure.Message, mayHaveExecuted: !call.Lane.Writer.IsUnsent(call.Ticket), failure.InnerException));
 }

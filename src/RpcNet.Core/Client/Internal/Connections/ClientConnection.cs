@@ -28,7 +28,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly SlotWaiters _slotWaiters = new();
     private readonly ConcurrentDictionary<Task, byte> _readers = new();
     private readonly Lock _largeGate = new();
-    private readonly Dictionary<uint, PendingCall> _largeResponses = [];
+    private readonly Dictionary<uint, LaneAttempt> _largeResponses = [];
     private CallTable _calls = new(1);
     private ClientLane[] _lanes = [];
     private ControlStream? _control;
@@ -81,7 +81,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Completes when a silent server is heard again or the connection ends; null while the server answers.</summary>
     public Task? SilenceOver => _silence.Over;
 
-    public StreamCalls Streams { get; } = new();
+    public OpenStreams Streams { get; } = new();
 
     public ServerParameters Parameters { get; } = new();
 
@@ -260,7 +260,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _silence.End(isClosed: true);
         _peerSettings.TrySetException(failure);
         _calls.TakeAll(call => CompleteFailed(call, failure));
-        List<PendingCall> large;
+        List<LaneAttempt> large;
         lock (_largeGate)
         {
             large = [.. _largeResponses.Values];

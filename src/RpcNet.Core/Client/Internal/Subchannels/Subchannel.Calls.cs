@@ -181,7 +181,7 @@ internal sealed partial class Subchannel
         RpcFilterDelegate terminal = async _ =>
         {
             context.Connection = await GetConnectionAsync(method, setup.Owner, context.RemainingTime, cancellationToken).ConfigureAwait(false);
-            context.TypedResponse = await StreamCall.ClientStreamingAsync(
+            context.TypedResponse = await StreamAttempt.ClientStreamingAsync(
                 context.Connection, method, context.TypedRequest, input, context.StartAttempt(), context.RemainingTime, _time, cancellationToken)
                 .ConfigureAwait(false);
         };
@@ -207,15 +207,15 @@ internal sealed partial class Subchannel
         CancellationToken cancellationToken) =>
         setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, timeout, cancellationToken)
         : _pipelines.IsEmpty
-            ? StreamCall.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
+            ? StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
         : FilterStreamingAsync(method, request, input, setup, timeout, cancellationToken);
 
-    private async ValueTask<StreamCall> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
+    private async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
         var connection = await GetConnectionAsync(method, setup.Owner, timeout, cancellationToken).ConfigureAwait(false);
         setup.Context?.Connection = connection;
-        return await StreamCall.OpenAsync(connection, method, setup, timeout - _time.GetElapsedTime(started), _time, cancellationToken).ConfigureAwait(false);
+        return await StreamAttempt.OpenAsync(connection, method, setup, timeout - _time.GetElapsedTime(started), _time, cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<TOutput> FilterStreamingAsync<TRequest, TInput, TOutput>(
@@ -228,11 +228,11 @@ internal sealed partial class Subchannel
     {
         var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(
             method, request, setup, timeout, _time, _options.Services, cancellationToken);
-        StreamCall? call = null;
+        StreamAttempt? call = null;
         RpcFilterDelegate terminal = async _ =>
         {
             var opened = call = await OpenStreamAsync(method, context.StartAttempt(), context.RemainingTime, cancellationToken).ConfigureAwait(false);
-            context.TypedResponse = StreamCall.StreamAsync(() => new(opened), method, context.TypedRequest, input);
+            context.TypedResponse = StreamAttempt.StreamAsync(() => new(opened), method, context.TypedRequest, input);
         };
         try
         {

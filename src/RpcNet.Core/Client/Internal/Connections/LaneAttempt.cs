@@ -5,7 +5,7 @@ using RpcNet.Framing;
 namespace RpcNet.Client.Internal;
 
 /// <summary>A unary call on a lane, from its request to its completion. Completed once, by the party that took its slot.</summary>
-internal abstract class PendingCall : IThreadPoolWorkItem
+internal abstract class LaneAttempt : IThreadPoolWorkItem
 {
     /// <summary>The largest buffer that a pooled call keeps. Larger responses use rented memory.</summary>
     private const int KeptBytes = 1024;
@@ -71,7 +71,7 @@ internal abstract class PendingCall : IThreadPoolWorkItem
     {
         if (CancellationToken.CanBeCanceled)
         {
-            _registration = CancellationToken.UnsafeRegister(static state => ((PendingCall)state!).Cancel(), this);
+            _registration = CancellationToken.UnsafeRegister(static state => ((LaneAttempt)state!).Cancel(), this);
         }
     }
 

@@ -8,10 +8,10 @@ namespace RpcNet.Client.Internal;
 /// The attempts of calls with streams. Such a call can be sent again until its input is read or its first item arrives, and later if its
 /// method says how to resume.
 /// </summary>
-internal static class StreamingCalls
+internal static class StreamingCall
 {
     public static ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
-        CallRouter router,
+        ChannelContext router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
@@ -25,7 +25,7 @@ internal static class StreamingCalls
         : SendAsync(router, method, request, input, options, onlyServer, span: null, cancellationToken);
 
     public static IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
-        CallRouter router,
+        ChannelContext router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,
@@ -40,7 +40,7 @@ internal static class StreamingCalls
         : ReceiveAsync(router, method, request, input, options, onlyServer, span: null, callToken, CancellationToken.None);
 
     private static async ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
-        CallRouter router,
+        ChannelContext router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput> input,
@@ -63,7 +63,7 @@ internal static class StreamingCalls
     /// <param name="callToken">The token that was passed to the method.</param>
     /// <param name="enumerationToken">The token that was passed to WithCancellation. The caller gets the one that was cancelled.</param>
     private static async IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
-        CallRouter router,
+        ChannelContext router,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input,

@@ -3,11 +3,11 @@ using RpcNet.Balancing;
 namespace RpcNet.Client.Internal;
 
 /// <summary>Makes calls to one of a target's servers, each with one attempt.</summary>
-internal sealed class EndpointInvoker(CallRouter router, RpcEndpoint endpoint) : RpcInvoker
+internal sealed class ChannelInvoker(ChannelContext router, RpcEndpoint endpoint) : RpcInvoker
 {
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        UnaryClientCall<TRequest, TResponse>.InvokeAsync(router, method, request, options, endpoint, cancellationToken);
+        UnaryCall<TRequest, TResponse>.InvokeAsync(router, method, request, options, endpoint, cancellationToken);
 
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
@@ -15,7 +15,7 @@ internal sealed class EndpointInvoker(CallRouter router, RpcEndpoint endpoint) :
         IAsyncEnumerable<TInput> input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.SendAsync(router, method, request, input, options, endpoint, cancellationToken);
+        StreamingCall.SendAsync(router, method, request, input, options, endpoint, cancellationToken);
 
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
@@ -23,5 +23,5 @@ internal sealed class EndpointInvoker(CallRouter router, RpcEndpoint endpoint) :
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCalls.ReceiveAsync(router, method, request, input, options, endpoint, cancellationToken);
+        StreamingCall.ReceiveAsync(router, method, request, input, options, endpoint, cancellationToken);
 }

@@ -4,9 +4,9 @@ using RpcNet.Framing;
 namespace RpcNet.Client.Internal;
 
 /// <summary>A pooled unary call on a lane. It must be awaited exactly once.</summary>
-internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSource<TResponse>
+internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTaskSource<TResponse>
 {
-    private static readonly CallPool<UnaryCall<TRequest, TResponse>> Pool = new();
+    private static readonly CallPool<LaneAttempt<TRequest, TResponse>> Pool = new();
 
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
     private ManualResetValueTaskSourceCore<TResponse> _completion;
@@ -15,7 +15,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : PendingCall, IValueTaskSo
 
     public ValueTask<TResponse> Task => new(this, _completion.Version);
 
-    public static UnaryCall<TRequest, TResponse> Rent(RpcUnaryMethod<TRequest, TResponse> method)
+    public static LaneAttempt<TRequest, TResponse> Rent(RpcUnaryMethod<TRequest, TResponse> method)
     {
         var call = Pool.Rent();
         call._method = method;

@@ -10,9 +10,9 @@ namespace RpcNet.Client.Internal;
 /// It waits for the first attempt by itself, without the state machine of <see cref="ClientCall.RunAsync"/>, so that a call which succeeds
 /// at once allocates nothing. Every other outcome is handed to that loop.
 /// </remarks>
-internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueTaskSource<TResponse>, IOnceAwaited
+internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSource<TResponse>, IOnceAwaited
 {
-    private static readonly CallPool<UnaryClientCall<TRequest, TResponse>> Pool = new();
+    private static readonly CallPool<UnaryCall<TRequest, TResponse>> Pool = new();
 
     private readonly Action _onCompleted;
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
@@ -22,12 +22,12 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
 
-    public UnaryClientCall() => _onCompleted = OnCompleted;
+    public UnaryCall() => _onCompleted = OnCompleted;
 
     private bool IsAtFirstAttempt => _first.Lease is not null;
 
     public static ValueTask<TResponse> InvokeAsync(
-        CallRouter router,
+        ChannelContext router,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
@@ -38,7 +38,7 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static ValueTask<TResponse> MeasureAsync(
-        CallRouter router,
+        ChannelContext router,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
@@ -57,7 +57,7 @@ internal sealed class UnaryClientCall<TRequest, TResponse> : ClientCall, IValueT
     }
 
     private static ValueTask<TResponse> StartAsync(
-        CallRouter router,
+        ChannelContext router,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,

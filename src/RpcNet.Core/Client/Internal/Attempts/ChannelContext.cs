@@ -10,14 +10,14 @@ namespace RpcNet.Client.Internal;
 /// Every call takes the same way, whatever its target. <see cref="ClientCall"/> makes attempts as long as <see cref="RetryPolicy"/> allows,
 /// <see cref="ServerPicker"/> finds the server for each, and the server's <see cref="Subchannel"/> sends it on a connection.
 /// </remarks>
-internal sealed class CallRouter
+internal sealed class ChannelContext
 {
     /// <summary>The method name in errors about connecting.</summary>
     private static readonly RpcMethod s_connect = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("rpcnet", "Connect", RpcMarshaller.Empty, RpcMarshaller.Empty);
 
     private volatile Closure? _closure;
 
-    public CallRouter(EndpointSelector selector, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
+    public ChannelContext(EndpointSelector selector, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
     {
         var filter = options.Filters.OfType<IRetryFilter>().FirstOrDefault();
         (Selector, DefaultTimeout, Time) = (selector, options.DefaultTimeout, selector.Pool.Time);

@@ -1,10 +1,10 @@
 namespace RpcNet.Client.Internal;
 
 /// <summary>The calls of a connection that have a stream of their own, or wait for one.</summary>
-internal sealed class StreamCalls
+internal sealed class OpenStreams
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<StreamCall> _open = [];
+    private readonly HashSet<StreamAttempt> _open = [];
     private CancellationTokenSource _interrupted = new();
 
     /// <summary>Cancelled when the calls that wait for a stream should look for another connection.</summary>
@@ -12,7 +12,7 @@ internal sealed class StreamCalls
 
     public void Interrupt() => _ = Interlocked.Exchange(ref _interrupted, new CancellationTokenSource()).CancelAsync();
 
-    public void Add(StreamCall call)
+    public void Add(StreamAttempt call)
     {
         lock (_gate)
         {
@@ -20,7 +20,7 @@ internal sealed class StreamCalls
         }
     }
 
-    public void Remove(StreamCall call)
+    public void Remove(StreamAttempt call)
     {
         lock (_gate)
         {
@@ -31,7 +31,7 @@ internal sealed class StreamCalls
     /// <summary>Ends the calls that a filter chooses, with Unavailable.</summary>
     public void Recall(Func<ICallOwner, bool> filter, string message)
     {
-        StreamCall[] calls;
+        StreamAttempt[] calls;
         lock (_gate)
         {
             calls = [.. _open];

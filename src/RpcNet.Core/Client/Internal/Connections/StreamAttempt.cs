@@ -6,7 +6,7 @@ using RpcNet.Transports;
 namespace RpcNet.Client.Internal;
 
 /// <summary>A call on its own stream: every streaming call, and unary calls that are large or avoid the lanes.</summary>
-internal sealed class StreamCall : IAsyncDisposable
+internal sealed class StreamAttempt : IAsyncDisposable
 {
     private readonly ClientConnection _connection;
     private readonly ITransportStream _stream;
@@ -24,7 +24,7 @@ internal sealed class StreamCall : IAsyncDisposable
     private bool _completed;
     private bool _disposed;
 
-    private StreamCall(
+    private StreamAttempt(
         ClientConnection connection,
         ITransportStream stream,
         RpcMethod method,
@@ -48,13 +48,13 @@ internal sealed class StreamCall : IAsyncDisposable
 
     public ICallOwner Owner => _setup.Owner;
 
-    public static ValueTask<StreamCall> OpenAsync(
+    public static ValueTask<StreamAttempt> OpenAsync(
         ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken) =>
         connection.Parameters.NeedsProbe(method)
             ? ProbeAndOpenAsync(connection, method, setup, timeout, time, cancellationToken)
             : OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken);
 
-    private static async ValueTask<StreamCall> ProbeAndOpenAsync(
+    private static async ValueTask<StreamAttempt> ProbeAndOpenAsync(
         ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
@@ -81,7 +81,7 @@ internal sealed class StreamCall : IAsyncDisposable
             : await OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
     }
 
-    private static async ValueTask<StreamCall> OpenStreamAsync(
+    private static async ValueTask<StreamAttempt> OpenStreamAsync(
         ClientConnection connection,
         RpcMethod method,
         CallSetup setup,
@@ -103,7 +103,7 @@ internal sealed class StreamCall : IAsyncDisposable
             using var opening = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interrupted, deadline?.Token ?? CancellationToken.None);
             var stream = await connection.Transport
                 .OpenStreamAsync(TransportStreamDirection.Bidirectional, opening.Token).ConfigureAwait(false);
-            return new StreamCall(connection, stream, method, setup, deadline, timestamp, cancellationToken);
+            return new StreamAttempt(connection, stream, method, setup, deadline, timestamp, cancellationToken);
         }
         catch (Exception e)
         {
@@ -176,7 +176,7 @@ internal sealed class StreamCall : IAsyncDisposable
 
     /// <summary>The response stream of a call. The call ends when its enumeration ends.</summary>
     public static async IAsyncEnumerable<TOutput> StreamAsync<TRequest, TInput, TOutput>(
-        Func<ValueTask<StreamCall>> open,
+        Func<ValueTask<StreamAttempt>> open,
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
         TRequest request,
         IAsyncEnumerable<TInput>? input)
