@@ -5,6 +5,7 @@ using RpcNet.AI.Chat;
 using RpcNet.AI.Embeddings;
 using RpcNet.AI.Models;
 using RpcNet.Balancing;
+using RpcNet.Client;
 using RpcNet.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -30,7 +31,7 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IChatClient);
         var builder = services.AddRpcClient<IChatService>(target, key).Configure(static options =>
             options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() });
-        services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(p.GetRequiredKeyedService<IChatService>(key), ModelOf(p, key)));
+        services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(ChannelOf(p, key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IChatClient>(key));
         return builder;
     }
@@ -52,10 +53,12 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IEmbeddingGenerator);
         var builder = services.AddRpcClient<IEmbeddingService>(target, key);
         services.TryAddKeyedSingleton<IEmbeddingGenerator<string, Embedding<float>>>(
-            key, (p, _) => new RpcEmbeddingGenerator(p.GetRequiredKeyedService<IEmbeddingService>(key), ModelOf(p, key)));
+            key, (p, _) => new RpcEmbeddingGenerator(ChannelOf(p, key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IEmbeddingGenerator<string, Embedding<float>>>(key));
         return builder;
     }
+
+    private static RpcChannel ChannelOf(IServiceProvider services, string client) => services.GetRequiredService<ChannelLookup>()(client);
 
     private static string? ModelOf(IServiceProvider services, string client) =>
         ModelRegistration.ModelOf(services.GetRequiredService<IOptionsMonitor<RpcClientOptions>>().Get(client).Target);

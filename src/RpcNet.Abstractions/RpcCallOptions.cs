@@ -28,9 +28,6 @@ public sealed record RpcCallOptions
     /// <summary>Called once with the server's trailers when the call ends. After retries, it gets the trailers of the last attempt.</summary>
     public Action<RpcMetadata>? OnTrailers { get; init; }
 
-    /// <summary>The IRetryAdvisor of a single call, or null. This assembly doesn't know the type.</summary>
-    internal object? Advisor { get; init; }
-
     /// <summary>
     /// Whether the call is made for a caller outside. The server then ignores this process's certificate, and gets <see cref="Metadata"/> without
     /// what filters add, which may be this process's credentials.

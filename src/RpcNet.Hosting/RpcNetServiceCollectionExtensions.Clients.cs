@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RpcNet;
+using RpcNet.Client;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
@@ -35,6 +36,7 @@ public static partial class RpcNetServiceCollectionExtensions
 
         var builder = RegisterClient(services, typeof(TService), target, name);
         var factory = new ClientFactory(typeof(TService), builder.Name, name, static i => RpcContracts.Get<TService>().CreateClient(i));
+        services.TryAddSingleton<ChannelLookup>(static p => p.GetRequiredService<ClientChannels>().GetChannel);
         services.TryAdd(factory.Describe(ServiceLifetime.Singleton));
         return builder;
     }

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.AI;
 using RpcNet.AI.Failures;
 using RpcNet.AI.Json;
+using RpcNet.Client;
 using RpcNet.Client.Internal;
 
 namespace RpcNet.AI.Chat;
@@ -11,7 +12,7 @@ namespace RpcNet.AI.Chat;
 /// <param name="workers">The workers.</param>
 /// <param name="call">The request.</param>
 /// <param name="conversation">The key by which the worker is chosen.</param>
-internal sealed class AnswerReader(IChatService workers, ChatCall call, string conversation) : IRetryAdvisor
+internal sealed class AnswerReader(RpcChannel workers, ChatCall call, string conversation) : IRetryAdvisor
 {
     /// <summary>Each attempt reads it, but only the last one gets receipts: no attempt follows the first receipt.</summary>
     private readonly Channel<bool> _receipts = Channel.CreateUnbounded<bool>();
@@ -37,7 +38,7 @@ internal sealed class AnswerReader(IChatService workers, ChatCall call, string c
     public async IAsyncEnumerable<ChatResponseUpdate> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var reader = new ChatChunkReader();
-        var chunks = workers.WithCallOptions(new RpcCallOptions { AffinityKey = conversation, Advisor = this })
+        var chunks = workers.CreateAdvisedClient<IChatService>(this, new RpcCallOptions { AffinityKey = conversation })
             .GenerateAsync(call, _receipts.Reader.ReadAllAsync(CancellationToken.None), received: 0, cancellationToken)
             .GetAsyncEnumerator(CancellationToken.None);
         await using var disposal = chunks.ConfigureAwait(false);

@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.AI;
+using RpcNet.Client;
 
 namespace RpcNet.AI.Chat;
 
 /// <summary>An IChatClient whose model runs on workers.</summary>
-internal sealed class RpcChatClient(IChatService workers, string? model) : IChatClient
+internal sealed class RpcChatClient(RpcChannel workers, string? model) : IChatClient
 {
     private readonly ChatClientMetadata _metadata = new("rpcnet", defaultModelId: model);
 

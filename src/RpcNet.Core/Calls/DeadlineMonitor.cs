@@ -1,14 +1,16 @@
+using RpcNet.Threading;
+
 namespace RpcNet;
 
 /// <summary>
-/// Watches the deadlines of a connection's calls with a single timer, since a timer for each call would be slower. A new deadline only costs
-/// a comparison, unless it's the next one.
+/// The timer of all deadlines, which also fires while the thread pool is blocked. It can watch many calls, and then a new
+/// deadline only costs a comparison, unless it's the next one.
 /// </summary>
 internal sealed class DeadlineMonitor : IDisposable
 {
     private readonly TimeProvider _time;
     private readonly Func<long, long> _expire;
-    private readonly ITimer _timer;
+    private readonly LivenessTimer _timer;
     private readonly Lock _gate = new();
     private long _due = long.MaxValue;
     private bool _disposed;
@@ -20,23 +22,10 @@ internal sealed class DeadlineMonitor : IDisposable
     {
         _time = time;
         _expire = expire;
-        _timer = time.CreateTimer(static state => ((DeadlineMonitor)state!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+        // Ending a call runs the application's code, which the system clock's timer must not do.
+        _timer = new LivenessTimer(time, time == TimeProvider.System ? () => UrgentWork.Queue(Tick, _time) : Tick);
     }
-
-    /// <summary>The current timestamp, to compare with deadlines.</summary>
-    public long Now => _time.GetTimestamp();
-
-    /// <summary>Returns the deadline for a timeout that starts now.</summary>
-    public long DeadlineAfter(TimeSpan timeout) => Deadlines.After(timeout, _time);
-
-    /// <summary>Returns the time until the deadline, never negative.</summary>
-    public TimeSpan Remaining(long deadline)
-    {
-        var now = _time.GetTimestamp();
-        return deadline <= now ? TimeSpan.Zero : _time.GetElapsedTime(now, deadline);
-    }
-
-    public bool HasPassed(long deadline) => deadline != long.MaxValue && _time.GetTimestamp() >= deadline;
 
     public void Arm(long deadline)
     {
@@ -65,12 +54,8 @@ internal sealed class DeadlineMonitor : IDisposable
             }
 
             _due = deadline;
-            var remaining = Remaining(deadline);
-            if (remaining.TotalMilliseconds < uint.MaxValue - 1)
-            {
-                // Rounded up, so that the timer doesn't fire shortly before the deadline.
-                _timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
-            }
+            var remaining = _time.GetElapsedTime(_time.GetTimestamp(), deadline);
+            _timer.Set(remaining > TimeSpan.Zero ? remaining : TimeSpan.FromTicks(1));
         }
     }
 

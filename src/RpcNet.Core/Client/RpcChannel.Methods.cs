@@ -94,7 +94,7 @@ public sealed partial class RpcChannel
     public RpcInvoker ForEndpoint(RpcEndpoint endpoint)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        return new ChannelInvoker(_context, endpoint);
+        return new ChannelInvoker(_context) { OnlyServer = endpoint };
     }
 
     private RpcUnaryMethod<TRequest, TResponse> Named<TRequest, TResponse>(

@@ -21,6 +21,7 @@ namespace RpcNet.Client;
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 {
     private readonly ChannelContext _context;
+    private readonly ChannelInvoker _invoker;
     private readonly EndpointSelector _selector;
     private readonly SubchannelPool _subchannels;
 
@@ -48,6 +49,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         _subchannels = Target.Subchannels ?? CreateSubchannels(transport, options, logger, time, random);
         _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateEndpoints(transport, options, logger, time, random).CreateSelector(Target.Name);
         _context = new ChannelContext(_selector, _subchannels, options, logger);
+        _invoker = new ChannelInvoker(_context);
         _subchannels.StateChanged += OnStateChanged;
         if (Target.Subchannels is null)
         {
@@ -102,7 +104,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <inheritdoc/>
     public override ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        UnaryCall<TRequest, TResponse>.InvokeAsync(_context, method, request, options, onlyServer: null, cancellationToken);
+        UnaryCall<TRequest, TResponse>.InvokeAsync(_invoker, method, request, options, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
@@ -111,7 +113,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput> input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCall.SendAsync(_context, method, request, input, options, onlyServer: null, cancellationToken);
+        _invoker.InvokeClientStreamingAsync(method, request, input, options, cancellationToken);
 
     /// <inheritdoc/>
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
@@ -120,7 +122,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         IAsyncEnumerable<TInput>? input,
         RpcCallOptions? options,
         CancellationToken cancellationToken) =>
-        StreamingCall.ReceiveAsync(_context, method, request, input, options, onlyServer: null, cancellationToken);
+        _invoker.InvokeStreaming(method, request, input, options, cancellationToken);
 
     /// <summary>Closes the connections permanently. Calls in flight and later calls fail with Unavailable and the reason.</summary>
     /// <param name="reason">The end of a sentence, such as "worker-a failed". Only the first call's reason is used.</param>
@@ -157,6 +159,11 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <returns>Why a server that this channel is connected to isn't a certain member; null if nothing speaks against it.</returns>
     internal string? FindMismatch(ExpectedMember member) => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? [])
         .Select(connection => member.FindMismatch(connection.Peer.Member)).FirstOrDefault(static reason => reason is not null);
+
+    /// <summary>Creates a client whose calls an advisor retries.</summary>
+    internal TService CreateAdvisedClient<TService>(IRetryAdvisor advisor, RpcCallOptions? options = null)
+        where TService : class =>
+        RpcContracts.Get<TService>().CreateClient(new ChannelInvoker(_context) { Advisor = advisor }, options);
 
     /// <summary>Ejects a server for a while.</summary>
     internal void Eject(RpcEndpoint endpoint, string reason) => _selector.Health.Eject(endpoint, reason);

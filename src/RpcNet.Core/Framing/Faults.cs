@@ -134,6 +134,19 @@ internal static class Faults
     public static RpcFaultException DeadlineExceeded(RpcMethod method, bool mayHaveExecuted = true) =>
         new(RpcStatusCode.DeadlineExceeded, $"The deadline of {method.FullName} passed.") { MayHaveExecuted = mayHaveExecuted };
 
+    /// <summary>The deadline passed while the call was waiting.</summary>
+    /// <param name="wait">What it was doing, such as "waiting for a server".</param>
+    /// <param name="cause">Why it had to wait, if that's known.</param>
+    public static RpcFaultException DeadlineExceeded(RpcMethod method, bool mayHaveExecuted, string wait, Exception? cause)
+    {
+        var message = $"The deadline of {method.FullName} passed while {wait}. {cause?.Message}".TrimEnd();
+        return new(RpcStatusCode.DeadlineExceeded, message, innerException: cause)
+        {
+            MayHaveExecuted = mayHaveExecuted,
+            Origin = FaultOrigin.Local,
+        };
+    }
+
     public static string Describe(TransportException e) => e.ApplicationErrorCode switch
     {
         RpcErrorCode.Draining => "the server is shutting down",

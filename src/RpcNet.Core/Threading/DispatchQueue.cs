@@ -32,6 +32,15 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
         Request();
     }
 
+    /// <summary>Makes the waiting items run soon, even if the pool is blocked.</summary>
+    public void Hurry(TimeProvider time)
+    {
+        for (var left = _items.Count; left > 0 && _items.TryDequeue(out var item); left--)
+        {
+            UrgentWork.Queue(item.Execute, time);
+        }
+    }
+
     void IThreadPoolWorkItem.Execute()
     {
         // Reset first: an item that arrives after the last TryDequeue must request a thread again.
@@ -61,4 +70,10 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
     }
+}
+
+/// <summary>A work item that waits for the pool only in its own queue, so that its owner can hurry it.</summary>
+internal interface IQueuedWork : IThreadPoolWorkItem
+{
+    DispatchQueue Queue { get; }
 }

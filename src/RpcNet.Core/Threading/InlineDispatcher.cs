@@ -166,7 +166,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     {
         while (_sends.TryDequeue(out var item) || _items.TryDequeue(out item))
         {
-            _pool.EnqueueToPool(item);
+            ((item as IQueuedWork)?.Queue ?? _pool).EnqueueToPool(item);
         }
     }
 }

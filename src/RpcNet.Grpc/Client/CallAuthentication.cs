@@ -1,4 +1,5 @@
 using Grpc.Core;
+using RpcNet.Client.Internal;
 using RpcNet.Grpc.Calls;
 
 namespace RpcNet.Grpc.Client;
@@ -30,11 +31,11 @@ internal sealed class CallAuthentication : CallCredentialsConfiguratorBase
 
     /// <summary>Returns the options with the credentials' headers. The time that this takes counts against the deadline.</summary>
     /// <exception cref="RpcFaultException">DeadlineExceeded.</exception>
-    public async Task<RpcCallOptions> ApplyAsync(RpcCallOptions options, CancellationToken cancellationToken)
+    public async Task<RpcCallOptions> ApplyAsync(RpcMethod method, RpcCallOptions options, CancellationToken cancellationToken)
     {
-        var (started, headers) = (_time.GetTimestamp(), options.Metadata.ToGrpc());
-        using var deadline = Deadlines.CreateSource(options.Timeout ?? TimeSpan.MaxValue, _time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        var headers = options.Metadata.ToGrpc();
+        var deadline = CallDeadline.After(options.Timeout, _time);
+        using var limit = new DeadlineScope(method, deadline, cancellationToken);
         try
         {
             foreach (var interceptor in _interceptors)
@@ -42,11 +43,11 @@ internal sealed class CallAuthentication : CallCredentialsConfiguratorBase
                 await interceptor(new AuthInterceptorContext(_serviceUrl, _method, limit.Token), headers).WaitAsync(limit.Token).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        catch (OperationCanceledException) when (limit.Token.IsCancellationRequested)
         {
-            throw new RpcFaultException(RpcStatusCode.DeadlineExceeded, $"The deadline of {_method} passed while its credentials were fetched.");
+            throw limit.Explain("its credentials were fetched");
         }
 
-        return options with { Metadata = new RpcMetadata().AddAll(headers), Timeout = GrpcCall.NotNegative(options.Timeout - _time.GetElapsedTime(started)) };
+        return options with { Metadata = new RpcMetadata().AddAll(headers), Timeout = deadline.Remaining ?? options.Timeout };
     }
 }

@@ -56,7 +56,7 @@ internal sealed class GrpcCall
     {
         try
         {
-            var response = await _channel.InvokeUnaryAsync(method, request, await GetOptionsAsync().ConfigureAwait(false), Token).ConfigureAwait(false);
+            var response = await _channel.InvokeUnaryAsync(method, request, await GetOptionsAsync(method).ConfigureAwait(false), Token).ConfigureAwait(false);
             End(error: null);
             return response;
         }
@@ -70,7 +70,7 @@ internal sealed class GrpcCall
     {
         try
         {
-            var options = await GetOptionsAsync().ConfigureAwait(false);
+            var options = await GetOptionsAsync(method).ConfigureAwait(false);
             var response = await _channel.InvokeClientStreamingAsync(method, default, input, options, Token).ConfigureAwait(false);
             End(error: null);
             return response;
@@ -91,7 +91,7 @@ internal sealed class GrpcCall
     {
         try
         {
-            var options = await GetOptionsAsync().ConfigureAwait(false);
+            var options = await GetOptionsAsync(method).ConfigureAwait(false);
             await foreach (var message in _channel.InvokeStreaming(method, request, input, options, Token).ConfigureAwait(false))
             {
                 SetHeaders(NoHeaders);
@@ -130,7 +130,8 @@ internal sealed class GrpcCall
         }
     }
 
-    private ValueTask<RpcCallOptions> GetOptionsAsync() => _authentication is null ? new(_options) : new(_authentication.ApplyAsync(_options, Token));
+    private ValueTask<RpcCallOptions> GetOptionsAsync(RpcMethod method) =>
+        _authentication is null ? new(_options) : new(_authentication.ApplyAsync(method, _options, Token));
 
     private void SetHeaders(RpcMetadata headers)
     {

@@ -56,7 +56,9 @@ internal sealed class ResponseReader<T>(GrpcCall call) : IAsyncStreamReader<T>
                     return true;
                 }
 
-                if (!await _messages.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+                // The channel reports its end through the thread pool, which a deadline must not need.
+                await Task.WhenAny(_messages.Reader.WaitToReadAsync(CancellationToken.None).AsTask(), Ended).ConfigureAwait(false);
+                if (_messages.Reader.Completion.IsCompleted)
                 {
                     return call.Failure is { } failure ? throw failure : false;
                 }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
 using RpcNet.Hosting.Configuration;
@@ -59,7 +60,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             case null or OperationCanceledException:
             case RpcFaultException { Origin: FaultOrigin.Server, MayHaveExecuted: true }:
             case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:
-                return new Status(status.StatusCode, status.Detail);
+                return new Status(status.StatusCode, ServerHint.Remove(status.Detail));
             case RpcFaultException { Status: RpcStatusCode.DeadlineExceeded }:
                 return new Status(status.StatusCode, "Deadline Exceeded");
         }

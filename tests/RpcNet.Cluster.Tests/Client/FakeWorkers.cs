@@ -138,7 +138,6 @@ internal sealed class FakeWorkers : IAsyncDisposable
             TRequest request,
             IAsyncEnumerable<TInput> input,
             CallSetup setup,
-            TimeSpan? timeout,
             CancellationToken cancellationToken)
         {
             owner.Calls.Enqueue(_name);
@@ -160,7 +159,6 @@ internal sealed class FakeWorkers : IAsyncDisposable
             TRequest request,
             IAsyncEnumerable<TInput>? input,
             CallSetup setup,
-            TimeSpan? timeout,
             CancellationToken cancellationToken) =>
             method.ServiceName == "rpcnet.Load"
                 ? throw new RpcFaultException(RpcStatusCode.Unimplemented, "no load") { MayHaveExecuted = false }

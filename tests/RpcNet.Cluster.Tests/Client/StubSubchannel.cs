@@ -32,10 +32,10 @@ internal class StubSubchannel : ISubchannel
         throw new NotSupportedException();
 
     public virtual ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, CallSetup setup, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
     public virtual IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, CallSetup setup, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 }

@@ -126,10 +126,10 @@ internal sealed class EndpointPool : IAsyncDisposable
     }
 
     /// <summary>Asks the resolver to look again soon, because the list seems to be outdated.</summary>
-    public void Refresh() => _resolution.Resolver?.Refresh();
+    public void Refresh() => _resolution.Refresh();
 
-    /// <summary>Starts to resolve endpoints, unless already started.</summary>
-    public void Start() => _resolution.Start();
+    /// <summary>Starts to resolve endpoints, unless already started. Returns <see cref="Attempted"/>.</summary>
+    public Task Start() => _resolution.Start();
 
     /// <summary>Creates a selector for the endpoints that match a filter; null matches all.</summary>
     /// <param name="name">The name of these endpoints in errors.</param>

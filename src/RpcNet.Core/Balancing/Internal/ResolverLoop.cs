@@ -13,6 +13,9 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
+    /// <summary>The longest pause while calls find no server.</summary>
+    private static readonly TimeSpan UrgentPause = TimeSpan.FromMilliseconds(750);
+
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _resolved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _attempted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -20,6 +23,7 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
     private Func<string, bool>? _isConnected;
     private Task? _following;
     private volatile string? _failure;
+    private volatile TaskCompletionSource _refreshed = new();
 
     public IRpcResolver? Resolver { get; private set; }
 
@@ -42,13 +46,15 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
         }
     }
 
-    public void Start()
+    /// <summary>Asks for a new list soon, also while the resolver fails.</summary>
+    public void Refresh()
     {
-        if (Volatile.Read(ref _following) is not null)
-        {
-            return;
-        }
+        _refreshed.TrySetResult();
+        Resolver?.Refresh();
+    }
 
+    public Task Start()
+    {
         lock (_gate)
         {
             // A call may come before the resolver is known, as while a member joins its cluster. It waits for the first list.
@@ -60,6 +66,8 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
                 }
             }
         }
+
+        return Attempted;
     }
 
     /// <summary>Notes that the pool has a list.</summary>
@@ -117,7 +125,11 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
             }
 
             var pause = BackOff.Growing(FirstPause, failures++, LongestPause, pool.Random);
-            await Task.Delay(pause, pool.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var least = pause < UrgentPause ? pause : UrgentPause;
+            _refreshed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            await Task.Delay(least, pool.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _refreshed.Task.WaitAsync(pause - least, pool.Time, _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

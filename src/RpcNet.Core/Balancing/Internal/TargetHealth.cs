@@ -148,7 +148,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         var earlier = _ejections.GetValueOrDefault(endpoint) is { } last && pool.Time.GetElapsedTime(last.Until) <= options.EjectionTime * 5 ? last.Count : 0;
         var pause = cause == EjectionCause.Unreachable ? TimeSpan.FromSeconds(1 << Math.Min(earlier, 5)) : options.EjectionTime * (earlier + 1);
         pause = pause < MaxEjectionTime ? pause : MaxEjectionTime;
-        _ejections[endpoint] = new EndpointEjection(cause, reason, Deadlines.After(pause, pool.Time), earlier + 1);
+        _ejections[endpoint] = new EndpointEjection(cause, reason, Timestamps.After(pause, pool.Time), earlier + 1);
         RoutingMetrics.Ejections.Add(1);
         reason = FormattableString.Invariant($"{reason}; for {pause.TotalSeconds:0.#} s");
         notices.Ejected.Add((endpoint, reason));

@@ -25,15 +25,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public ServerConnection Connection { get; protected set; } = null!;
 
-    /// <summary>Timestamp of the clock; <see cref="long.MaxValue"/> for none.</summary>
-    public long Deadline { get; private set; } = long.MaxValue;
-
-    public sealed override TimeSpan? RemainingTime => Deadline is not long.MaxValue and var deadline && Connection is { } connection
-        ? connection.Deadlines.Remaining(deadline)
-        : null;
-
-    public override bool IsLate => Connection.Deadlines.HasPassed(Deadline);
-
     public sealed override IPEndPoint RemoteEndPoint => Connection.Transport.RemoteEndPoint;
 
     /// <remarks>The certificate of a gateway says nothing about those who call through it.</remarks>
@@ -71,8 +62,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
         Deadline = extension.TimeoutMicroseconds is { } timeout
-            ? Connection.Deadlines.DeadlineAfter(TimeSpan.FromMicroseconds(timeout))
-            : long.MaxValue;
+            ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time)
+            : default;
         _hasReturned = false;
         Progress = CallProgress.Admitting;
         return true;
@@ -230,7 +221,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     protected sealed override void Reset()
     {
         base.Reset();
-        Deadline = long.MaxValue;
         _request = default;
     }
 

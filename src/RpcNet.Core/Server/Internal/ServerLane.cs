@@ -78,9 +78,10 @@ internal sealed class ServerLane : IAsyncDisposable
         {
             foreach (var call in _active.Values)
             {
-                if (call.Deadline > now)
+                var deadline = call.Deadline.On(Connection.Time);
+                if (deadline > now)
                 {
-                    next = Math.Min(next, call.Deadline);
+                    next = Math.Min(next, deadline);
                 }
                 else
                 {
@@ -196,11 +197,7 @@ internal sealed class ServerLane : IAsyncDisposable
             _active.Add(callId, call);
         }
 
-        if (call.Deadline != long.MaxValue)
-        {
-            Connection.Deadlines.Arm(call.Deadline);
-        }
-
+        Connection.Deadlines.Arm(call.Deadline.On(Connection.Time));
         Connection.Dispatch.Enqueue(call);
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Numerics;
 using RpcNet.Framing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
@@ -80,9 +81,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     public void Execute() => _ = RunAsync();
 
-    /// <summary>Cancels the handler's token on the thread pool, since that runs user code.</summary>
-    public void QueueCancel() =>
-        ThreadPool.UnsafeQueueUserWorkItem(static call => call.Connection.RunCancellation(call._cancellation), this, preferLocal: false);
+    /// <summary>Cancels the handler's token on another thread, since that runs user code.</summary>
+    public void QueueCancel() => UrgentWork.Queue(Cancel, Connection.Time);
 
     public override void RequestCancel() => _lane.Cancel(_callId);
 
@@ -111,6 +111,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         payload.CopyTo(_buffer);
         return _buffer.AsMemory(0, size);
     }
+
+    protected override void Cancel() => Connection.RunCancellation(_cancellation);
 
     protected override void OnStarting()
     {

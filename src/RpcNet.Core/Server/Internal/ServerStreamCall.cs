@@ -11,10 +11,8 @@ internal sealed class ServerStreamCall : ServerCall
     private readonly FrameReader _reader;
     private readonly StreamFrameWriter _writer;
     private readonly CancellationTokenSource _cancellation;
-    private ITimer? _deadlineTimer;
     private bool _hasAllItems;
     private bool _isEnumerated;
-    private volatile bool _isLate;
 
     private ServerStreamCall(ServerConnection connection, ITransportStream stream, FrameReader reader)
         : base(isInLane: false)
@@ -31,8 +29,6 @@ internal sealed class ServerStreamCall : ServerCall
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
 
     // The timer counts whole milliseconds, so it can fire slightly before the deadline.
-    public override bool IsLate => _isLate || base.IsLate;
-
     private bool HasResponseStream => Method.Descriptor.Kind is RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional;
 
     /// <summary>Reads the request from a stream that the client has opened for a call, and runs the call.</summary>
@@ -99,8 +95,6 @@ internal sealed class ServerStreamCall : ServerCall
             Cancel();
         }
     }
-
-    public override void RequestCancel() => ThreadPool.UnsafeQueueUserWorkItem(static call => call.Cancel(), this, preferLocal: false);
 
     public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => UntilExpired(ReadItemsAsync(marshaller, Method.Descriptor));
 
@@ -175,7 +169,7 @@ internal sealed class ServerStreamCall : ServerCall
     public override void Free()
     {
         Reset();
-        _deadlineTimer?.Dispose();
+        StopWatchingDeadline();
         _writer.Dispose();
         _cancellation.Dispose();
     }
@@ -184,11 +178,7 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override void OnStarting()
     {
-        if (Deadline != long.MaxValue)
-        {
-            _deadlineTimer = Connection.Time.CreateTimer(
-                static call => ((ServerStreamCall)call!).OnDeadline(), this, Deadlines.Bound(Connection.Deadlines.Remaining(Deadline)), Timeout.InfiniteTimeSpan);
-        }
+        WatchDeadline();
 
         // The client cancels by resetting its side of the stream and stopping ours.
         _ = _stream.WritesClosed.ContinueWith(
@@ -286,15 +276,11 @@ internal sealed class ServerStreamCall : ServerCall
     }
 
     private long GetAbortCode() =>
-        IsLate ? RpcErrorCode.DeadlineExceeded : Expiration is { HasExpired: true } ? RpcErrorCode.Unauthorized : RpcErrorCode.Cancelled;
+        Deadline.HasPassed ? RpcErrorCode.DeadlineExceeded
+        : Expiration is { HasExpired: true } ? RpcErrorCode.Unauthorized
+        : RpcErrorCode.Cancelled;
 
-    private void OnDeadline()
-    {
-        _isLate = true;
-        Cancel();
-    }
-
-    private void Cancel()
+    protected override void Cancel()
     {
         try
         {

@@ -1,5 +1,6 @@
 using System.Net.Quic;
 using System.Runtime.Versioning;
+using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.SystemNetQuic;

@@ -1,3 +1,4 @@
+using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;

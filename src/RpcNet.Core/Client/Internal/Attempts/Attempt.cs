@@ -4,16 +4,20 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>One attempt of a call. It counts as in flight at its server, and keeps the subchannel open, until it's disposed.</summary>
 /// <param name="Endpoint">The server.</param>
-/// <param name="Lease">The server's subchannel.</param>
+/// <param name="Lease">The server's subchannel; null if the server has just been removed.</param>
 /// <param name="Received">The server's metadata; null if the caller doesn't want it.</param>
 /// <param name="StartedAt">The timestamp of its start; 0 where nothing is measured.</param>
-internal readonly record struct Attempt(RpcEndpoint Endpoint, SubchannelLease Lease, ReceivedMetadata? Received, long StartedAt) : IDisposable
+internal readonly record struct Attempt(
+    RpcEndpoint Endpoint, SubchannelLease? Lease, ReceivedMetadata? Received = null, long StartedAt = 0) : IDisposable
 {
-    public ISubchannel Subchannel => Lease.Subchannel;
+    /// <summary>False for the default value, which stands for no attempt.</summary>
+    public bool Exists => Endpoint is not null;
+
+    public ISubchannel Subchannel => Lease!.Subchannel;
 
     public void Dispose()
     {
-        Lease.Dispose();
-        Endpoint.Leave();
+        Lease?.Dispose();
+        Endpoint?.Leave();
     }
 }

@@ -33,10 +33,29 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         return measured is null || measured < options.HedgingDelay ? options.HedgingDelay : measured;
     }
 
+    /// <summary>Returns the timestamp of the attempt's start.</summary>
+    public long OnSending(RpcMethod method, in Attempt attempt)
+    {
+        RoutingLog.Selected(logger, method.FullName, attempt.Endpoint.Name, attempt.Endpoint.Address);
+        return _pool.Time.GetTimestamp();
+    }
+
     /// <summary>Records an attempt that succeeded, or that was cancelled because another one was faster.</summary>
     public void OnAnswer(ClientCall call, in Attempt attempt)
     {
-        if (!call.HasOneServer && Record(call, attempt, CallOutcome.Answered) is { } duration && options.HedgingPercentile is not null && !call.IsCancelled)
+        if (call.HasOneServer)
+        {
+            return;
+        }
+
+        if (call.Method == ChannelContext.Connect)
+        {
+            Outage.OnAnswer(attempt.StartedAt);
+            return;
+        }
+
+        var measured = Record(call, attempt, CallOutcome.Answered);
+        if (measured is { } duration && options.HedgingPercentile is not null && !call.CancellationToken.IsCancellationRequested)
         {
             Latencies(call.Method).Add(duration);
         }
@@ -75,26 +94,50 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         Record(call, attempt, outcome == CallOutcome.Refused && call.Options?.AffinityKey is not null ? CallOutcome.Answered : outcome);
     }
 
-    public void OnFailedOver(RpcMethod method, RpcEndpoint endpoint, string reason)
+    /// <param name="passedOver">The server that the call leaves for another one, if it does.</param>
+    public void OnStep(RpcMethod method, in Step step, RpcEndpoint? passedOver)
     {
-        RoutingMetrics.Failovers.Add(1);
-        RoutingLog.FailedOver(logger, method.FullName, endpoint.Name, endpoint.Address, reason);
-        _pool.OnDecision(RoutingDecisionKind.FailedOver, endpoint, method.FullName, reason);
+        if (step.IsOutage)
+        {
+            Outage.Begin(selector.Health.EmptySince);
+        }
+
+        if (step.IsOutage || step.Kind == StepKind.PassOver)
+        {
+            _pool.Refresh();
+        }
+
+        if (passedOver is not null)
+        {
+            OnFailedOver(method, passedOver, step.Reason);
+        }
     }
 
-    public void OnRetried(RpcMethod method, RpcEndpoint endpoint, string reason, bool hasOtherServer)
+    /// <summary>Reports what a call does after a failed attempt.</summary>
+    public void OnDecided(ClientCall call, FailedAttempt attempt, RetryCost cost, in Step step, bool hasOtherServer)
     {
-        RoutingMetrics.Retries.Add(1);
-        if (hasOtherServer)
+        var fault = attempt.Fault;
+        var ends = step.Kind == StepKind.Fail;
+        RoutingLog.Decided(logger, call.Method.FullName, fault.Status, ends ? "ends" : "continues", step.Reason);
+        if (ends)
         {
-            RoutingLog.Retried(logger, method.FullName, endpoint.Name, endpoint.Address, reason);
-        }
-        else
-        {
-            RoutingLog.Repeated(logger, method.FullName, reason);
+            if (cost == RetryCost.Budget)
+            {
+                OnRetryRefused(call.Method, attempt.Server, fault.Message, isHedge: false);
+            }
+
+            return;
         }
 
-        _pool.OnDecision(RoutingDecisionKind.Retried, endpoint, method.FullName, reason);
+        call.Span?.OnAttemptFailed(attempt.Server.Address, fault.Status);
+        if (cost != RetryCost.None)
+        {
+            OnRetried(call.Method, attempt.Server, fault.Message, hasOtherServer);
+        }
+        else if (hasOtherServer)
+        {
+            OnFailedOver(call.Method, attempt.Server, fault.Message);
+        }
     }
 
     public void OnRetryRefused(RpcMethod method, RpcEndpoint endpoint, string reason, bool isHedge)
@@ -108,15 +151,35 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         _pool.OnDecision(RoutingDecisionKind.RetryRefused, endpoint, method.FullName, reason);
     }
 
-    public void OnHedged(RpcMethod method, RpcEndpoint first, RpcEndpoint second, TimeSpan delay)
+    public void OnHedged(ClientCall call, RpcEndpoint first, RpcEndpoint second, TimeSpan delay)
     {
+        call.Span?.OnHedged(second.Address);
         RoutingMetrics.Hedges.Add(1);
-        RoutingLog.Hedged(logger, method.FullName, first.Name, second.Name, delay);
-        _pool.OnDecision(RoutingDecisionKind.Hedged, second, method.FullName, $"{first.Name} hasn't answered");
+        RoutingLog.Hedged(logger, call.Method.FullName, first.Name, second.Name, delay);
+        _pool.OnDecision(RoutingDecisionKind.Hedged, second, call.Method.FullName, $"{first.Name} hasn't answered");
     }
 
-    public void OnDecided(RpcMethod method, RpcFaultException fault, in RetryDecision decision) =>
-        RoutingLog.Decided(logger, method.FullName, fault.Status, decision.Action == RetryAction.Fail ? "ends" : "continues", decision.Reason);
+    private void OnFailedOver(RpcMethod method, RpcEndpoint endpoint, string reason)
+    {
+        RoutingMetrics.Failovers.Add(1);
+        RoutingLog.FailedOver(logger, method.FullName, endpoint.Name, endpoint.Address, reason);
+        _pool.OnDecision(RoutingDecisionKind.FailedOver, endpoint, method.FullName, reason);
+    }
+
+    private void OnRetried(RpcMethod method, RpcEndpoint endpoint, string reason, bool hasOtherServer)
+    {
+        RoutingMetrics.Retries.Add(1);
+        if (hasOtherServer)
+        {
+            RoutingLog.Retried(logger, method.FullName, endpoint.Name, endpoint.Address, reason);
+        }
+        else
+        {
+            RoutingLog.Repeated(logger, method.FullName, reason);
+        }
+
+        _pool.OnDecision(RoutingDecisionKind.Retried, endpoint, method.FullName, reason);
+    }
 
     private TimeSpan? Record(ClientCall call, in Attempt attempt, CallOutcome outcome)
     {

@@ -6,15 +6,8 @@ using RpcNet.Diagnostics;
 namespace RpcNet.Client.Internal;
 
 /// <summary>What the calls of a channel share: its servers, its retry budget, and whether it's open.</summary>
-/// <remarks>
-/// Every call takes the same way, whatever its target. <see cref="ClientCall"/> makes attempts as long as <see cref="RetryPolicy"/> allows,
-/// <see cref="ServerPicker"/> finds the server for each, and the server's <see cref="Subchannel"/> sends it on a connection.
-/// </remarks>
 internal sealed class ChannelContext
 {
-    /// <summary>The method name in errors about connecting.</summary>
-    private static readonly RpcMethod s_connect = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("rpcnet", "Connect", RpcMarshaller.Empty, RpcMarshaller.Empty);
-
     private volatile Closure? _closure;
 
     public ChannelContext(EndpointSelector selector, SubchannelPool subchannels, RpcChannelOptions options, ILogger logger)
@@ -25,9 +18,13 @@ internal sealed class ChannelContext
         selector.HasQueues = true;
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
-        Picker = new ServerPicker(selector, subchannels, Recorder, logger);
+        Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage);
         Telemetry = new ClientTelemetry(options.Target.Name, options.Target.EndPoint, options.Host, Time, logger);
     }
+
+    /// <summary>The method of a call that only connects.</summary>
+    public static RpcMethod Connect { get; } =
+        new RpcUnaryMethod<RpcEmpty, RpcEmpty>("rpcnet", "Connect", RpcMarshaller.Empty, RpcMarshaller.Empty);
 
     public EndpointSelector Selector { get; }
 
@@ -56,20 +53,11 @@ internal sealed class ChannelContext
     public async ValueTask ConnectAsync(bool waitForReady, CancellationToken cancellationToken)
     {
         var call = StartConnecting(new RpcCallOptions { WaitForReady = waitForReady, Timeout = Timeout.InfiniteTimeSpan }, cancellationToken);
-        while (true)
+        await call.FinishAsync(call.RunAsync(async attempt =>
         {
-            using var attempt = await call.PickAsync().ConfigureAwait(false);
-            try
-            {
-                await attempt.Subchannel.ConnectAsync(call.ConnectionWait, cancellationToken).ConfigureAwait(false);
-                Recorder.Outage.OnAnswer(attempt.StartedAt);
-                return;
-            }
-            catch (RpcFaultException fault)
-            {
-                call.ContinueAfter(attempt, fault);
-            }
-        }
+            await attempt.Subchannel.ConnectAsync(call.ConnectionWait, cancellationToken).ConfigureAwait(false);
+            return default(RpcEmpty);
+        })).ConfigureAwait(false);
     }
 
     /// <summary>Returns all of the target's servers, whatever their state.</summary>
@@ -77,7 +65,7 @@ internal sealed class ChannelContext
     public async ValueTask<ImmutableArray<RpcEndpoint>> ListAsync(RpcCallOptions? options, CancellationToken cancellationToken)
     {
         ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
-        await Picker.ResolveAsync(StartConnecting(options, cancellationToken)).ConfigureAwait(false);
+        await StartConnecting(options, cancellationToken).WaitAsync(Selector.Pool.Start(), Failover.MaxResolveWait).ConfigureAwait(false);
         return Selector.Endpoints is { IsEmpty: false } endpoints ? endpoints : throw Selector.CreateFault([]);
     }
 
@@ -100,7 +88,7 @@ internal sealed class ChannelContext
     private ClientCall StartConnecting(RpcCallOptions? options, CancellationToken cancellationToken)
     {
         var call = new ClientCall();
-        call.Start(this, s_connect, options, onlyServer: null, cancellationToken);
+        call.Start(new ChannelInvoker(this), Connect, options, cancellationToken);
         return call;
     }
 

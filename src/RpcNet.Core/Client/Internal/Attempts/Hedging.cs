@@ -2,37 +2,32 @@ using RpcNet.Balancing;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Sends a slow call to a second server too.</summary>
+/// <summary>Races two runs of the <see cref="AttemptLoop"/>, so that a slow call goes to a second server too.</summary>
 internal static class Hedging
 {
-    /// <summary>The first answer counts, also an error. If a server is unavailable or refuses the call, the call waits for the other.</summary>
-    public static async ValueTask<(T Result, ReceivedMetadata? Received)> RunAsync<T>(ClientCall call, Func<Attempt, ValueTask<T>> send, TimeSpan delay)
+    public static async ValueTask<RunOutcome<T>> RunAsync<T>(ClientCall call, Func<Attempt, ValueTask<T>> send, TimeSpan delay)
     {
-        var (callerToken, router, history) = (call.CancellationToken, call.Router, call.History);
+        var callerToken = call.CancellationToken;
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(callerToken);
         call.CancellationToken = decided.Token;
-        List<Task<(T, ReceivedMetadata?)>> running = [];
-        ReceivedMetadata? received = null;
+
+        // Continues inline, because only this method waits for it.
+        var firstServer = new TaskCompletionSource<RpcEndpoint>();
+        RpcEndpoint? unreported = null;
+        var first = call.Loop.RunAsync(SendAsync).AsTask();
+        var second = first;
         try
         {
-            var first = await call.PickAsync().ConfigureAwait(false);
-            running.Add(call.RunAsync(new(first), SendAsync).AsTask());
-            if (!await call.WaitAsync(running[0], delay).ConfigureAwait(false) && MayHedge(first.Endpoint))
-            {
-                history.Attempts++;
-                call.MayHaveExecuted = true;
-                running.Add(call.RunAsync(PickSecondAsync(first.Endpoint), SendAsync).AsTask());
-            }
+            await Task.WhenAny(first, firstServer.Task).ConfigureAwait(false);
+            await call.WaitAsync(first, delay).ConfigureAwait(false);
+            unreported = first.IsCompleted ? null : await firstServer.Task.ConfigureAwait(false);
+            var isHedged = unreported is not null && call.Loop.TryStartHedge(unreported);
+            second = isHedged ? call.Loop.RunAsync(SendHedgeAsync).AsTask() : first;
 
-            var winner = await Task.WhenAny(running).ConfigureAwait(false);
-            received = call.Received;
-            if (running.Find(r => r != winner) is { } other && !IsAnswer(winner))
-            {
-                await ((Task)other).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                (winner, received) = (other, call.Received);
-            }
-
-            return await winner.ConfigureAwait(false);
+            var winner = await Task.WhenAny(first, second).ConfigureAwait(false);
+            var outcome = await winner.ConfigureAwait(false);
+            var isFinal = outcome.Fault is null || Failover.EndsHedgedCall(outcome.Fault);
+            return isFinal ? outcome : await (winner == first ? second : first).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (callerToken.IsCancellationRequested)
         {
@@ -40,51 +35,35 @@ internal static class Hedging
         }
         finally
         {
-            await decided.CancelAsync().ConfigureAwait(false);
-            await ((Task)Task.WhenAll(running)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            call.Received = received;
+            // Not CancelAsync, which needs the thread pool: the deadline must end the call without it.
+            decided.Cancel();
+            await Task.WhenAll((Task)first, second).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        bool MayHedge(RpcEndpoint first)
+        ValueTask<T> SendHedgeAsync(Attempt attempt)
         {
-            if (call.Remaining <= TimeSpan.Zero || !call.HasAttemptsLeft(router) || !router.Picker.HasOtherServer(call))
+            if (unreported is not null)
             {
-                return false;
+                call.Channel.Recorder.OnHedged(call, unreported, attempt.Endpoint, delay);
+                unreported = null;
             }
 
-            var isAllowed = router.Budget.TryTake();
-            if (!isAllowed)
-            {
-                router.Recorder.OnRetryRefused(call.Method, first, $"{first.Name} hasn't answered", isHedge: true);
-            }
-
-            return isAllowed;
-        }
-
-        async ValueTask<Attempt> PickSecondAsync(RpcEndpoint first)
-        {
-            var second = await call.PickAsync().ConfigureAwait(false);
-            router.Recorder.OnHedged(call.Method, first, second.Endpoint, delay);
-            call.Span?.OnHedged(second.Endpoint.Address);
-            return second;
+            return SendAsync(attempt);
         }
 
         async ValueTask<T> SendAsync(Attempt attempt)
         {
             try
             {
+                firstServer.TrySetResult(attempt.Endpoint);
                 return await send(attempt).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (call.IsCancelled && !callerToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (decided.IsCancellationRequested && !callerToken.IsCancellationRequested)
             {
                 // The other server was faster. The time without a response still counts as a measurement of this one.
-                router.Recorder.OnAnswer(call, attempt);
+                call.Channel.Recorder.OnAnswer(call, attempt);
                 throw;
             }
         }
     }
-
-    private static bool IsAnswer(Task outcome) => outcome.Exception?.InnerException is not RpcFaultException fault
-        || fault is { ErrorName: not null } or { ValidationErrors.Count: > 0 }
-        || (fault.MayHaveExecuted && fault.Status != RpcStatusCode.Unavailable);
 }

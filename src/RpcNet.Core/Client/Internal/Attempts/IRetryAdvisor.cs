@@ -1,7 +1,7 @@
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// Decides about the attempts of one call, for a client that knows more than its method says. Set it in <see cref="RpcCallOptions.Advisor"/>.
+/// Decides about the attempts of one call, for a client that knows more than its method says.
 /// </summary>
 /// <remarks>
 /// Items and input don't tie such a call to its attempt: each attempt serializes the request and enumerates the input again. The attempts

@@ -12,22 +12,25 @@ internal sealed class Outage(TimeProvider time)
     private static readonly TimeSpan Gap = TimeSpan.FromSeconds(2);
 
     private long _since = NeverWorked;
+    private int _number;
 
-    public bool IsRecent => Volatile.Read(ref _since) is not (NeverWorked or Works) and var since && time.GetElapsedTime(since) < Gap;
-
-    /// <summary>Notes that a call found no server. Returns the timestamp at which the outage began, or null unless it's recent.</summary>
+    /// <summary>Returns the number of the outage that a call without a server is in, or null unless it's recent.</summary>
     /// <param name="emptySince">The timestamp at which the resolver reported the last server gone; null if it still lists one.</param>
-    public long? Note(long? emptySince)
+    public int? FindRecent(long? emptySince)
     {
-        Interlocked.CompareExchange(ref _since, emptySince ?? time.GetTimestamp(), Works);
-        return IsRecent ? Volatile.Read(ref _since) : null;
+        var since = Volatile.Read(ref _since) is not Works and var noted ? noted : emptySince ?? time.GetTimestamp();
+        return since != NeverWorked && time.GetElapsedTime(since) < Gap ? Volatile.Read(ref _number) : null;
     }
+
+    /// <summary>Notes that a call found no server.</summary>
+    public void Begin(long? emptySince) => Interlocked.CompareExchange(ref _since, emptySince ?? time.GetTimestamp(), Works);
 
     /// <summary>Notes that a server has answered a call. One that began before the outage says nothing about it.</summary>
     public void OnAnswer(long startedAt)
     {
         if (Volatile.Read(ref _since) <= startedAt)
         {
+            Interlocked.Increment(ref _number);
             Volatile.Write(ref _since, Works);
         }
     }

@@ -1,147 +1,105 @@
 using System.Runtime.CompilerServices;
-using RpcNet.Balancing;
+using System.Runtime.ExceptionServices;
 using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// The attempts of calls with streams. Such a call can be sent again until its input is read or its first item arrives, and later if its
+/// A call with streams. It can be sent again until its input is read or its first item arrives, and later if its
 /// method says how to resume.
 /// </summary>
-internal static class StreamingCall
+internal sealed class StreamingCall<TRequest, TInput, TOutput>(
+    ChannelInvoker invoker,
+    RpcStreamingMethod<TRequest, TInput, TOutput> method,
+    TRequest request,
+    IAsyncEnumerable<TInput>? input,
+    RpcCallOptions? options,
+    CancellationToken callToken)
 {
-    public static ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
-        ChannelContext router,
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
-        CancellationToken cancellationToken) => router.Telemetry.IsEnabled
-        ? router.Telemetry.MeasureAsync(
-            method,
-            (router, method, request, input, options, onlyServer, cancellationToken),
-            static (c, span) => SendAsync(c.router, c.method, c.request, c.input, c.options, c.onlyServer, span, c.cancellationToken))
-        : SendAsync(router, method, request, input, options, onlyServer, span: null, cancellationToken);
-
-    public static IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
-        ChannelContext router,
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
-        CancellationToken callToken) => router.Telemetry.IsEnabled
-        ? router.Telemetry.MeasureStreamAsync(
-            method,
-            (router, method, request, input, options, onlyServer, callToken),
-            static (c, span) => ReceiveAsync(c.router, c.method, c.request, c.input, c.options, c.onlyServer, span, c.callToken, CancellationToken.None),
-            CancellationToken.None)
-        : ReceiveAsync(router, method, request, input, options, onlyServer, span: null, callToken, CancellationToken.None);
-
-    private static async ValueTask<TOutput> SendAsync<TRequest, TInput, TOutput>(
-        ChannelContext router,
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
-        ClientSpan? span,
-        CancellationToken cancellationToken)
+    /// <summary>Runs a call that has one response.</summary>
+    public async ValueTask<TOutput> SendAsync(ClientSpan? span)
     {
         ArgumentNullException.ThrowIfNull(input);
-        cancellationToken.ThrowIfCancellationRequested();
         var call = new ClientCall { Span = span };
-        call.Start(router, method, options, onlyServer, cancellationToken);
-        input = new CommittingInput<TInput>(input, call);
-        return await call.FinishAsync(call.RunAsync(
-            call.PickAsync(),
-            attempt => attempt.Subchannel.InvokeClientStreamingAsync(method, request, input, call.SetupOf(attempt), call.Remaining, cancellationToken)))
-            .ConfigureAwait(false);
+        call.Start(invoker, method, options, callToken);
+        var items = new CommittingInput(input, call);
+        var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
+        return await call.FinishAsync(running).ConfigureAwait(false);
     }
 
-    /// <param name="callToken">The token that was passed to the method.</param>
-    /// <param name="enumerationToken">The token that was passed to WithCancellation. The caller gets the one that was cancelled.</param>
-    private static async IAsyncEnumerable<TOutput> ReceiveAsync<TRequest, TInput, TOutput>(
-        ChannelContext router,
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
-        ClientSpan? span,
-        CancellationToken callToken,
-        [EnumeratorCancellation] CancellationToken enumerationToken = default)
+    /// <summary>Runs a call whose response is a stream, once for each enumeration.</summary>
+    /// <param name="enumerationToken">The token of WithCancellation. The caller gets the token that was cancelled.</param>
+    public async IAsyncEnumerable<TOutput> ReceiveAsync(
+        ClientSpan? span, [EnumeratorCancellation] CancellationToken enumerationToken = default)
     {
         using var both = callToken.CanBeCanceled && enumerationToken.CanBeCanceled
             ? CancellationTokenSource.CreateLinkedTokenSource(callToken, enumerationToken)
             : null;
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
-        var call = new ClientCall { Span = span };
-        call.Start(router, method, options, onlyServer, token);
-        input = input is null ? null : new CommittingInput<TInput>(input, call);
-        var stream = new ResponseStream<TOutput>(
-            call, attempt => attempt.Subchannel.InvokeStreaming(method, request, input, call.SetupOf(attempt), call.Remaining, token));
-        await using (stream.ConfigureAwait(false))
+        var call = new ClientCall { Span = span, HasResponseStream = true };
+        call.Start(invoker, method, options, token);
+        var items = input is null ? null : new CommittingInput(input, call);
+        var nextRequest = request;
+        var stream = new ResponseStream(call, a => a.Subchannel.InvokeStreaming(method, nextRequest, items, call.SetupOf(a), token));
+        await using var disposal = stream.ConfigureAwait(false);
+        for (long count = 0; ; count++)
         {
-            for (long count = 0; ; count++)
+            try
             {
+                bool hasItem;
                 try
                 {
-                    bool hasItem;
-                    try
-                    {
-                        hasItem = await stream.MoveNextAsync().ConfigureAwait(false);
-                    }
-                    catch (RpcFaultException lost) when (count > 0)
-                    {
-                        hasItem = await stream.OpenAsync(lost).ConfigureAwait(false);
-                    }
-
-                    if (!hasItem)
-                    {
-                        yield break;
-                    }
+                    hasItem = await stream.MoveNextAsync().ConfigureAwait(false);
                 }
-                catch (OperationCanceledException) when (token.IsCancellationRequested)
+                catch (RpcFaultException lost) when (count > 0)
                 {
-                    throw new OperationCanceledException(callToken.IsCancellationRequested ? callToken : enumerationToken);
-                }
-                catch (RpcFaultException fault) when (count > 0 && fault.Origin == FaultOrigin.Connection && !router.IsClosed)
-                {
-                    throw call.Restate(fault, $"The stream of {method.FullName} from {stream.Server} failed after {count} items: {fault.Message}");
+                    hasItem = await stream.OpenAsync(lost).ConfigureAwait(false);
                 }
 
-                var item = stream.Items!.Current;
-                if (method.Resume is { } resume)
+                if (!hasItem)
                 {
-                    request = resume(request, item);
+                    yield break;
                 }
-                else
-                {
-                    call.Commit();
-                }
-
-                yield return item;
             }
+            catch (Exception e) when (e is OperationCanceledException or RpcFaultException && token.IsCancellationRequested)
+            {
+                throw new OperationCanceledException(callToken.IsCancellationRequested ? callToken : enumerationToken);
+            }
+            catch (RpcFaultException fault) when (count > 0 && fault.Origin == FaultOrigin.Connection && !call.IsOrphaned)
+            {
+                var message = $"The stream of {method.FullName} from {stream.Server} failed after {count} items: {fault.Message}";
+                throw fault.Restate(message, mayHaveExecuted: true);
+            }
+
+            var item = stream.Items!.Current;
+            if (method.Resume is { } resume)
+            {
+                nextRequest = resume(nextRequest, item);
+            }
+            else
+            {
+                call.Commit();
+            }
+
+            yield return item;
         }
     }
 
-    private sealed class CommittingInput<T>(IAsyncEnumerable<T> source, ClientCall call) : IAsyncEnumerable<T>
+    private sealed class CommittingInput(IAsyncEnumerable<TInput> source, ClientCall call) : IAsyncEnumerable<TInput>
     {
-        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default)
+        public IAsyncEnumerator<TInput> GetAsyncEnumerator(CancellationToken cancellationToken = default)
         {
             call.Commit();
             return source.GetAsyncEnumerator(cancellationToken);
         }
     }
 
-    /// <summary>The current attempt of a call whose response is a stream.</summary>
-    private sealed class ResponseStream<T>(ClientCall call, Func<Attempt, IAsyncEnumerable<T>> send) : IAsyncDisposable
+    /// <summary>The attempt whose items the caller reads.</summary>
+    private sealed class ResponseStream(ClientCall call, Func<Attempt, IAsyncEnumerable<TOutput>> send) : IAsyncDisposable
     {
-        private Attempt? _attempt;
+        private Attempt _attempt;
 
-        public IAsyncEnumerator<T>? Items { get; private set; }
+        public IAsyncEnumerator<TOutput>? Items { get; private set; }
 
         /// <summary>The name of the server that sent the last item.</summary>
         public string? Server { get; private set; }
@@ -152,64 +110,54 @@ internal static class StreamingCall
         /// <param name="lost">The fault of the current attempt; null before the first.</param>
         public async ValueTask<bool> OpenAsync(RpcFaultException? lost)
         {
-            if (lost is not null)
+            var outcome = lost is null
+                ? await call.RunAsync(ReadFirstAsync).ConfigureAwait(false)
+                : await ResumeAsync(lost).ConfigureAwait(false);
+            call.Received = outcome.Received;
+            if (outcome.Fault is not null)
             {
-                // What the server has sent counts as a call of its own. Otherwise long streams would use up the budget.
-                call.Router.Budget.Earn();
+                ExceptionDispatchInfo.Throw(outcome.Fault);
             }
 
-            while (true)
-            {
-                call.CancellationToken.ThrowIfCancellationRequested();
-                if (lost is not null)
-                {
-                    call.ContinueAfter(_attempt!.Value, lost);
-                    await EndAttemptAsync().ConfigureAwait(false);
-                }
-
-                var attempt = await call.PickAsync().ConfigureAwait(false);
-                _attempt = attempt;
-                bool hasItem;
-                try
-                {
-                    Items = send(attempt).GetAsyncEnumerator(call.CancellationToken);
-                    hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
-
-                    // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
-                    if (hasItem && Server is not null && Items.Current is RpcStreamChunk { Bytes.IsEmpty: true })
-                    {
-                        hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
-                    }
-                }
-                catch (RpcFaultException fault)
-                {
-                    lost = fault;
-                    continue;
-                }
-
-                (Server, call.Received) = (attempt.Endpoint.Name, attempt.Received);
-                call.Router.Recorder.OnAnswer(call, attempt);
-                call.OnProgress();
-                call.DeliverMetadata();
-                return hasItem;
-            }
+            _attempt = outcome.Result.Attempt;
+            Server = _attempt.Endpoint.Name;
+            call.Loop.OnItems();
+            call.DeliverMetadata();
+            return outcome.Result.HasItem;
         }
 
         public async ValueTask DisposeAsync()
         {
-            await EndAttemptAsync().ConfigureAwait(false);
+            using (_attempt)
+            {
+                await DisposeItemsAsync().ConfigureAwait(false);
+            }
+
             call.Finish();
         }
 
-        private async ValueTask EndAttemptAsync()
+        private ValueTask DisposeItemsAsync() => Items is null ? default : Items.DisposeAsync();
+
+        private ValueTask<RunOutcome<(Attempt Attempt, bool HasItem)>> ResumeAsync(RpcFaultException lost)
         {
-            using var attempt = _attempt;
-            var items = Items;
-            (_attempt, Items) = (null, null);
-            if (items is not null)
-            {
-                await items.DisposeAsync().ConfigureAwait(false);
-            }
+            call.CancellationToken.ThrowIfCancellationRequested();
+
+            // What the server has sent counts as a call of its own. Otherwise long streams would use up the budget.
+            call.Channel.Budget.Earn();
+            var failed = _attempt;
+            _attempt = default;
+            return call.Loop.RunAsync(ReadFirstAsync, failed, fault: lost);
+        }
+
+        private async ValueTask<(Attempt Attempt, bool HasItem)> ReadFirstAsync(Attempt attempt)
+        {
+            await DisposeItemsAsync().ConfigureAwait(false);
+            Items = send(attempt).GetAsyncEnumerator(call.CancellationToken);
+            var hasItem = await Items.MoveNextAsync().ConfigureAwait(false);
+
+            // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
+            var isEmptyStart = hasItem && Server is not null && Items.Current is RpcStreamChunk { Bytes.IsEmpty: true };
+            return (attempt, isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem);
         }
     }
 }

@@ -1,14 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
-using RpcNet.Balancing;
 using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>A pooled unary call that the caller awaits.</summary>
 /// <remarks>
-/// It waits for the first attempt by itself, without the state machine of <see cref="ClientCall.RunAsync"/>, so that a call which succeeds
-/// at once allocates nothing. Every other outcome is handed to that loop.
+/// It awaits a first attempt that is ready by itself, so that a call which succeeds at once allocates nothing. Everything
+/// else goes to the <see cref="AttemptLoop"/>.
 /// </remarks>
 internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSource<TResponse>, IOnceAwaited
 {
@@ -24,44 +23,39 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
 
     public UnaryCall() => _onCompleted = OnCompleted;
 
-    private bool IsAtFirstAttempt => _first.Lease is not null;
-
     public static ValueTask<TResponse> InvokeAsync(
-        ChannelContext router,
+        ChannelInvoker invoker,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
-        CancellationToken cancellationToken) => router.Telemetry.IsEnabled
-        ? MeasureAsync(router, method, request, options, onlyServer, cancellationToken)
-        : StartAsync(router, method, request, options, onlyServer, span: null, cancellationToken);
+        CancellationToken cancellationToken) => invoker.Channel.Telemetry.IsEnabled
+        ? MeasureAsync(invoker, method, request, options, cancellationToken)
+        : StartAsync(invoker, method, request, options, span: null, cancellationToken);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static ValueTask<TResponse> MeasureAsync(
-        ChannelContext router,
+        ChannelInvoker invoker,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
         CancellationToken cancellationToken)
     {
         // A second object passes the outcome on, so that a measured call can be awaited exactly as any other.
         var relay = Pool.Rent();
         relay._method = method;
         var task = new ValueTask<TResponse>(relay, relay._completion.Version);
-        relay.Await(router.Telemetry.MeasureAsync(
+        relay.Await(invoker.Channel.Telemetry.MeasureAsync(
             method,
-            (router, method, request, options, onlyServer, cancellationToken),
-            static (c, span) => StartAsync(c.router, c.method, c.request, c.options, c.onlyServer, span, c.cancellationToken)));
+            (invoker, method, request, options, cancellationToken),
+            static (c, span) => StartAsync(c.invoker, c.method, c.request, c.options, span, c.cancellationToken)));
         return task;
     }
 
     private static ValueTask<TResponse> StartAsync(
-        ChannelContext router,
+        ChannelInvoker invoker,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
-        RpcEndpoint? onlyServer,
         ClientSpan? span,
         CancellationToken cancellationToken)
     {
@@ -71,8 +65,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         var call = Pool.Rent();
-        call.Start(router, method, options, onlyServer, cancellationToken);
-        (call._method, call._request, call.Span) = (method, request, span);
+        call.Start(invoker, method, options, cancellationToken);
+        call._method = method;
+        call._request = request;
+        call.Span = span;
         var task = new ValueTask<TResponse>(call, call._completion.Version);
         call.Await(call.BeginAsync());
         return task;
@@ -105,20 +101,21 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     {
         try
         {
-            Router.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
-            if (!HasOneServer && Method.Idempotent && Router.Recorder.HedgingDelay(Method) is { } delay)
+            Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
+            if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);
             }
 
-            if (Router.Picker.TryPick(this, out var endpoint) is not { } lease)
+            var first = Pick([]);
+            if (!IsReady(first))
             {
-                return SearchAsync(endpoint);
+                return LoopAsync(first, fault: null);
             }
 
-            var attempt = _first = Router.Picker.Begin(this, endpoint!, lease);
+            _first = Begin(first);
             _context = ExecutionContext.Capture();
-            return SendAsync(attempt);
+            return SendAsync(_first, Timeout);
         }
         catch (Exception e)
         {
@@ -131,16 +128,15 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private ValueTask<TResponse> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private ValueTask<TResponse> SearchAsync(RpcEndpoint? selected) => FinishAsync(RunAsync(Router.Picker.SearchAsync(this, selected), SendAsync));
+    private ValueTask<TResponse> LoopAsync(Attempt first, RpcFaultException? fault) =>
+        FinishAsync(Loop.RunAsync(SendAsync, first, fault: fault));
 
-    private ValueTask<TResponse> SendAsync(Attempt attempt)
-    {
-        // The runtime can't devirtualize a generic interface method, and looks it up for each call.
-        var timeout = HasHistory ? Remaining : Timeout;
-        return attempt.Subchannel is Subchannel subchannel
-            ? subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), timeout, CancellationToken)
-            : attempt.Subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), timeout, CancellationToken);
-    }
+    private ValueTask<TResponse> SendAsync(Attempt attempt) => SendAsync(attempt, Deadline.Remaining);
+
+    // The runtime can't devirtualize a generic interface method, and looks it up for each call.
+    private ValueTask<TResponse> SendAsync(in Attempt attempt, TimeSpan? remaining) => attempt.Subchannel is Subchannel subchannel
+        ? subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), remaining, CancellationToken)
+        : attempt.Subchannel.InvokeUnaryAsync(_method, _request, SetupOf(attempt), remaining, CancellationToken);
 
     private void Await(ValueTask<TResponse> task)
     {
@@ -163,13 +159,9 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         try
         {
             response = _awaiter.GetResult();
-            if (IsAtFirstAttempt)
+            if (_first.Exists)
             {
-                Router.Recorder.OnAnswer(this, _first);
-                Received = _first.Received;
-                _first.Dispose();
-                _first = default;
-                Finish();
+                OnFirstAnswered();
             }
         }
         catch (Exception e)
@@ -182,33 +174,48 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         {
             _completion.SetResult(response);
         }
-        else if (IsAtFirstAttempt)
-        {
-            Continue(_first, error);
-        }
         else
         {
-            _completion.SetException(error);
+            OnFailed(error);
         }
     }
 
-    /// <summary>Goes on after the first attempt has failed, with the caller's ambient data, which filters and spans need.</summary>
-    private void Continue(Attempt first, Exception error)
+    private void OnFirstAnswered()
     {
+        Channel.Recorder.OnAnswer(this, _first);
+        Received = _first.Received;
+        _first.Dispose();
         _first = default;
+        if (Received is not null)
+        {
+            RunAsCaller(static call => ((ClientCall)call!).Finish());
+        }
+    }
+
+    private void OnFailed(Exception error)
+    {
+        var first = _first;
+        _first = default;
+        if (first.Exists && error is RpcFaultException fault)
+        {
+            RunAsCaller(_ => Await(LoopAsync(first, fault)));
+            return;
+        }
+
+        first.Dispose();
+        _completion.SetException(error);
+    }
+
+    /// <summary>Runs code with the caller's ambient data, which callbacks, filters and spans need.</summary>
+    private void RunAsCaller(ContextCallback code)
+    {
         if (_context is null)
         {
-            Run(null);
+            code(this);
         }
         else
         {
-            ExecutionContext.Run(_context, Run, null);
+            ExecutionContext.Run(_context, code, this);
         }
-
-        void Run(object? state) => Await(FinishAsync(RetryAsync(first, error)));
     }
-
-    private ValueTask<(TResponse, ReceivedMetadata?)> RetryAsync(Attempt first, Exception? error) => RunAsync(
-        new ValueTask<Attempt>(first),
-        attempt => Interlocked.Exchange(ref error, null) is { } outcome ? ValueTask.FromException<TResponse>(outcome) : SendAsync(attempt));
 }

@@ -7,7 +7,8 @@ namespace RpcNet.Client.Internal;
 /// <param name="Metadata">The request's metadata.</param>
 /// <param name="Received">Keeps the server's metadata for the caller; null if the caller doesn't want it.</param>
 /// <param name="Context">The context that filters share; null without filters.</param>
-internal readonly record struct CallSetup(ICallOwner Owner, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
+internal readonly record struct CallSetup(
+    ICallOwner Owner, CallDeadline Deadline, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
 {
     /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
     public bool IsForwarded { get; init; }

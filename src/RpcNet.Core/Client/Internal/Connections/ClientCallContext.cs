@@ -19,8 +19,6 @@ internal abstract class ClientCallContext : RpcCallContext
 
 internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 {
-    private readonly long _deadline;
-    private readonly TimeProvider _time;
     private readonly CallSetup _setup;
     private readonly IServiceProvider? _services;
     private bool _hasResponse;
@@ -29,8 +27,6 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         RpcMethod method,
         TRequest request,
         CallSetup setup,
-        TimeSpan? timeout,
-        TimeProvider time,
         IServiceProvider? services,
         CancellationToken cancellationToken)
     {
@@ -39,8 +35,6 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         _setup = setup;
         _services = services;
         CancellationToken = cancellationToken;
-        _time = time;
-        _deadline = timeout is { } t ? Deadlines.After(t, time) : long.MaxValue;
         if (setup.Metadata is { Count: > 0 })
         {
             RequestMetadata.AddAll(setup.Metadata);
@@ -61,19 +55,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 
     public override IServiceProvider? Services => _setup.Scope?.Invoke() ?? _services;
 
-    public override TimeSpan? RemainingTime
-    {
-        get
-        {
-            if (_deadline == long.MaxValue)
-            {
-                return null;
-            }
-
-            var now = _time.GetTimestamp();
-            return now >= _deadline ? TimeSpan.Zero : _time.GetElapsedTime(now, _deadline);
-        }
-    }
+    public override TimeSpan? RemainingTime => _setup.Deadline.Remaining;
 
     public override object? Request
     {

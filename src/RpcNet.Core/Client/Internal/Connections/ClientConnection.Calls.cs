@@ -26,7 +26,7 @@ internal sealed partial class ClientConnection
         tookSlot = false;
         if (Parameters.NeedsProbe(method))
         {
-            response = StreamAttempt.UnaryAsync(this, method, request, serialized: null, setup, timeout, _time, cancellationToken);
+            response = StreamAttempt.UnaryAsync(this, method, request, serialized: null, setup, cancellationToken);
             return true;
         }
 
@@ -60,7 +60,7 @@ internal sealed partial class ClientConnection
                 SerializedMessage? message = payloadLength > MessageLimit.Bytes
                     ? null
                     : new SerializedMessage(buffer, extensionLength, Compression.Compress(buffer, extensionLength)).Detach();
-                response = StreamAttempt.UnaryAsync(this, method, request, message, setup, timeout, _time, cancellationToken);
+                response = StreamAttempt.UnaryAsync(this, method, request, message, setup, cancellationToken);
                 if (tookSlot)
                 {
                     response = KeepSlotAsync(slot, response);
@@ -77,9 +77,7 @@ internal sealed partial class ClientConnection
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
             call = LaneAttempt<TRequest, TResponse>.Rent(method);
-
-            // A filter may go on after its call has ended, and then the owner belongs to another call.
-            var deadline = timeout is { } t ? (setup.Context is null ? setup.Owner.Deadline : null) ?? _deadlines.DeadlineAfter(t) : long.MaxValue;
+            var deadline = setup.Deadline.On(_time);
             call.Attach(this, lane, setup, deadline, cancellationToken);
             _calls.Activate(slot, call, deadline);
             var header = FrameHeader.Create(
@@ -93,11 +91,7 @@ internal sealed partial class ClientConnection
                 FailStarted(call);
             }
 
-            if (deadline != long.MaxValue)
-            {
-                _deadlines.Arm(deadline);
-            }
-
+            _deadlines.Arm(deadline);
             call.RegisterCancellation();
             response = call.Task;
             return true;
@@ -389,7 +383,7 @@ internal sealed partial class ClientConnection
                 call = TakeLarge(callId);
                 if (call is not null)
                 {
-                    call.CompleteWith(frame, _deadlines.Now);
+                    call.CompleteWith(frame, _time.GetTimestamp());
                     OnCallEnded();
                     return;
                 }
@@ -493,6 +487,8 @@ internal sealed partial class ClientConnection
             }
         }
 
+        // This includes the calls that were answered in time, but have had no thread since.
+        Dispatch.Hurry(_time);
         OnCallEnded();
         return next;
     }

@@ -64,8 +64,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     public PeerSettings Peer => _peer;
 
-    public DeadlineMonitor Deadlines => _deadlines;
-
     /// <summary>Runs the completions of calls and their continuations.</summary>
     public DispatchQueue Dispatch { get; } = new();
 
@@ -449,7 +447,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         {
             do
             {
-                var receivedAt = _deadlines.Now;
+                var receivedAt = _time.GetTimestamp();
                 while (reader.TryRead(out var frame))
                 {
                     OnLaneFrame(frame, receivedAt);

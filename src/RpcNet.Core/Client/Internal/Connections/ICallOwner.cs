@@ -19,9 +19,6 @@ internal interface ICallOwner
 {
     ConnectionWait ConnectionWait { get; }
 
-    /// <summary>The timestamp of the deadline, which saves reading the clock; null if there's none on the connection's clock.</summary>
-    long? Deadline => null;
-
     /// <summary>Whether the call would be sent again if this server refused it.</summary>
     bool SurvivesRefusal { get; }
 

@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Numerics;
 using RpcNet.Framing;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>A unary call on a lane, from its request to its completion. Completed once, by the party that took its slot.</summary>
-internal abstract class LaneAttempt : IThreadPoolWorkItem
+internal abstract class LaneAttempt : IQueuedWork
 {
     /// <summary>The largest buffer that a pooled call keeps. Larger responses use rented memory.</summary>
     private const int KeptBytes = 1024;
@@ -31,6 +32,8 @@ internal abstract class LaneAttempt : IThreadPoolWorkItem
     public ICallOwner? Owner => Setup.Owner;
 
     public ReceivedMetadata? Received => Setup.Received;
+
+    public DispatchQueue Queue => Connection.Dispatch;
 
     protected ClientConnection Connection { get; private set; } = null!;
 
@@ -101,14 +104,14 @@ internal abstract class LaneAttempt : IThreadPoolWorkItem
         frame.Extension.CopyTo(_buffer);
         frame.Payload.CopyTo(_buffer.AsMemory(_extensionLength));
 
-        Connection.Dispatch.Enqueue(this);
+        Queue.Enqueue(this);
     }
 
     /// <summary>Completes the call with a local failure.</summary>
     public void CompleteWith(Exception error)
     {
         Error = error;
-        Connection.Dispatch.Enqueue(this);
+        Queue.Enqueue(this);
     }
 
     public abstract void Execute();

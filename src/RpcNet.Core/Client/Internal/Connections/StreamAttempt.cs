@@ -5,7 +5,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>A call on its own stream: every streaming call, and unary calls that are large or avoid the lanes.</summary>
+/// <summary>An attempt on its own stream: of every streaming call, and of unary calls that are large or avoid the lanes.</summary>
 internal sealed class StreamAttempt : IAsyncDisposable
 {
     private readonly ClientConnection _connection;
@@ -14,33 +14,25 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private readonly FrameReader _reader;
     private readonly RpcMethod _method;
     private readonly CallSetup _setup;
-    private readonly CancellationToken _callerToken;
-    private readonly CancellationTokenSource _lifetime;
-    private readonly CancellationTokenSource? _deadline;
-    private readonly long _deadlineTimestamp;
+    private readonly DeadlineScope _lifetime;
+    private readonly CancellationTokenRegistration _onConnectionEnded;
     private Task _sending = Task.CompletedTask;
+
+    /// <summary>The last read or write that had to wait. After the deadline, it may still be using its buffer.</summary>
+    private Task _pending = Task.CompletedTask;
     private Func<Task>? _sendWhenAccepted;
     private volatile Exception? _failure;
     private bool _completed;
     private bool _disposed;
 
-    private StreamAttempt(
-        ClientConnection connection,
-        ITransportStream stream,
-        RpcMethod method,
-        CallSetup setup,
-        CancellationTokenSource? deadline,
-        long deadlineTimestamp,
-        CancellationToken callerToken)
+    private StreamAttempt(ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime)
     {
         _connection = connection;
         _stream = stream;
         _method = method;
         _setup = setup;
-        _callerToken = callerToken;
-        _deadline = deadline;
-        _deadlineTimestamp = deadlineTimestamp;
-        _lifetime = CancellationTokenSource.CreateLinkedTokenSource(callerToken, connection.Ended, deadline?.Token ?? CancellationToken.None);
+        _lifetime = lifetime;
+        _onConnectionEnded = lifetime.EndWith(connection.Ended);
         _writer = new StreamFrameWriter(stream, connection.Compression);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes);
         connection.Streams.Add(this);
@@ -49,17 +41,16 @@ internal sealed class StreamAttempt : IAsyncDisposable
     public ICallOwner Owner => _setup.Owner;
 
     public static ValueTask<StreamAttempt> OpenAsync(
-        ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken) =>
+        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
         connection.Parameters.NeedsProbe(method)
-            ? ProbeAndOpenAsync(connection, method, setup, timeout, time, cancellationToken)
-            : OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken);
+            ? ProbeAndOpenAsync(connection, method, setup, cancellationToken)
+            : OpenStreamAsync(connection, method, setup, cancellationToken);
 
     private static async ValueTask<StreamAttempt> ProbeAndOpenAsync(
-        ClientConnection connection, RpcMethod method, CallSetup setup, TimeSpan? timeout, TimeProvider time, CancellationToken cancellationToken)
+        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
-        var started = time.GetTimestamp();
         RpcFaultException? answer = null;
-        var probe = await OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+        var probe = await OpenStreamAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
         await using (probe.ConfigureAwait(false))
         {
             try
@@ -75,49 +66,38 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
 
         connection.Parameters.Learn(method, answer);
-        timeout -= time.GetElapsedTime(started);
-        return timeout <= TimeSpan.Zero
-            ? throw Faults.DeadlineExceeded(method, mayHaveExecuted: false)
-            : await OpenStreamAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+        return await OpenStreamAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask<StreamAttempt> OpenStreamAsync(
-        ClientConnection connection,
-        RpcMethod method,
-        CallSetup setup,
-        TimeSpan? timeout,
-        TimeProvider time,
-        CancellationToken cancellationToken)
+        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
-        var deadline = timeout is { } t ? Deadlines.CreateSource(t, time) : null;
-        var timestamp = timeout is { } left ? Deadlines.After(left, time) : long.MaxValue;
         var interrupted = connection.Streams.Interrupted;
         if (!connection.TryEnterStreamCall())
         {
-            deadline?.Dispose();
             throw connection.CreateLostFault(error: null, mayHaveExecuted: false);
         }
 
+        var lifetime = new DeadlineScope(method, setup.Deadline, cancellationToken);
+        Task<ITransportStream>? opening = null;
         try
         {
-            using var opening = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interrupted, deadline?.Token ?? CancellationToken.None);
-            var stream = await connection.Transport
-                .OpenStreamAsync(TransportStreamDirection.Bidirectional, opening.Token).ConfigureAwait(false);
-            return new StreamAttempt(connection, stream, method, setup, deadline, timestamp, cancellationToken);
+            lifetime.ThrowIfEnded(mayHaveExecuted: false);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
+            opening = connection.Transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
+            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime);
         }
         catch (Exception e)
         {
-            var expired = deadline is { IsCancellationRequested: true };
-            deadline?.Dispose();
+            _ = opening?.ContinueWith(
+                static late => late.Exception is null ? late.Result.DisposeAsync().AsTask() : Task.CompletedTask,
+                CancellationToken.None, TaskContinuationOptions.NotOnCanceled, TaskScheduler.Default);
+            lifetime.Dispose();
             connection.ExitStreamCall();
-            throw e switch
-            {
-                OperationCanceledException when cancellationToken.IsCancellationRequested => new OperationCanceledException(cancellationToken),
-                OperationCanceledException when expired => Faults.DeadlineExceeded(method, mayHaveExecuted: false),
-                OperationCanceledException => connection.CreateLostFault(error: null, mayHaveExecuted: false),
-                TransportException lost => connection.CreateLostFault(lost, mayHaveExecuted: false),
-                _ => e,
-            };
+            lifetime.ThrowIfEnded(mayHaveExecuted: false);
+            throw e is OperationCanceledException or TransportException
+                ? connection.CreateLostFault(e as TransportException, mayHaveExecuted: false)
+                : e;
         }
     }
 
@@ -128,12 +108,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
         TRequest request,
         SerializedMessage? serialized,
         CallSetup setup,
-        TimeSpan? timeout,
-        TimeProvider time,
         CancellationToken cancellationToken)
     {
         using var buffer = serialized?.Buffer;
-        var opening = OpenAsync(connection, method, setup, timeout, time, cancellationToken);
+        var opening = OpenAsync(connection, method, setup, cancellationToken);
         if (!opening.IsCompleted)
         {
             // Any number of calls may wait for a stream, so they mustn't hold a copy of their request.
@@ -162,11 +140,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
         TRequest request,
         IAsyncEnumerable<TInput> input,
         CallSetup setup,
-        TimeSpan? timeout,
-        TimeProvider time,
         CancellationToken cancellationToken)
     {
-        var call = await OpenAsync(connection, method, setup, timeout, time, cancellationToken).ConfigureAwait(false);
+        var call = await OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
             await call.SendAsync(method, request, input).ConfigureAwait(false);
@@ -187,7 +163,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
             await call.SendAsync(method, request, input).ConfigureAwait(false);
             while (true)
             {
-                call.ThrowIfCancelled();
+                // A call that was cancelled or has expired ends even if items are still buffered.
+                if (call._lifetime.Token.IsCancellationRequested)
+                {
+                    call._lifetime.ThrowIfEnded();
+                }
+
                 if (!call.TryReadFrame(out var frame))
                 {
                     frame = await call.ReadFrameAsync().ConfigureAwait(false);
@@ -209,42 +190,44 @@ internal sealed class StreamAttempt : IAsyncDisposable
     public void Recall(string message)
     {
         _failure ??= Faults.Unavailable(message, mayHaveExecuted: true);
-
-        // If the call has just ended, the task fails with ObjectDisposedException.
-        _ = _lifetime.CancelAsync().Exception;
+        _ = _lifetime.EndAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_disposed)
+        if (!_disposed)
         {
-            return;
+            _disposed = true;
+            await _lifetime.Limit(CloseAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _lifetime.Dispose();
         }
+    }
 
-        _disposed = true;
+    private async Task CloseAsync()
+    {
         _connection.Streams.Remove(this);
-        if (!_completed)
-        {
-            _stream.AbortWrite(RpcErrorCode.Cancelled);
-            _stream.AbortRead(RpcErrorCode.Cancelled);
-        }
-
+        _onConnectionEnded.Unregister();
         try
         {
+            if (!_completed)
+            {
+                _stream.AbortWrite(RpcErrorCode.Cancelled);
+                _stream.AbortRead(RpcErrorCode.Cancelled);
+            }
+
             if (!_sending.IsCompleted)
             {
-                await _lifetime.CancelAsync().ConfigureAwait(false);
+                await _lifetime.EndAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await _sending.ConfigureAwait(false);
             }
 
+            await _pending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _stream.DisposeAsync().ConfigureAwait(false);
         }
         finally
         {
             _reader.Dispose();
             _writer.Dispose();
-            _lifetime.Dispose();
-            _deadline?.Dispose();
             _connection.ExitStreamCall();
         }
     }
@@ -280,9 +263,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private async ValueTask WriteRequestAsync<TRequest>(
         RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
     {
-        TimeSpan? timeout = _deadlineTimestamp == long.MaxValue ? null : _connection.Deadlines.Remaining(_deadlineTimestamp);
         using var extension = new PooledBufferWriter();
-        _connection.WriteExtension(extension, _setup, timeout, serializer, _method);
+        _connection.WriteExtension(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
         _connection.CheckMetadata(extension.Count);
         _writer.AppendVarInt(StreamType.Call);
         try
@@ -303,7 +285,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
         try
         {
-            await _writer.FlushAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput), _lifetime.Token).ConfigureAwait(false);
+            _pending = _writer.FlushAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput), _lifetime.Token).AsTask();
+            await _lifetime.Limit(_pending).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TransportException { Error: not TransportError.StreamAborted })
         {
@@ -334,7 +317,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             // The server needs no more input, or the connection is lost. The reading side finds out which.
         }
-        catch (OperationCanceledException) when (_lifetime.IsCancellationRequested)
+        catch (OperationCanceledException) when (_lifetime.Token.IsCancellationRequested)
         {
             _stream.AbortWrite(RpcErrorCode.Cancelled);
         }
@@ -344,7 +327,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 ? new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"An item of {_method.FullName} cannot be written"), innerException: e)
                 : e;
             _stream.AbortWrite(RpcErrorCode.Cancelled);
-            await _lifetime.CancelAsync().ConfigureAwait(false);
+            await _lifetime.EndAsync().ConfigureAwait(false);
         }
     }
 
@@ -356,7 +339,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             if (frame.Header.Type == FrameType.Response)
             {
                 _completed = true;
-                ThrowIfPastDeadline();
+                _lifetime.ThrowIfExpired();
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
                 return ResponseReader.ReadMessage(marshaller, _connection, frame.Header.Flags, frame.Payload, _method);
             }
@@ -384,7 +367,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 return false;
             case FrameType.End:
                 _completed = true;
-                ThrowIfPastDeadline();
+                _lifetime.ThrowIfExpired();
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
                 return true;
             case FrameType.Fault:
@@ -413,7 +396,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
     {
         try
         {
-            return await _reader.ReadAsync(_lifetime.Token).ConfigureAwait(false) ?? throw CreateNoResponseFault();
+            var reading = _reader.ReadAsync(_lifetime.Token).AsTask();
+            _pending = reading;
+            return await _lifetime.Limit(reading).ConfigureAwait(false) ?? throw CreateNoResponseFault();
         }
         catch (Exception e) when (e is OperationCanceledException or TransportException or RpcProtocolException or OutOfMemoryException)
         {
@@ -430,33 +415,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         var extension = ResponseReader.ReadExtension(frame.Extension);
         _setup.Deliver(extension);
         var fault = DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
-        return IsPastDeadline ? Faults.DeadlineExceeded(_method, fault.MayHaveExecuted) : fault;
-    }
-
-    /// <summary>Whether the deadline has passed. Also checks the clock, because the timer may be late.</summary>
-    private bool IsPastDeadline => _deadline is { IsCancellationRequested: true } || _connection.Deadlines.HasPassed(_deadlineTimestamp);
-
-    /// <exception cref="RpcFaultException">DeadlineExceeded; the response arrived after the deadline.</exception>
-    private void ThrowIfPastDeadline()
-    {
-        if (IsPastDeadline)
-        {
-            throw Faults.DeadlineExceeded(_method);
-        }
-    }
-
-    /// <summary>Ends the enumeration of a cancelled or expired call even if items are still buffered.</summary>
-    private void ThrowIfCancelled()
-    {
-        if (_callerToken.IsCancellationRequested)
-        {
-            throw new OperationCanceledException(_callerToken);
-        }
-
-        if (_deadline is { IsCancellationRequested: true })
-        {
-            throw Faults.DeadlineExceeded(_method);
-        }
+        return _lifetime.FindExpiry(fault.MayHaveExecuted) ?? fault;
     }
 
     /// <summary>
@@ -483,16 +442,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             return _failure;
         }
 
-        if (_callerToken.IsCancellationRequested)
-        {
-            return new OperationCanceledException(_callerToken);
-        }
-
-        if (_deadline is { IsCancellationRequested: true })
-        {
-            return Faults.DeadlineExceeded(_method);
-        }
-
+        _lifetime.ThrowIfEnded();
         return e switch
         {
             OutOfMemoryException => Faults.OutOfMemory(atServer: false, e),

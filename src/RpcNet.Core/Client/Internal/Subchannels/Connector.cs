@@ -39,6 +39,9 @@ internal sealed partial class Connector(
     /// <summary>As <see cref="Ready"/>, but also while the server is silent.</summary>
     public ClientConnection? Usable => _ready is { IsUsable: true } usable ? usable : null;
 
+    /// <summary>Why the last try to connect has failed; null if it hasn't.</summary>
+    public RpcFaultException? LastFailure => _lastFailure;
+
     /// <summary>Returns the connection, and connects first if necessary.</summary>
     /// <param name="wait">How long to try.</param>
     /// <exception cref="RpcFaultException">Unavailable; nothing was executed.</exception>
@@ -53,7 +56,7 @@ internal sealed partial class Connector(
                 return ready;
             }
 
-            var (connecting, pause, failure) = StartOrJoin(isUrgent: false);
+            var (connecting, pause, failure) = StartOrJoin(isUrgent: waitForReady);
             if (wait == ConnectionWait.None)
             {
                 return Ready ?? throw (_lastFailure is { } last ? Copy(last) : Faults.Unavailable($"The connection to {options.EndPoint} was lost.", mayHaveExecuted: false));
@@ -72,7 +75,8 @@ internal sealed partial class Connector(
                     throw Copy(failure!);
                 }
 
-                await Task.Delay(Deadlines.RoundUp(pause), time, cancellationToken).ConfigureAwait(false);
+                // Task.Delay would report the cancellation through the thread pool.
+                await Task.Delay(Timestamps.RoundUp(pause), time, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -102,7 +106,7 @@ internal sealed partial class Connector(
         lock (_gate)
         {
             return !_disposed && StartOrJoin(isUrgent).Connecting is { IsCompleted: false } connecting
-                ? new(connecting, _attemptedAt, HasFailedBefore: _lastFailure is not null)
+                ? new(connecting, _attemptedAt, _lastFailure)
                 : null;
         }
     }
@@ -171,6 +175,11 @@ internal sealed partial class Connector(
     private static RpcFaultException Copy(RpcFaultException failure) =>
         Faults.Unreachable(failure.Message, failure.InnerException);
 
+    /// <summary>Whether a running server has failed the handshake or turned this client away. Haste would only load it.</summary>
+    private static bool IsRejection(RpcFaultException? failure) => failure?.InnerException
+        is TransportException { Error: TransportError.AuthenticationFailed or TransportError.ApplicationProtocolMismatch }
+        or TransportException { ApplicationErrorCode: RpcErrorCode.Unauthorized or RpcErrorCode.LimitExceeded };
+
     private (Task<ClientConnection>? Connecting, TimeSpan Pause, RpcFaultException? Failure) StartOrJoin(bool isUrgent)
     {
         lock (_gate)
@@ -200,11 +209,17 @@ internal sealed partial class Connector(
             }
 
             var now = time.GetTimestamp();
-            if (_lastFailure is not null && now < _retryAt && !(isUrgent && time.GetElapsedTime(_attemptedAt, now) >= UrgentBackOff))
+            var pause = _lastFailure is null ? TimeSpan.Zero : time.GetElapsedTime(now, _retryAt);
+            var urgentPause = UrgentBackOff - time.GetElapsedTime(_attemptedAt, now);
+            var isEarly = isUrgent && urgentPause < pause && pause > TimeSpan.Zero && !IsRejection(_lastFailure);
+            pause = isEarly ? urgentPause : pause;
+            if (pause > TimeSpan.Zero)
             {
-                return (null, time.GetElapsedTime(now, _retryAt), _lastFailure);
+                return (null, pause, _lastFailure);
             }
 
+            // An early try must not make the backoff of other calls grow faster.
+            _failures = isEarly ? Math.Max(0, _failures - 1) : _failures;
             _attemptedAt = now;
 
             // The connection outlives the call that first needed it, so it must not capture that call's context.

@@ -49,11 +49,10 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         TRequest request,
         IAsyncEnumerable<TInput> input,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken token)
     {
         using var place = Enter();
-        return await place.Subchannel.InvokeClientStreamingAsync(method, request, input, setup with { HasPlace = true }, timeout, token)
+        return await place.Subchannel.InvokeClientStreamingAsync(method, request, input, setup with { HasPlace = true }, token)
             .ConfigureAwait(false);
     }
 
@@ -62,11 +61,10 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
-        TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken token)
     {
         using var place = Enter();
-        var items = place.Subchannel.InvokeStreaming(method, request, input, setup with { HasPlace = true }, timeout, token);
+        var items = place.Subchannel.InvokeStreaming(method, request, input, setup with { HasPlace = true }, token);
         await foreach (var item in items.ConfigureAwait(false))
         {
             yield return item;

@@ -11,6 +11,8 @@ internal interface ISubchannel
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 
+    TimeProvider Time => TimeProvider.System;
+
     /// <summary>The connections that take new calls, now or when their silent server answers again.</summary>
     IEnumerable<ClientConnection> Connections { get; }
 
@@ -24,6 +26,7 @@ internal interface ISubchannel
     ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken);
 
     /// <summary>Sends one attempt through the filters. Await the result exactly once.</summary>
+    /// <param name="timeout">The time until the setup's deadline, which saves reading the clock.</param>
     ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken);
 
@@ -32,7 +35,6 @@ internal interface ISubchannel
         TRequest request,
         IAsyncEnumerable<TInput> input,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken);
 
     IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
@@ -40,7 +42,6 @@ internal interface ISubchannel
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken);
 
     /// <summary>Ends the attempts in flight that a filter chooses, with Unavailable.</summary>
@@ -59,5 +60,5 @@ internal interface ISubchannel
 /// <summary>A connection that calls can wait for.</summary>
 /// <param name="Ended">Completes when the connection is ready or has failed.</param>
 /// <param name="StartedAt">The timestamp at which connecting started; null if the connection exists, but its server is silent.</param>
-/// <param name="HasFailedBefore">Whether the last try to connect has failed.</param>
-internal readonly record struct PendingConnection(Task Ended, long? StartedAt, bool HasFailedBefore = false);
+/// <param name="LastFailure">Why the last try to connect has failed, if it has.</param>
+internal readonly record struct PendingConnection(Task Ended, long? StartedAt, RpcFaultException? LastFailure = null);

@@ -16,7 +16,7 @@ internal sealed partial class Subchannel
         CancellationToken cancellationToken) =>
         setup.NeedsPlace ? _forwarded.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
         : _pipelines.IsEmpty ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
-        : FilterUnaryAsync(method, request, setup, timeout, cancellationToken);
+        : FilterUnaryAsync(method, request, setup, cancellationToken);
 
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -25,17 +25,8 @@ internal sealed partial class Subchannel
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
-        if (cancellationToken.IsCancellationRequested)
-        {
-            return ValueTask.FromCanceled<TResponse>(cancellationToken);
-        }
-
-        if (timeout <= TimeSpan.Zero)
-        {
-            return ValueTask.FromException<TResponse>(Faults.DeadlineExceeded(method, mayHaveExecuted: false));
-        }
-
-        if (TryGetReady() is { } connection)
+        var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
+        if (!hasEnded && TryGetReady() is { } connection)
         {
             try
             {
@@ -50,7 +41,7 @@ internal sealed partial class Subchannel
             }
         }
 
-        return SendUnaryWhenReadyAsync(method, request, setup, timeout, cancellationToken);
+        return SendUnaryWhenReadyAsync(method, request, setup, cancellationToken);
     }
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
@@ -59,24 +50,17 @@ internal sealed partial class Subchannel
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
-        var started = _time.GetTimestamp();
-        using var limit = timeout is { } t ? Deadlines.CreateSource(t, _time) : null;
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit?.Token ?? CancellationToken.None);
+        using var scope = new DeadlineScope(method, setup.Deadline, cancellationToken);
         ClientConnection? awaited = null;
         try
         {
             while (true)
             {
-                var connection = await GetConnectionAsync(setup.Owner, linked.Token).ConfigureAwait(false);
-                TimeSpan? rest = timeout is null ? null : timeout - _time.GetElapsedTime(started);
-                if (rest <= TimeSpan.Zero)
-                {
-                    throw Faults.DeadlineExceeded(method, mayHaveExecuted: false);
-                }
-
+                var connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
+                scope.ThrowIfEnded(mayHaveExecuted: false);
+                var rest = setup.Deadline.Remaining;
                 if (TryStart(connection, method, request, setup, rest, cancellationToken, out var response, out var tookSlot))
                 {
                     awaited = tookSlot && ReferenceEquals(awaited, connection) ? null : awaited;
@@ -85,17 +69,13 @@ internal sealed partial class Subchannel
 
                 awaited?.WakeNextWaiter();
                 awaited = null;
-                await connection.WaitForCapacityAsync(linked.Token).ConfigureAwait(false);
+                await connection.WaitForCapacityAsync(scope.Token).ConfigureAwait(false);
                 awaited = connection;
             }
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
         {
-            throw new OperationCanceledException(cancellationToken);
-        }
-        catch (OperationCanceledException) when (limit is { IsCancellationRequested: true })
-        {
-            throw Faults.DeadlineExceeded(method, mayHaveExecuted: false);
+            throw scope.Explain($"waiting for room on the connection to {_options.EndPoint}");
         }
         catch (Exception e) when (e is RpcSerializationException || e.IsOutOfMemory())
         {
@@ -134,11 +114,9 @@ internal sealed partial class Subchannel
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
-        var context = new ClientCallContext<TRequest, TResponse>(
-            method, request, setup, timeout, _time, _options.Services, cancellationToken);
+        var context = new ClientCallContext<TRequest, TResponse>(method, request, setup, _options.Services, cancellationToken);
         var pipeline = _pipelines.Get(method, this, static channel => [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))] async ValueTask (RpcCallContext context) =>
         {
             var call = (ClientCallContext<TRequest, TResponse>)context;
@@ -167,22 +145,19 @@ internal sealed partial class Subchannel
         TRequest request,
         IAsyncEnumerable<TInput> input,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
         if (setup.NeedsPlace)
         {
-            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, timeout, cancellationToken)
-                .ConfigureAwait(false);
+            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken).ConfigureAwait(false);
         }
 
-        var context = new ClientCallContext<TRequest, TOutput>(
-            method, request, setup, timeout, _time, _options.Services, cancellationToken);
+        var context = new ClientCallContext<TRequest, TOutput>(method, request, setup, _options.Services, cancellationToken);
         RpcFilterDelegate terminal = async _ =>
         {
-            context.Connection = await GetConnectionAsync(method, setup.Owner, context.RemainingTime, cancellationToken).ConfigureAwait(false);
+            context.Connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
             context.TypedResponse = await StreamAttempt.ClientStreamingAsync(
-                context.Connection, method, context.TypedRequest, input, context.StartAttempt(), context.RemainingTime, _time, cancellationToken)
+                context.Connection, method, context.TypedRequest, input, context.StartAttempt(), cancellationToken)
                 .ConfigureAwait(false);
         };
         try
@@ -203,19 +178,17 @@ internal sealed partial class Subchannel
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
-        TimeSpan? timeout,
         CancellationToken cancellationToken) =>
-        setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, timeout, cancellationToken)
+        setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, cancellationToken)
         : _pipelines.IsEmpty
-            ? StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, timeout, cancellationToken), method, request, input)
-        : FilterStreamingAsync(method, request, input, setup, timeout, cancellationToken);
+            ? StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, cancellationToken), method, request, input)
+        : FilterStreamingAsync(method, request, input, setup, cancellationToken);
 
-    private async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, TimeSpan? timeout, CancellationToken cancellationToken)
+    private async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
-        var started = _time.GetTimestamp();
-        var connection = await GetConnectionAsync(method, setup.Owner, timeout, cancellationToken).ConfigureAwait(false);
+        var connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
         setup.Context?.Connection = connection;
-        return await StreamAttempt.OpenAsync(connection, method, setup, timeout - _time.GetElapsedTime(started), _time, cancellationToken).ConfigureAwait(false);
+        return await StreamAttempt.OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<TOutput> FilterStreamingAsync<TRequest, TInput, TOutput>(
@@ -223,15 +196,13 @@ internal sealed partial class Subchannel
         TRequest request,
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
-        TimeSpan? timeout,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(
-            method, request, setup, timeout, _time, _options.Services, cancellationToken);
+        var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(method, request, setup, _options.Services, cancellationToken);
         StreamAttempt? call = null;
         RpcFilterDelegate terminal = async _ =>
         {
-            var opened = call = await OpenStreamAsync(method, context.StartAttempt(), context.RemainingTime, cancellationToken).ConfigureAwait(false);
+            var opened = call = await OpenStreamAsync(method, context.StartAttempt(), cancellationToken).ConfigureAwait(false);
             context.TypedResponse = StreamAttempt.StreamAsync(() => new(opened), method, context.TypedRequest, input);
         };
         try
@@ -249,37 +220,6 @@ internal sealed partial class Subchannel
             {
                 await call.DisposeAsync().ConfigureAwait(false);
             }
-        }
-    }
-
-    /// <summary>Returns a connection, or fails when the call's time is over.</summary>
-    private async ValueTask<ClientConnection> GetConnectionAsync(
-        RpcMethod method, ICallOwner call, TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        if (timeout <= TimeSpan.Zero)
-        {
-            throw Faults.DeadlineExceeded(method, mayHaveExecuted: false);
-        }
-
-        if (TryGetReady() is { } ready)
-        {
-            return ready;
-        }
-
-        using var limit = timeout is { } t ? Deadlines.CreateSource(t, _time) : null;
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit?.Token ?? CancellationToken.None);
-        try
-        {
-            return await GetConnectionAsync(call, linked.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            throw new OperationCanceledException(cancellationToken);
-        }
-        catch (OperationCanceledException) when (limit is { IsCancellationRequested: true })
-        {
-            throw Faults.DeadlineExceeded(method, mayHaveExecuted: false);
         }
     }
 }

@@ -15,7 +15,6 @@ namespace RpcNet.Client.Internal;
 internal sealed partial class Subchannel : ISubchannel
 {
     private readonly RpcChannelOptions _options;
-    private readonly TimeProvider _time;
     private readonly Connector[] _connectors;
     private readonly ILogger _logger;
     private readonly ForwardedCalls _forwarded;
@@ -44,17 +43,19 @@ internal sealed partial class Subchannel : ISubchannel
             new ForwardedCalls(this, options, () => new(transport, options, logger, time, random, static _ => { }, isAdditional: true));
         _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
-        _time = time;
+        Time = time;
         _logger = logger;
         _connectors = new Connector[isAdditional ? 1 : options.Connections];
         for (var i = 0; i < _connectors.Length; i++)
         {
             var changes = new StateChanges(stateChanged, options.EndPoint, _logger);
-            _connectors[i] = new Connector(transport, options, _time, new RandomSource((ulong)random.NextInt64()), changes, _logger);
+            _connectors[i] = new Connector(transport, options, time, new RandomSource((ulong)random.NextInt64()), changes, _logger);
         }
 
         _pipelines = new FilterPipelines(options.Filters);
     }
+
+    public TimeProvider Time { get; }
 
     public ClientTelemetry Telemetry { get; }
 
@@ -124,10 +125,31 @@ internal sealed partial class Subchannel : ISubchannel
         return null;
     }
 
-    private ValueTask<ClientConnection> GetConnectionAsync(ICallOwner call, CancellationToken cancellationToken) =>
-        call.IsOrphaned ? throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false)
-        : TryGetReady() is { } ready ? new(ready)
-        : _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length].GetAsync(WaitOf(call), cancellationToken);
+    /// <summary>Returns a connection, or fails when the call's time is over.</summary>
+    private async ValueTask<ClientConnection> GetConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    {
+        if (setup.Owner.IsOrphaned)
+        {
+            throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false);
+        }
+
+        if (TryGetReady() is { } ready)
+        {
+            return ready;
+        }
+
+        var connector = _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length];
+        using var scope = new DeadlineScope(method, setup.Deadline, cancellationToken);
+        scope.ThrowIfEnded(mayHaveExecuted: false);
+        try
+        {
+            return await connector.GetAsync(WaitOf(setup.Owner), scope.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
+        {
+            throw scope.Explain($"connecting to {_options.EndPoint}", connector.LastFailure);
+        }
+    }
 
     /// <summary>The picker has waited only for the channel's own connections.</summary>
     private ConnectionWait WaitOf(ICallOwner call) =>

@@ -20,12 +20,12 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
 
     public override ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input, RpcCallOptions? options, CancellationToken cancellationToken) =>
-        MeasureAsync(method, () => subchannel.InvokeClientStreamingAsync(method, request, input, SetupOf(options), options?.Timeout, cancellationToken));
+        MeasureAsync(method, () => subchannel.InvokeClientStreamingAsync(method, request, input, SetupOf(options), cancellationToken));
 
     public override IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input, RpcCallOptions? options, CancellationToken cancellationToken)
     {
-        var items = subchannel.InvokeStreaming(method, request, input, SetupOf(options), options?.Timeout, cancellationToken);
+        var items = subchannel.InvokeStreaming(method, request, input, SetupOf(options), cancellationToken);
         return subchannel.Telemetry is { IsEnabled: true } telemetry
             ? telemetry.MeasureStreamAsync(method, items, static (items, _) => items, CancellationToken.None)
             : items;
@@ -34,5 +34,6 @@ internal sealed class SubchannelInvoker(ISubchannel subchannel) : RpcInvoker, IC
     private ValueTask<T> MeasureAsync<T>(RpcMethod method, Func<ValueTask<T>> call) =>
         subchannel.Telemetry is { IsEnabled: true } telemetry ? telemetry.MeasureAsync(method, call, static (call, _) => call()) : call();
 
-    private CallSetup SetupOf(RpcCallOptions? options) => new(this, options?.Metadata, Received: null);
+    private CallSetup SetupOf(RpcCallOptions? options) =>
+        new(this, CallDeadline.After(options?.Timeout, subchannel.Time), options?.Metadata, Received: null);
 }

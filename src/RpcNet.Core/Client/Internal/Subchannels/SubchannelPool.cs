@@ -31,6 +31,8 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     /// <summary>The number of endpoints that have a subchannel.</summary>
     public int Count => _leases.Count;
 
+    public bool IsClosed => _closed.Task.IsCompleted;
+
     /// <summary>Closes the connections to endpoints that a pool removes.</summary>
     public void Follow(EndpointPool endpoints)
     {
@@ -46,7 +48,7 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     /// <summary>Returns the subchannel of an endpoint, which stays open until the result is disposed.</summary>
     /// <exception cref="RpcFaultException">Unavailable, nothing was sent: the endpoint has been removed.</exception>
     /// <exception cref="ObjectDisposedException">The pool has been disposed.</exception>
-    public SubchannelLease Use(RpcEndpoint endpoint) => TryUse(endpoint) ?? throw (_closed.Task.IsCompleted
+    public SubchannelLease Use(RpcEndpoint endpoint) => TryUse(endpoint) ?? throw (IsClosed
         ? new ObjectDisposedException(nameof(RpcChannel))
         : Faults.Unreachable($"{endpoint.Name} at {endpoint.Address} has been removed."));
 
@@ -85,7 +87,7 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     {
         lock (_gate)
         {
-            if (_closed.Task.IsCompleted || endpoint.State == RpcEndpointState.Gone)
+            if (IsClosed || endpoint.State == RpcEndpointState.Gone)
             {
                 return null;
             }

@@ -66,7 +66,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
-        call.CancellationToken.IsCancellationRequested && call.IsLate ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
+        call.CancellationToken.IsCancellationRequested && call.Deadline.HasPassed ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
 
     private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
 

@@ -10,6 +10,8 @@ namespace RpcNet.Server.Internal;
 /// </summary>
 internal abstract class IncomingCall
 {
+    private IDisposable? _deadlineWatch;
+
     public ServerMethod Method { get; protected set; } = null!;
 
     public IRpcSerializer Serializer { get; protected set; } = null!;
@@ -21,11 +23,8 @@ internal abstract class IncomingCall
 
     public abstract CancellationToken CancellationToken { get; }
 
-    /// <summary>Null without a deadline and once the call has ended.</summary>
-    public abstract TimeSpan? RemainingTime { get; }
-
-    /// <summary>Whether the call was cancelled because its deadline passed.</summary>
-    public abstract bool IsLate { get; }
+    /// <summary>None once the call has ended.</summary>
+    public CallDeadline Deadline { get; protected set; }
 
     public abstract IPEndPoint RemoteEndPoint { get; }
 
@@ -95,7 +94,15 @@ internal abstract class IncomingCall
     public virtual ValueTask SendMetadataAsync() => ValueTask.CompletedTask;
 
     /// <summary>Cancels the handler's token on the thread pool.</summary>
-    public abstract void RequestCancel();
+    public virtual void RequestCancel() => ThreadPool.UnsafeQueueUserWorkItem(static call => call.Cancel(), this, preferLocal: false);
+
+    /// <summary>Cancels the handler's token, and logs what its callbacks throw.</summary>
+    protected abstract void Cancel();
+
+    /// <summary>Cancels the handler at the deadline. A lane instead watches all of its calls with one timer.</summary>
+    protected void WatchDeadline() => _deadlineWatch = Deadline.Watch(static call => call.Cancel(), this);
+
+    protected void StopWatchingDeadline() => _deadlineWatch?.Dispose();
 
     protected IAsyncEnumerable<T> UntilExpired<T>(IAsyncEnumerable<T> items) => Expiration?.Guard(items) ?? items;
 
@@ -112,6 +119,7 @@ internal abstract class IncomingCall
         Method = null!;
         Metadata = null;
         Trace = default;
+        Deadline = default;
     }
 }
 

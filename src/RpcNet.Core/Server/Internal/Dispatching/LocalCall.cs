@@ -11,21 +11,12 @@ internal abstract class LocalCall : IncomingCall
     private Dispatcher _dispatcher = null!;
     private CancellationTokenRegistration _onCallerLeft;
     private CancellationTokenRegistration _onDrainTimedOut;
-    private ITimer? _timer;
-    private long _started;
-    private volatile bool _isLate;
     private bool _isAdmitted;
 
     protected LocalCall(ServerMethod method, RpcMetadata? metadata, CancellationToken callerLeft) =>
         (Method, Metadata, Serializer, _callerLeft) = (method, metadata, MessagePackRpcSerializer.Default, callerLeft);
 
     public sealed override CancellationToken CancellationToken => _cancellation.Token;
-
-    public sealed override TimeSpan? RemainingTime => _timer is not null && Method?.Descriptor.Timeout is { } timeout
-        ? TimeSpan.FromTicks(Math.Max(0, (timeout - _dispatcher.Time.GetElapsedTime(_started)).Ticks))
-        : null;
-
-    public sealed override bool IsLate => _isLate;
 
     public sealed override bool IsForwarded => true;
 
@@ -74,13 +65,10 @@ internal abstract class LocalCall : IncomingCall
         Reset();
     }
 
-    public sealed override void RequestCancel() => ThreadPool.UnsafeQueueUserWorkItem(static call => call.Cancel(), this, preferLocal: false);
-
     /// <inheritdoc cref="IncomingCall.ReceiveRequestAsync"/>
     protected abstract ValueTask ReceiveBodyAsync();
 
-    /// <summary>Cancels the handler's token, and logs what its callbacks throw.</summary>
-    protected void Cancel()
+    protected sealed override void Cancel()
     {
         try
         {
@@ -98,9 +86,8 @@ internal abstract class LocalCall : IncomingCall
         _isAdmitted = refusal is null;
         if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
-            _started = _dispatcher.Time.GetTimestamp();
-            _timer = _dispatcher.Time.CreateTimer(
-                static call => ((LocalCall)call!).OnDeadline(), this, Deadlines.Bound(timeout), Timeout.InfiniteTimeSpan);
+            Deadline = Deadline.HasPassed ? Deadline : CallDeadline.After(timeout, _dispatcher.Time);
+            WatchDeadline();
         }
 
         return refusal;
@@ -108,17 +95,12 @@ internal abstract class LocalCall : IncomingCall
 
     private void Leave()
     {
-        _timer?.Dispose();
+        StopWatchingDeadline();
+        Deadline = Deadline.HasPassed ? Deadline : default;
         if (_isAdmitted)
         {
             _isAdmitted = false;
             _dispatcher.Admission.Leave(Method);
         }
-    }
-
-    private void OnDeadline()
-    {
-        _isLate = true;
-        Cancel();
     }
 }

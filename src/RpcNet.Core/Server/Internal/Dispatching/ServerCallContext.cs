@@ -19,7 +19,7 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     public override CancellationToken CancellationToken => Call.CancellationToken;
 
-    public override TimeSpan? RemainingTime => _call?.RemainingTime;
+    public override TimeSpan? RemainingTime => _call?.Deadline.Remaining;
 
     public override IPEndPoint? RemoteEndPoint => Call.RemoteEndPoint;
 

@@ -1,4 +1,4 @@
-namespace RpcNet.Transports.Liveness;
+namespace RpcNet.Threading;
 
 /// <summary>
 /// A timer that fires although all threads of the pool are blocked. All such timers share one thread, which runs while any of them is set.
@@ -13,6 +13,7 @@ internal sealed class LivenessTimer : IDisposable
 
     private static long s_lastId;
     private static bool s_hasThread;
+    private static TimeSpan s_wakesAt;
 
     private readonly long _id = Interlocked.Increment(ref s_lastId);
     private readonly Action _callback;
@@ -58,7 +59,7 @@ internal sealed class LivenessTimer : IDisposable
                 new Thread(Run) { Name = "RpcNet liveness", IsBackground = true }.UnsafeStart();
                 s_hasThread = true;
             }
-            else if (s_timers.Min == this)
+            else if (_dueAt < s_wakesAt)
             {
                 Monitor.Pulse(s_gate);
             }
@@ -99,6 +100,7 @@ internal sealed class LivenessTimer : IDisposable
                     return next;
                 }
 
+                s_wakesAt = next._dueAt;
                 Monitor.Wait(s_gate, RoundUp(wait));
             }
 

@@ -1,0 +1,221 @@
+using RpcNet.Balancing;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>How a run of the <see cref="AttemptLoop"/> has ended, with the metadata of the attempt that counts.</summary>
+internal readonly record struct RunOutcome<T>(T Result, RpcFaultException? Fault, ReceivedMetadata? Received);
+
+/// <summary>
+/// Makes the attempts of one call, whatever its kind. It tells <see cref="Failover"/> what happens, awaits what that
+/// asks for, and reports it. It decides nothing.
+/// </summary>
+/// <remarks>A hedged call has two runs at the same time.</remarks>
+internal sealed class AttemptLoop(ClientCall call)
+{
+    private readonly Lock _gate = new();
+    private readonly ChannelContext _channel = call.Channel;
+
+    /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
+    private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
+    private Failover? _failover;
+    private bool _hasItems;
+
+    /// <summary>Null while the call has nothing to decide. Any thread may ask.</summary>
+    public bool? HasAttemptsLeft => _failover?.HasAttemptsLeft;
+
+    private Failover Failover =>
+        _failover ??= new Failover(call.Traits, _channel.Picker, Pool.Random) { MayHaveExecuted = _hasItems };
+
+    private EndpointPool Pool => _channel.Selector.Pool;
+
+    private Moment Now => new(Pool.Time.GetElapsedTime(0), call.Deadline.Remaining);
+
+    /// <summary>Makes attempts until one succeeds or the call fails.</summary>
+    /// <param name="send">Sends an attempt. If it opens a response stream, the stream disposes the attempt later.</param>
+    /// <param name="attempt">The attempt that the call has begun, if any. The loop takes it over.</param>
+    /// <param name="isReady">Whether that attempt can be sent at once.</param>
+    /// <param name="fault">That attempt's fault, if it has failed already.</param>
+    public async ValueTask<RunOutcome<T>> RunAsync<T>(
+        Func<Attempt, ValueTask<T>> send, Attempt attempt = default, bool isReady = false, RpcFaultException? fault = null)
+    {
+        try
+        {
+            var step = fault is not null ? OnFault(attempt, fault)
+                : isReady ? new Step(StepKind.Send, "it's the first attempt")
+                : Decide(ref attempt);
+            while (step.Kind != StepKind.Fail)
+            {
+                if (step.Kind is not (StepKind.Send or StepKind.SendIfConnected))
+                {
+                    attempt = await WaitAsync(step, attempt).ConfigureAwait(false);
+                    step = Decide(ref attempt, hasWaitedForIt: attempt.Exists);
+                    continue;
+                }
+
+                try
+                {
+                    if (step.Kind == StepKind.SendIfConnected)
+                    {
+                        attempt = attempt with { StartedAt = Pool.Time.GetTimestamp() };
+                        await attempt.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
+                    }
+
+                    attempt = call.Begin(attempt);
+                    var outcome = new RunOutcome<T>(await send(attempt).ConfigureAwait(false), Fault: null, attempt.Received);
+                    _channel.Recorder.OnAnswer(call, attempt);
+                    attempt = call.HasResponseStream ? default : attempt;
+                    return outcome;
+                }
+                catch (RpcFaultException e)
+                {
+                    step = OnFault(attempt, e);
+                }
+            }
+
+            return new RunOutcome<T>(default!, step.Fault, step.Received);
+        }
+        finally
+        {
+            attempt.Dispose();
+        }
+    }
+
+    /// <summary>Forgets the earlier attempts, because a stream has made progress. An advisor measures progress itself.</summary>
+    public void OnItems()
+    {
+        _hasItems = true;
+        _failover = call.Advisor is null ? null : _failover;
+        _failover?.MayHaveExecuted = true;
+    }
+
+    /// <summary>Pays for a second run while the first waits for a server. Returns false if the call can't have one.</summary>
+    public bool TryStartHedge(RpcEndpoint slow)
+    {
+        lock (_gate)
+        {
+            ReportConnections();
+            if (!Failover.MayHedge(Now))
+            {
+                return false;
+            }
+
+            var isPaid = _channel.Budget.TryTake();
+            if (isPaid)
+            {
+                Failover.OnHedged();
+                return true;
+            }
+        }
+
+        _channel.Recorder.OnRetryRefused(call.Method, slow, $"{slow.Name} hasn't answered", isHedge: true);
+        return false;
+    }
+
+    /// <summary>Picks a server unless the attempt has one, and asks what to do with it.</summary>
+    private Step Decide(ref Attempt attempt, bool hasWaitedForIt = false)
+    {
+        call.CancellationToken.ThrowIfCancellationRequested();
+        RpcEndpoint[] excluded;
+        bool isUrgent;
+        bool mayConnect;
+        lock (_gate)
+        {
+            _channel.ThrowIfClosed(hasStarted: true, Failover.MayHaveExecuted);
+            ReportConnections();
+            excluded = Failover.Excluded;
+            isUrgent = Failover.IsUrgent;
+            mayConnect = !hasWaitedForIt || _connecting.ContainsKey(attempt.Endpoint);
+        }
+
+        // Outside of the lock, because balancers and event handlers are the application's code.
+        attempt = attempt.Exists ? attempt : call.Pick(excluded);
+        var pending = mayConnect ? attempt.Lease?.Subchannel.StartConnecting(isUrgent) : null;
+        Step step;
+        bool failsOver;
+        lock (_gate)
+        {
+            if (pending is { Ended: var ended })
+            {
+                _connecting[attempt.Endpoint] = ended;
+            }
+
+            step = Failover.Next(attempt.Exists ? ToCandidate(attempt, pending) : null, Now);
+            failsOver = step.Kind == StepKind.PassOver && Failover.HasUntriedServer;
+        }
+
+        _channel.Recorder.OnStep(call.Method, step, failsOver ? attempt.Endpoint : null);
+        return step;
+    }
+
+    private Step OnFault(in Attempt attempt, RpcFaultException fault)
+    {
+        var server = attempt.Endpoint;
+        call.Span?.Server ??= server.Address;
+        _channel.Recorder.OnFault(call, attempt, fault);
+        var isKnownServer = call.HasOneServer || server.HasAnswered || Pool.WatchesHealth;
+        var failed = new FailedAttempt(server, fault, attempt.Received, isKnownServer);
+        RetryDecision decision;
+        Step step;
+        bool hasOtherServer;
+        lock (_gate)
+        {
+            var hasProgressed = call.Advisor?.TakeProgress() ?? false;
+            _failover = hasProgressed ? null : _failover;
+            ReportConnections();
+            decision = Failover.Judge(failed, call.IsCommitted, Now);
+            var isPaid = decision.Cost != RetryCost.Budget || _channel.Budget.TryTake();
+            step = Failover.Continue(failed, decision, isPaid, Now);
+            hasOtherServer = Failover.ExpectsOtherServer(Now);
+        }
+
+        _channel.Recorder.OnDecided(call, failed, decision.Cost, step, hasOtherServer);
+        return step;
+    }
+
+    /// <summary>Carries out a step that sends nothing. Returns the attempt if the step keeps it, and else disposes it.</summary>
+    private async ValueTask<Attempt> WaitAsync(Step step, Attempt attempt)
+    {
+        Task? awaited;
+        lock (_gate)
+        {
+            awaited = step.Kind switch
+            {
+                StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
+                StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
+                StepKind.WaitForResolver => Pool.Start(),
+                StepKind.Pause => new TaskCompletionSource().Task,
+                _ => null,
+            };
+        }
+
+        await call.WaitAsync(awaited ?? Task.CompletedTask, step.Duration).ConfigureAwait(false);
+        if (step.Kind == StepKind.WaitForCandidate)
+        {
+            return attempt;
+        }
+
+        attempt.Dispose();
+        return default;
+    }
+
+    private void ReportConnections()
+    {
+        foreach (var (server, ended) in _connecting)
+        {
+            if (ended.IsCompleted)
+            {
+                _connecting.Remove(server);
+                Failover.OnConnectingEnded(server);
+            }
+        }
+    }
+
+    private Candidate ToCandidate(in Attempt attempt, PendingConnection? pending) => pending switch
+    {
+        { StartedAt: { } started, LastFailure: var failure } =>
+            new(attempt.Endpoint, Link.Connecting, Pool.Time.GetElapsedTime(0, started), failure),
+        not null => new(attempt.Endpoint, Link.Silent),
+        _ when attempt.Lease is null => new(attempt.Endpoint, Link.Removed),
+        _ => new(attempt.Endpoint, attempt.Subchannel.IsConnected ? Link.Connected : Link.Down),
+    };
+}

@@ -1,0 +1,255 @@
+using RpcNet.Balancing;
+using RpcNet.Transports;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// Every decision of a call whose first attempt can't be sent or has failed: send, wait, pause or fail. The tables in
+/// docs/call-services/failover.md state the rules. <see cref="AttemptLoop"/> carries the decisions out.
+/// </summary>
+/// <remarks>It has no task, lock, clock or logger. The two runs of a hedged call share it, one at a time.</remarks>
+internal sealed class Failover(CallTraits call, IServerView servers, RandomSource random)
+{
+    public static readonly TimeSpan MaxResolveWait = TimeSpan.FromSeconds(5);
+
+    private const int MaxReconnects = 3;
+
+    /// <summary>How often a waiting call looks for new servers, and the first pause before it returns to a busy one.</summary>
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a call waits for a connection before it tries others: RFC 8305's Connection Attempt Delay.</summary>
+    private static readonly TimeSpan MaxConnectWait = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long a connecting server is a better hope than a busy one. A lost handshake packet costs over 1 s.</summary>
+    private static readonly TimeSpan MaxExpectedConnect = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a call waits to reconnect to a server that has fallen silent. The caller may know another one.</summary>
+    private static readonly TimeSpan ReconnectAfterSilence = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ReconnectAfterClose = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<RpcEndpoint, Visit> _visits = [];
+    private readonly FaultSummary _faults = new(call.Method);
+
+    /// <summary>The attempts that count against MaxAttempts, without the current one.</summary>
+    private int _attempts;
+    private int _returns;
+    private int? _outage;
+    private TimeSpan? _resolveUntil;
+
+    /// <summary>Whether the call has tried all servers, and waits for one to come.</summary>
+    private bool _isWaiting;
+
+    /// <summary>Where the call stands with a server. The picker offers only those that are open, or have no visit.</summary>
+    private enum Standing { Open, Running, Connecting, Lost, Unavailable, Busy, Tried }
+
+    /// <summary>Whether a handler may have run for any attempt so far.</summary>
+    public bool MayHaveExecuted { get => _faults.MayHaveExecuted; set => _faults.MayHaveExecuted = value; }
+
+    /// <summary>Any thread may ask.</summary>
+    public bool HasAttemptsLeft => _attempts + 1 < call.MaxAttempts;
+
+    /// <summary>The servers that the picker must not offer.</summary>
+    public RpcEndpoint[] Excluded =>
+        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key)];
+
+    public bool HasUntriedServer => servers.HasRoom(Excluded);
+
+    /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
+    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage);
+
+    /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
+    private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
+
+    /// <summary>Whether a fault at one server ends a hedged call. Otherwise the call waits for the other server.</summary>
+    public static bool EndsHedgedCall(RpcFaultException fault) => fault is { ErrorName: not null }
+        or { ValidationErrors.Count: > 0 }
+        or { MayHaveExecuted: true, Status: not RpcStatusCode.Unavailable };
+
+    /// <summary>Decides what the call does with the picker's offer, which is null if no server is left.</summary>
+    public Step Next(Candidate? candidate, Moment now) =>
+        now.Remaining <= TimeSpan.Zero ? Expire(now)
+        : candidate is { } offered ? Consider(offered, now)
+        : FindServer(now);
+
+    /// <summary>Notes a failed attempt, and returns whether the call may go on and at what cost.</summary>
+    /// <param name="isCommitted">See <see cref="RetryState.IsCommitted"/>.</param>
+    public RetryDecision Judge(FailedAttempt attempt, bool isCommitted, Moment now)
+    {
+        _faults.Add(attempt);
+        _visits[attempt.Server] = new Visit(Standing.Tried);
+        var state = new RetryState(
+            call.Method.Idempotent, isCommitted, HasAttemptsLeft, ExpectsOtherServer(now), call.WaitsForBusyServers);
+        return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
+    }
+
+    /// <summary>Follows <see cref="Judge"/>, once the channel's budget has paid for the decision or has refused.</summary>
+    public Step Continue(FailedAttempt attempt, RetryDecision decision, bool isPaid, Moment now)
+    {
+        var fault = attempt.Fault;
+        if (decision.Action == RetryAction.Fail || !isPaid)
+        {
+            return Fail(isPaid ? decision.Reason : "the retry budget is exhausted", attempt);
+        }
+
+        var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
+        var patience = isSilent ? ReconnectAfterSilence : ReconnectAfterClose;
+        _attempts += decision.Cost == RetryCost.None ? 0 : 1;
+        _visits[attempt.Server] = decision.Action switch
+        {
+            RetryAction.Reconnect => new Visit(Standing.Lost) { ReconnectUntil = now.Time + patience },
+            RetryAction.Wait => new Visit(Standing.Busy) { Pause = decision.Pause },
+            _ when fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => new Visit(Standing.Unavailable),
+            _ => new Visit(Standing.Tried),
+        };
+        return new Step(StepKind.Pick, decision.Reason);
+    }
+
+    /// <summary>Notes that connecting to a server that the call has passed over has succeeded or failed.</summary>
+    public void OnConnectingEnded(RpcEndpoint server) => Reopen(With(Standing.Connecting).FindAll(s => s == server));
+
+    /// <summary>Whether there's a server that the call hasn't tried. One that is only slow to connect counts.</summary>
+    public bool ExpectsOtherServer(Moment now) => HasUntriedServer || ExpectsConnection(now);
+
+    public bool MayHedge(Moment now) => !(now.Remaining <= TimeSpan.Zero) && HasAttemptsLeft && ExpectsOtherServer(now);
+
+    public void OnHedged()
+    {
+        _attempts++;
+        _faults.MayHaveExecuted = true;
+    }
+
+    private static TimeSpan AtMostHalfOfTheRest(TimeSpan wait, Moment now) =>
+        now.Remaining / 2 is { } half && half < wait ? half : wait;
+
+    private Step Consider(Candidate candidate, Moment now)
+    {
+        var earlier = _visits.GetValueOrDefault(candidate.Server);
+        if (earlier.Standing == Standing.Running)
+        {
+            return new Step(StepKind.Pick, "another attempt of the call is running there");
+        }
+
+        _faults.ConnectFailure = candidate.LastFailure ?? _faults.ConnectFailure;
+        switch (candidate.Link)
+        {
+            case Link.Connecting:
+                // Both times count from when connecting started, so only the first calls wait.
+                var wait = candidate.Since + AtMostHalfOfTheRest(MaxConnectWait, now) - now.Time;
+                var expected = candidate.Since + AtMostHalfOfTheRest(MaxExpectedConnect, now);
+                _visits[candidate.Server] = new Visit(Standing.Connecting)
+                {
+                    ReconnectUntil = earlier.ReconnectUntil,
+                    ExpectedUntil = candidate.LastFailure is null ? expected : null,
+                };
+                return wait > TimeSpan.Zero
+                    ? new Step(StepKind.WaitForCandidate, "connecting has only just started", wait)
+                    : new Step(StepKind.PassOver, "connecting is slow");
+            case Link.Silent:
+                _visits[candidate.Server] = new Visit(Standing.Connecting);
+                return new Step(StepKind.PassOver, "it doesn't answer");
+            case Link.Removed:
+            case Link.Down when _isWaiting && _faults.MostTelling is not null:
+                // More attempts that can't be sent would only fill logs and traces.
+                _visits[candidate.Server] = new Visit(Standing.Tried);
+                return new Step(StepKind.Pick, "it can't be reached");
+            default:
+                _visits[candidate.Server] = new Visit(Standing.Running);
+                return candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected")
+                    : HasUntriedServer ? new Step(StepKind.SendIfConnected, "other servers are left")
+                    : new Step(StepKind.Send, "the filters should see why the last server fails");
+        }
+    }
+
+    /// <summary>The picker has found nothing. These are the call's hopes, the best one first.</summary>
+    private Step FindServer(Moment now)
+    {
+        _resolveUntil ??= now.Time + MaxResolveWait;
+        if (servers.IsResolving && now.Time < _resolveUntil)
+        {
+            return new Step(StepKind.WaitForResolver, "the servers aren't known yet", _resolveUntil.Value - now.Time);
+        }
+
+        // Created before the check. Otherwise a server that comes in between would be reported as full.
+        var shortage = servers.CreateShortageFault(Excluded);
+        if (HasUntriedServer)
+        {
+            return new Step(StepKind.Pick, "a server has come");
+        }
+
+        // While an attempt ran at one server, another that was restarting may have come back.
+        var restarted = _attempts > 0 ? With(Standing.Unavailable).FindAll(servers.IsConnected) : [];
+        var returning = restarted.Count > 0 ? restarted : With(Standing.Lost);
+        if (returning.Count > 0 && _returns < _attempts + MaxReconnects)
+        {
+            _returns++;
+            Reopen(returning);
+            return new Step(StepKind.Pick, "a server may be back");
+        }
+
+        if (_faults.HasReachedServer && ExpectsConnection(now))
+        {
+            return new Step(StepKind.WaitForConnection, "an untried server is connecting", ShortestPause);
+        }
+
+        if (With(Standing.Busy) is { Count: > 0 } busy)
+        {
+            var pause = busy.Min(s => _visits[s].Pause) + BackOff.Growing(ShortestPause, _returns, LongestPause, random);
+            _returns++;
+            Reopen(busy);
+            return new Step(StepKind.Pause, "all servers are busy", pause);
+        }
+
+        return WaitOrFail(shortage, now);
+    }
+
+    private Step WaitOrFail(RpcFaultException shortage, Moment now)
+    {
+        var last = _faults.MostTelling;
+        var isFull = shortage.Status == RpcStatusCode.ResourceExhausted;
+        var isOutage = !isFull && !RetryPolicy.IsUnknownMethod(last?.Fault);
+        _outage ??= isOutage ? servers.RecentOutage : null;
+
+        // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
+        var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
+        var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
+        var waits = isOutage && (call.WaitsForReady || awaitsReplacement);
+        if (waits)
+        {
+            _isWaiting = true;
+            Reopen(With(Standing.Lost, Standing.Unavailable, Standing.Tried).FindAll(s => !servers.Lacks(s, call.Method)));
+        }
+
+        var step = Connecting(now).Count > 0 ? new Step(StepKind.WaitForConnection, "a server is connecting", ShortestPause)
+            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a replacement may come", ShortestPause)
+            : last is not null && (!isFull || MayHaveExecuted) ? Fail("no other server is left", last)
+            : new Step(StepKind.Fail, "no server can take it") { Fault = _faults.Conclude(shortage, server: null) };
+        return step with { IsOutage = isOutage };
+    }
+
+    private Step Fail(string reason, FailedAttempt attempt) =>
+        new(StepKind.Fail, reason) { Fault = _faults.Conclude(attempt.Fault, attempt.Server), Received = attempt.Received };
+
+    private Step Expire(Moment now) => new(StepKind.Fail, "its deadline has passed")
+    {
+        Fault = _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
+    };
+
+    private bool ExpectsConnection(Moment now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
+
+    /// <summary>The servers whose connection the call still waits for.</summary>
+    private List<RpcEndpoint> Connecting(Moment now) =>
+        With(Standing.Connecting).FindAll(s => !(now.Time >= _visits[s].ReconnectUntil));
+
+    private List<RpcEndpoint> With(params Standing[] standings) =>
+        [.. _visits.Where(v => standings.Contains(v.Value.Standing)).Select(static v => v.Key)];
+
+    private void Reopen(List<RpcEndpoint> reopened) =>
+        reopened.ForEach(s => _visits[s] = _visits[s] with { Standing = Standing.Open });
+
+    /// <param name="ReconnectUntil">After a lost connection: until when the call waits for a new one.</param>
+    /// <param name="ExpectedUntil">While connecting: until when the server counts as untried.</param>
+    /// <param name="Pause">How long a busy server has asked the call to stay away.</param>
+    private readonly record struct Visit(
+        Standing Standing, TimeSpan? ReconnectUntil = null, TimeSpan? ExpectedUntil = null, TimeSpan Pause = default);
+}

@@ -1,0 +1,63 @@
+using RpcNet.Balancing;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>What <see cref="Failover"/> knows about a call from its start.</summary>
+internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, int MaxAttempts, bool WaitsForReady)
+{
+    /// <inheritdoc cref="RetryState.WaitsForBusyServers"/>
+    public bool WaitsForBusyServers { get; init; }
+
+    public IRetryAdvisor? Advisor { get; init; }
+}
+
+/// <summary>The time on any steady clock, and the time until the call's deadline if it has one.</summary>
+internal readonly record struct Moment(TimeSpan Time, TimeSpan? Remaining);
+
+/// <summary>The state of the connection to a server.</summary>
+internal enum Link
+{
+    Connected,
+    Connecting,
+
+    /// <summary>There's a connection, but the server has stopped answering.</summary>
+    Silent,
+
+    /// <summary>Connecting has failed, and the next try isn't due yet.</summary>
+    Down,
+
+    /// <summary>The target has just dropped the server.</summary>
+    Removed,
+}
+
+/// <summary>The server that the picker offers for the next attempt.</summary>
+/// <param name="Since">When connecting started.</param>
+/// <param name="LastFailure">Why the try before this one couldn't connect, if it couldn't.</param>
+internal readonly record struct Candidate(
+    RpcEndpoint Server, Link Link, TimeSpan Since = default, RpcFaultException? LastFailure = null);
+
+/// <summary>An attempt that has ended with a fault.</summary>
+/// <param name="IsKnownServer">False for an address that may never have had a server, such as ::1 of "localhost".</param>
+internal sealed record FailedAttempt(
+    RpcEndpoint Server, RpcFaultException Fault, ReceivedMetadata? Received = null, bool IsKnownServer = true);
+
+/// <summary>A target's servers as they are now. Asking changes nothing.</summary>
+internal interface IServerView
+{
+    /// <summary>Whether the first answer of the target's resolver is still missing.</summary>
+    bool IsResolving { get; }
+
+    /// <summary>The number of the <see cref="Outage"/> that a call without a server is in; null unless it's recent.</summary>
+    int? RecentOutage { get; }
+
+    bool IsConnected(RpcEndpoint server);
+
+    /// <summary>Whether the server has said that it doesn't know the method.</summary>
+    bool Lacks(RpcEndpoint server, RpcMethod method);
+
+    /// <summary>Whether a server that isn't excluded can take a call.</summary>
+    bool HasRoom(RpcEndpoint[] excluded);
+
+    /// <summary>Creates the fault that says why <see cref="HasRoom"/> is false.</summary>
+    RpcFaultException CreateShortageFault(RpcEndpoint[] excluded);
+}

@@ -1,0 +1,42 @@
+namespace RpcNet.Client.Internal;
+
+internal enum StepKind
+{
+    /// <summary>Ask the picker for a candidate.</summary>
+    Pick,
+
+    /// <summary>As <see cref="Pick"/>, and report when connecting to the present candidate has ended.</summary>
+    PassOver,
+
+    /// <summary>Send the call to the candidate.</summary>
+    Send,
+
+    /// <summary>As <see cref="Send"/>, but without a connection the attempt fails before the filters run.</summary>
+    SendIfConnected,
+
+    /// <summary>Keep the candidate, and wait until connecting to it has ended.</summary>
+    WaitForCandidate,
+
+    /// <summary>Wait until connecting has ended at any server that the call has passed over.</summary>
+    WaitForConnection,
+
+    /// <summary>Wait for the target's first list of servers.</summary>
+    WaitForResolver,
+    Pause,
+    Fail,
+}
+
+/// <summary>What <see cref="Failover"/> tells a call to do next.</summary>
+/// <param name="Reason">Why, as the end of a sentence.</param>
+/// <param name="Duration">The length of a pause, or the limit of a wait.</param>
+internal readonly record struct Step(StepKind Kind, string Reason, TimeSpan Duration = default)
+{
+    /// <summary>With <see cref="StepKind.Fail"/>: what the caller gets.</summary>
+    public RpcFaultException? Fault { get; init; }
+
+    /// <summary>The server's metadata that came with <see cref="Fault"/>.</summary>
+    public ReceivedMetadata? Received { get; init; }
+
+    /// <summary>Whether the call has found the target without a working server.</summary>
+    public bool IsOutage { get; init; }
+}
