@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using RpcNet.Grpc.Gateway;
 using RpcNet.Hosting;
 
@@ -42,8 +41,6 @@ public static class RpcNetGrpcGatewayExtensions
         var provider = endpoints.ServiceProvider;
         var factory = provider.GetService<IRpcChannelFactory>()
             ?? throw new InvalidOperationException("MapRpcGrpcGateway needs RpcNet. Call builder.Services.AddRpcClients(), or AddRpcNet().AddCluster() for a target \"cluster:\".");
-        var channel = factory.Create(target, configure);
-        provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(() => channel.DisposeAsync().AsTask().GetAwaiter().GetResult());
-        return GatewayEndpoints.Of(provider).Map(endpoints, channel, services);
+        return GatewayEndpoints.Of(provider).Map(endpoints, factory.Create(target, configure), services);
     }
 }

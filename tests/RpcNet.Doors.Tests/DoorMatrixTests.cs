@@ -179,7 +179,7 @@ public sealed class DoorMatrixTests
         var running = deployment.CallAsync(door, new Call(RpcMethodKind.ServerStreaming));
         await Deployment.UntilAsync(() => deployment.Script.Running == 1);
 
-        (door == Door.HttpLocal ? deployment.Worker : deployment.Front).Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await (door == Door.HttpLocal ? deployment.Worker : deployment.Front).Services.GetRequiredService<IHost>().StopAsync();
 
         Assert.Equal(RpcStatusCode.Unavailable, (await running).Status);
         await Deployment.UntilAsync(() => deployment.Script.Running == 0);

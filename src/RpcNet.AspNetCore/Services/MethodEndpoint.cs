@@ -17,7 +17,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// </exception>
     public async Task HandleAsync(HttpContext http)
     {
-        using var exchange = new HttpExchange(http, model, backend.Limits, time, backend.Drain.Passed);
+        using var exchange = new HttpExchange(http, model, backend.Limits, time, backend.Doors.Stopped);
         try
         {
             await RespondAsync(exchange).ConfigureAwait(false);

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Hosting.Lifecycle;
 using RpcNet.Serialization;
 using RpcNet.Server;
 
@@ -18,7 +17,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     /// <summary>The class of the local service; null if calls are forwarded.</summary>
     public Type? Implementation { get; private init; }
 
-    public DrainDeadline Drain => field ??= services.GetRequiredService<DrainDeadline>();
+    public OutsideDoors Doors => field ??= services.GetRequiredService<OutsideDoors>();
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
 

@@ -6,17 +6,16 @@ using RpcNet.Framing;
 using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Hosting.Lifecycle;
 
 namespace RpcNet.Grpc.Gateway;
 
 /// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
-internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, DrainDeadline drain)
+internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, CancellationToken stopped)
 {
     private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(1));
 
     /// <summary>Cancelled when the host has waited long enough for calls.</summary>
-    public CancellationToken Stopped => drain.Passed;
+    public CancellationToken Stopped => stopped;
 
     public static RpcException CreateUnavailable() => new(new Status(StatusCode.Unavailable, "The service is unavailable."));
 

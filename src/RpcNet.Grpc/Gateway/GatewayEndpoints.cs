@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Diagnostics;
-using RpcNet.Hosting.Lifecycle;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -21,13 +20,13 @@ internal sealed class GatewayEndpoints
     private readonly GrpcHandlers _handlers;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly DrainDeadline _drain;
+    private readonly OutsideDoors _doors;
 
     private GatewayEndpoints(IServiceProvider services)
     {
         _time = services.GetRequiredService<TimeProvider>();
         _logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.Grpc.Gateway");
-        _drain = services.GetRequiredService<DrainDeadline>();
+        _doors = services.GetRequiredService<OutsideDoors>();
         _handlers = new GrpcHandlers(services, _routes, _time);
     }
 
@@ -35,7 +34,8 @@ internal sealed class GatewayEndpoints
 
     public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, RpcChannel channel, string[] services)
     {
-        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _drain), [.. services]);
+        _doors.AddChannel(channel);
+        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _doors.Stopped), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder()
             .Use(RefuseOtherSitesAsync)

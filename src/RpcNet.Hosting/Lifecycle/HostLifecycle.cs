@@ -9,7 +9,7 @@ namespace RpcNet.Hosting.Lifecycle;
 /// <remarks>
 /// This is RpcNet's only hosted service, and it's always the first in the container. So the host calls it first in each phase of the start,
 /// and last in each phase of the stop. The host may stop it twice at once, stop it after a failed start, or only dispose it; each step runs
-/// once. Channels aren't closed here: the container disposes them after the services that use them.
+/// once. The channels of clients aren't closed here: the container disposes them after the services that use them.
 /// </remarks>
 internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplicationLifetime lifetime, HostOptions options, ILogger logger) :
     IHostedLifecycleService, IAsyncDisposable
@@ -119,17 +119,21 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
 
-    private Task DrainAsync(CancellationToken cancellationToken) => Task.WhenAll(
-    [
-        parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask,
-        .. parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken)),
-    ]);
+    private Task DrainAsync(CancellationToken cancellationToken)
+    {
+        var own = parts.Servers[0];
+        parts.Outside.StartDrain(own.HasAddress ? Shorten(_drainTimeout, own) : own.DrainTimeout);
+        var singletons = parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask;
+        var servers = parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken));
+        return Task.WhenAll([singletons, .. servers]);
+    }
 
     private async Task CloseAsync(TimeSpan drainTimeout, CancellationToken cancellationToken)
     {
         try
         {
             await Task.WhenAll(parts.Servers.Select(server => server.DrainAllAsync(Shorten(drainTimeout, server), cancellationToken))).ConfigureAwait(false);
+            await parts.Outside.CloseAsync().ConfigureAwait(false);
             await parts.Reload.DisposeAsync().ConfigureAwait(false);
             if (parts.Member is { } member)
             {

@@ -18,6 +18,8 @@ internal sealed class HostParts
     /// <summary>The process's own server, then the named ones.</summary>
     public required IReadOnlyList<HostedServer> Servers { get; init; }
 
+    public required OutsideDoors Outside { get; init; }
+
     /// <summary>Null outside a cluster.</summary>
     public required HostedMember? Member { get; init; }
 

@@ -29,7 +29,7 @@ internal static class LifecycleRegistration
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton<LocalHost>();
-        services.AddSingleton<DrainDeadline>();
+        services.AddSingleton<OutsideDoors>();
         services.AddSingleton(static provider => new OutsideMemory(
             provider.GetRequiredService<RpcNetSettings>().Options.Server.MaxArrivingBytes,
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
@@ -51,6 +51,7 @@ internal static class LifecycleRegistration
             Certificates = p.GetRequiredService<IRpcCertificates>(),
             Transport = p.GetRequiredService<ITransport>(),
             Servers = [CreateServer(p, name: null), .. registration.Servers.Keys.Select(name => CreateServer(p, name))],
+            Outside = p.GetRequiredService<OutsideDoors>(),
             Member = registration.HasCluster ? CreateMember(p) : null,
             Reload = new ReloadService(registration.ResolveSection(p), registration, new ReloadTargets(p), loggers),
             Budget = budget,

@@ -57,7 +57,7 @@ public sealed class EndingTests
                 await deployment.Worker.Services.GetRequiredService<RpcServer>().DrainAsync("test", TimeSpan.Zero);
                 break;
             case "stop of the gateway":
-                deployment.Front.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+                await deployment.Front.Services.GetRequiredService<IHost>().StopAsync();
                 break;
             case "kill":
                 deployment.Kill(deployment.Worker);
@@ -124,7 +124,7 @@ public sealed class EndingTests
                 await call.RequestStream.CompleteAsync();
                 break;
             default:
-                deployment.Front.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+                await deployment.Front.Services.GetRequiredService<IHost>().StopAsync();
                 break;
         }
 
