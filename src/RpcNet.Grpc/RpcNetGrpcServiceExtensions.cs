@@ -27,8 +27,7 @@ public static class RpcNetGrpcServiceExtensions
         var served = new ServedObject(
             service.BaseClass,
             typeof(TService),
-            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TService)) ?? ServiceDescriptor.Transient<TService, TService>(),
-            Resolve: null)
+            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TService)) ?? ServiceDescriptor.Transient<TService, TService>())
         {
             FindEndpoints = KestrelEndpoints.Find,
         };

@@ -6,7 +6,6 @@ using RpcNet.Hosting;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Server;
-using RpcNet.Server.Internal;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -36,10 +35,9 @@ public static class RpcNetBuilderExtensions
         var served = new ServedObject(
             typeof(TService),
             typeof(TImplementation),
-            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TImplementation)),
-            static call => call.Services!.GetRequiredService<TImplementation>());
+            () => builder.Services.LastOrDefault(static d => !d.IsKeyedService && d.ServiceType == typeof(TImplementation)));
         registration.AddService(
-            static map => map.AddService<TService>(static call => (TService?)((ServerCallContext)call).Call.Service ?? call.Services!.GetRequiredService<TImplementation>()),
+            static map => map.AddService<TService>(static call => call.Services!.GetRequiredService<TImplementation>()),
             methods,
             served);
         return builder;
@@ -54,7 +52,7 @@ public static class RpcNetBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(instance);
         var registration = RpcNetBuilder.ServerOf(builder);
-        var served = new ServedObject(typeof(TService), instance.GetType(), () => ServiceDescriptor.Singleton(instance), _ => instance);
+        var served = new ServedObject(typeof(TService), instance.GetType(), () => ServiceDescriptor.Singleton(instance));
         registration.AddService(map => map.AddService(instance), BoundMethods<TService>.Find(), served);
         return builder;
     }

@@ -198,7 +198,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 EnableDetailedErrors = serving.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
-                Authorize = authorization.Protect(map),
+                CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),
             },
             provider.GetRequiredService<ILoggerFactory>(),

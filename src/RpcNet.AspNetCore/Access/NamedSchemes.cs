@@ -10,7 +10,7 @@ namespace RpcNet.AspNetCore.Access;
 internal static class NamedSchemes
 {
     /// <summary>Returns a user with the identities of all schemes that succeed, the last scheme's first; null if none succeeds.</summary>
-    public static async ValueTask<DoorUser?> AuthenticateAsync(HttpContext http, IReadOnlyList<string> schemes)
+    public static async ValueTask<CallerIdentity?> AuthenticateAsync(HttpContext http, IReadOnlyList<string> schemes)
     {
         if (schemes.Count == 0 || http.RequestServices.GetService<IAuthenticationSchemeProvider>() is not { } known)
         {
@@ -28,7 +28,7 @@ internal static class NamedSchemes
             }
         }
 
-        return found.Count == 0 ? null : new DoorUser(
+        return found.Count == 0 ? null : new CallerIdentity(
             found is [var only] ? only.Ticket.Principal : new ClaimsPrincipal(found.SelectMany(static f => f.Ticket.Principal.Identities)),
             [.. found.Select(static f => f.Scheme)],
             found.Min(static f => f.Ticket.Properties.ExpiresUtc));

@@ -17,7 +17,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 
     public override IRpcServiceScope BorrowScope() => new RequestScope(exchange.Http.RequestServices);
 
-    public override async ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes)
+    public override async ValueTask<CallerIdentity?> AuthenticateAsync(IReadOnlyList<string> schemes)
     {
         var http = exchange.Http;
         exchange.Schemes = schemes;
@@ -29,7 +29,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         }
 
         var ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
-        return HasUser ? new DoorUser(http.User, ticket is null ? [] : [ticket.AuthenticationScheme], ticket?.Properties.ExpiresUtc) : null;
+        return HasUser ? new CallerIdentity(http.User, ticket is null ? [] : [ticket.AuthenticationScheme], ticket?.Properties.ExpiresUtc) : null;
     }
 
     public override void OnRestricted() => exchange.Response.KeepOutOfCache();

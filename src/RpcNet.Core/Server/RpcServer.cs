@@ -62,8 +62,9 @@ public sealed partial class RpcServer : IConnectionHandler
         var unfiltered = new FilterPipelines([]);
         foreach (var method in services.Methods)
         {
-            method.Compose(method.IsBuiltIn ? unfiltered : pipelines);
-            method.Authorize = options.Authorize?.Invoke(method.Descriptor);
+            var guard = options.CreateGuard?.Invoke(method)
+                ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
+            method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
         }
     }
 

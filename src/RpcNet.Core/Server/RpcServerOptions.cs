@@ -70,6 +70,9 @@ public sealed class RpcServerOptions
 
     /// <summary>Creates the service scope of a call. With null, handlers have no services.</summary>
     public Func<IRpcServiceScope>? CreateScope { get; init; }
+
+    /// <summary>A host's replacement for <see cref="Authorize"/>, which can also check the object of a call.</summary>
+    internal Func<Internal.ServerMethod, Internal.CallGuard>? CreateGuard { get; init; }
 }
 
 /// <summary>The services of a call. Disposed when the call ends.</summary>

@@ -128,9 +128,10 @@ public sealed class RpcServiceMap
             : throw new ArgumentException($"'{name}' isn't a valid method name. Use the form \"service/method\".", nameof(name));
     }
 
-    internal void Add(ServerMethod method, Delegate? handler = null)
+    internal void Add(ServerMethod method, Delegate? handler = null, Func<RpcCallContext, object>? activate = null)
     {
         method.Handler = handler;
+        method.Activate = activate;
         if (!_methods.TryAdd(method.Descriptor.FullName, method))
         {
             throw new InvalidOperationException($"The method '{method.Descriptor.FullName}' was already added.");
@@ -143,18 +144,18 @@ public sealed class RpcServiceMap
         public void Unary<TRequest, TResponse>(
             RpcUnaryMethod<TRequest, TResponse> method, Func<TService, TRequest, CancellationToken, ValueTask<TResponse>> handler) =>
             map.Add(new UnaryServerMethod<TRequest, TResponse>(
-                method, (request, context, token) => handler(activate(context), request, token)));
+                method, (request, context, token) => handler(context.Call.GetService(activate), request, token)), activate: activate);
 
         public void ClientStreaming<TRequest, TInput, TOutput>(
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, ValueTask<TOutput>> handler) =>
             map.Add(new ClientStreamingServerMethod<TRequest, TInput, TOutput>(
-                method, (request, input, context, token) => handler(activate(context), request, input, token)));
+                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)), activate: activate);
 
         public void Streaming<TRequest, TInput, TOutput>(
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, IAsyncEnumerable<TOutput>> handler) =>
             map.Add(new StreamingServerMethod<TRequest, TInput, TOutput>(
-                method, (request, input, context, token) => handler(activate(context), request, input, token)));
+                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)), activate: activate);
     }
 }

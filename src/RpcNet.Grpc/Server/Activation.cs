@@ -15,9 +15,9 @@ internal sealed class Activation<TService>(IGrpcServiceActivator<TService> activ
         var handle = activator.Create(call.Services!);
         try
         {
-            if (GrpcServerCallContext.CallOf(call).Method.AuthorizeService is { } authorize)
+            if (GrpcServerCallContext.CallOf(call).Method.Guard is { } guard)
             {
-                await authorize(call, handle.Instance).ConfigureAwait(false);
+                await guard.CheckServiceAsync(call, handle.Instance).ConfigureAwait(false);
             }
 
             return await use(handle.Instance).ConfigureAwait(false);

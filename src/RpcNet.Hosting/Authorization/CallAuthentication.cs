@@ -20,7 +20,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
         {
             return Accept(context, known.User, known.Expires) is { } expired
                 ? new CallerIdentity(context.User, Failure: expired)
-                : new CallerIdentity(known.User, known.Schemes) { IsTransformed = true };
+                : known with { IsTransformed = true };
         }
 
         string? failure = null;

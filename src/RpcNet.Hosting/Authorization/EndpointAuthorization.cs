@@ -10,14 +10,15 @@ namespace RpcNet.Hosting.Authorization;
 /// the method's rule. The web server builds its endpoints after RpcNet has started, so the first call reads them.
 /// </summary>
 internal sealed class EndpointAuthorization(
-    ServedObject served, MethodAuthorization method, Func<RpcCallContext, ValueTask> inner, Func<MethodRules> rules, IServiceProvider services)
+    ServedObject served, MethodAuthorization method, Func<MethodRules> rules, IServiceProvider services)
 {
     private MethodRule? _rule;
     private volatile bool _isKnown;
 
     public Type Class => served.Declared;
 
-    public ValueTask AuthorizeAsync(RpcCallContext context) => _isKnown && _rule is null ? inner(context) : CheckAsync(context);
+    public ValueTask AuthorizeAsync(RpcCallContext context) =>
+        _isKnown && _rule is null ? method.AuthorizeAsync(context) : CheckAsync(context);
 
     /// <summary>Whether the method has a policy, and any client certificate meets it.</summary>
     public async Task<bool> IsMetByCertificateAsync()
@@ -37,7 +38,7 @@ internal sealed class EndpointAuthorization(
 
     private async ValueTask CheckAsync(RpcCallContext context)
     {
-        await inner(context).ConfigureAwait(false);
+        await method.AuthorizeAsync(context).ConfigureAwait(false);
         if ((_isKnown ? _rule : await ReadRuleAsync().ConfigureAwait(false)) is { } rule)
         {
             await method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);

@@ -40,7 +40,7 @@ internal sealed class MethodAuthorization(
             context.Call.OnRestricted();
         }
 
-        var caller = (CallerIdentity?)context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
+        var caller = context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
         if (rule.NeedsUser && !caller.IsAuthenticated)
         {
             throw Unauthenticated(rule, context, caller.Failure);

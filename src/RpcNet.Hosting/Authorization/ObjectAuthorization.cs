@@ -10,44 +10,26 @@ namespace RpcNet.Hosting.Authorization;
 /// Applies the attributes that only the object of a call reveals: those of the class that a factory returns, and of the services that a
 /// decorator holds. They add to the method's rule. See docs/decisions/0034-authorization-fails-closed.md.
 /// </summary>
-internal sealed class ObjectAuthorization
+internal sealed class ObjectAuthorization(
+    ServedObject served, MethodAuthorization method, Func<MethodRules> rules, Implementations implementations, AuthorizationWarnings warnings)
 {
     private readonly ConcurrentDictionary<(Type Type, bool IsInner), ClassRule> _classes = new();
-    private readonly ServedObject _served;
-    private readonly MethodAuthorization _method;
-    private readonly Func<MethodRules> _rules;
-    private readonly ServiceDescriptor? _descriptor;
-    private readonly Implementations _implementations;
-    private readonly AuthorizationWarnings _warnings;
-    private readonly InnerServices _inner;
+    private readonly ServiceDescriptor? _descriptor = served.FindDescriptor();
+    private readonly InnerServices _inner = new(served.Contract);
 
     /// <summary>The class that the registration names; null for a factory.</summary>
-    private readonly Type? _known;
-
-    public ObjectAuthorization(
-        ServedObject served,
-        MethodAuthorization method,
-        Func<MethodRules> rules,
-        Implementations implementations,
-        AuthorizationWarnings warnings)
-    {
-        _warnings = warnings;
-        _implementations = implementations;
-        _inner = new InnerServices(served.Contract);
-        (_served, _method, _rules) = (served, method, rules);
-        _descriptor = served.FindDescriptor();
-        _known = served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
-    }
+    private Type? Known =>
+        served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
 
     /// <summary>The classes whose attributes demand more than the method's rule does.</summary>
-    private List<Type> Guarded => field ??= _implementations.Classes.FindAll(type => type != _known && !Covers(outer: null, type));
+    private List<Type> Guarded => field ??= implementations.Classes.FindAll(type => type != Known && !Covers(outer: null, type));
 
     /// <summary>Returns the classes whose attributes a call may miss, each with a class that may pass the call to it unseen.</summary>
     public IEnumerable<(Type Inner, Type Outer)> FindHidden()
     {
-        var isKnownAlone = _known is not null && FindInnerServices(_known).Length == 0;
-        var behindClasses = _implementations.Classes.Where(_ => !isKnownAlone).Prepend(_known).OfType<Type>().SelectMany(FindHidden);
-        var fetching = _implementations.Interceptors.Where(type => _known is null && _inner.MayFetch(type));
+        var isKnownAlone = Known is not null && FindInnerServices(Known).Length == 0;
+        var behindClasses = implementations.Classes.Where(_ => !isKnownAlone).Prepend(Known).OfType<Type>().SelectMany(FindHidden);
+        var fetching = implementations.Interceptors.Where(type => Known is null && _inner.MayFetch(type));
         return behindClasses.Concat(fetching.SelectMany(_ => Guarded, static (outer, inner) => (inner, outer)));
     }
 
@@ -55,86 +37,37 @@ internal sealed class ObjectAuthorization
     /// <exception cref="InvalidOperationException">They can't be read.</exception>
     public List<PlacedAttribute> ReadKnownAttributes()
     {
-        var declared = Read(_served.Declared);
-        if (_known is null || _known == _served.Declared)
+        var declared = Read(served.Declared);
+        if (Known is null || Known == served.Declared)
         {
             return declared;
         }
 
-        var known = Read(_known);
+        var known = Read(Known);
         return [.. known, .. declared.Where(d => !d.Opens && !known.Exists(k => k.Member == d.Member))];
     }
 
-    /// <summary>Adds the check to a method, and returns what runs before the arguments of its calls are read.</summary>
-    public Func<RpcCallContext, ValueTask> Protect(ServerMethod method, bool hasFilters)
+    /// <summary>Decides whether and when the objects of a method are checked.</summary>
+    public CallGuard CreateGuard(bool canActivate, bool hasFilters)
     {
-        var plain = _known is not null && FindInnerServices(_known).Length == 0 ? _known : null;
-        if (_served.Resolve is not { } resolve)
-        {
-            method.AuthorizeService = (context, service) => service.GetType() == plain ? ValueTask.CompletedTask : CheckAsync(context, service, seen: null);
-            return _method.AuthorizeAsync;
-        }
-
-        if (plain is not null)
+        var guard = new CallGuard(method.AuthorizeAsync, (context, service) => CheckAsync(context, service, seen: null));
+        if (Known is not null && FindInnerServices(Known).Length == 0)
         {
             // Another container than Microsoft's may not follow the descriptor.
-            method.AroundHandler = _served.Declared.IsSealed ? null : handler => context =>
-            {
-                var service = resolve(context);
-                if (service.GetType() != _known)
-                {
-                    return AdmitAndRunAsync(context, service, handler);
-                }
-
-                CallOf(context).Service = service;
-                return handler(context);
-            };
-            return _method.AuthorizeAsync;
-        }
-
-        if (!hasFilters || _descriptor?.Lifetime == ServiceLifetime.Singleton)
-        {
-            return async context =>
-            {
-                await _method.AuthorizeAsync(context).ConfigureAwait(false);
-                await AdmitAsync(context, resolve(context)).ConfigureAwait(false);
-            };
+            return served.Declared.IsSealed ? guard with { CheckService = null } : guard with { KnownClass = Known };
         }
 
         // Filters may prepare what the object is made from, such as a tenant.
-        method.AroundHandler = handler => context => AdmitAndRunAsync(context, resolve(context), handler);
-        method.AroundFilters = filters => async context =>
-        {
-            await filters(context).ConfigureAwait(false);
-            if (CallOf(context).Service is null)
-            {
-                // A filter has answered, perhaps from a cache.
-                await AdmitAsync(context, resolve(context)).ConfigureAwait(false);
-            }
-        };
-        return _method.AuthorizeAsync;
+        var needsFilters = hasFilters && _descriptor?.Lifetime != ServiceLifetime.Singleton;
+        return guard with { IsEarly = canActivate && !needsFilters };
     }
-
-    private static IncomingCall CallOf(RpcCallContext context) => ((ServerCallContext)context).Call;
 
     private IEnumerable<(Type Inner, Type Outer)> FindHidden(Type outer) =>
         from inner in Guarded
         let isOutOfReach = outer == _descriptor?.ImplementationType && !Implementations.CanName(outer, inner)
-            && !_warnings.IsRegistered(inner)
-        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || _warnings.IsServed(inner))
+            && !warnings.IsRegistered(inner)
+        where !Covers(outer, inner) && _inner.MayHide(outer, inner, needsEvidence: isOutOfReach || warnings.IsServed(inner))
         select (inner, outer);
-
-    private async ValueTask AdmitAndRunAsync(RpcCallContext context, object service, RpcFilterDelegate handler)
-    {
-        await AdmitAsync(context, service).ConfigureAwait(false);
-        await handler(context).ConfigureAwait(false);
-    }
-
-    private async ValueTask AdmitAsync(RpcCallContext context, object service)
-    {
-        await CheckAsync(context, service, seen: null).ConfigureAwait(false);
-        CallOf(context).Service = service;
-    }
 
     private async ValueTask CheckAsync(RpcCallContext context, object service, HashSet<object>? seen)
     {
@@ -145,13 +78,13 @@ internal sealed class ObjectAuthorization
             if (key.Type.Assembly.IsDynamic)
             {
                 // The start couldn't see this proxy.
-                _warnings.ReportHiddenRules([.. FindHidden(key.Type).Select(pair => (_method.Method, pair.Inner, pair.Outer))]);
+                warnings.ReportHiddenRules([.. FindHidden(key.Type).Select(pair => (method.Method, pair.Inner, pair.Outer))]);
             }
         }
 
         if (found.Rule is { } rule)
         {
-            await _method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
+            await method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
         }
 
         foreach (var field in service is Type ? [] : found.InnerServices)
@@ -179,9 +112,9 @@ internal sealed class ObjectAuthorization
             }
 
             // If the method's rule came from another class, that one's attributes have replaced the default and the fallback policy.
-            var rule = !isInner && !Includes(attributes, known) ? await _rules().CreateAsync(_method.Method.FullName, attributes).ConfigureAwait(false)
+            var rule = !isInner && !Includes(attributes, known) ? await rules().CreateAsync(method.Method.FullName, attributes).ConfigureAwait(false)
                 : !isOpened && Includes(known, attributes) ? null
-                : await _rules().ReadAttributesAsync(attributes).ConfigureAwait(false);
+                : await rules().ReadAttributesAsync(attributes).ConfigureAwait(false);
             return new ClassRule(rule, FindInnerServices(type));
         }
         catch (Exception e) when (e is InvalidOperationException or RpcNetStartupException)
@@ -192,7 +125,7 @@ internal sealed class ObjectAuthorization
         static bool Includes(List<PlacedAttribute> all, List<PlacedAttribute> some) => some.TrueForAll(s => all.Exists(a => a.Member == s.Member));
     }
 
-    private List<PlacedAttribute> Read(Type type) => MethodAttributes.Read(_served.Contract, _method.Method, type);
+    private List<PlacedAttribute> Read(Type type) => MethodAttributes.Read(served.Contract, method.Method, type);
 
     /// <summary>Reading a wrapper has effects and takes time, so it's done only if a class with further rules exists.</summary>
     private FieldInfo[] FindInnerServices(Type type) => _inner.FindFields(type, inWrappers: Guarded.Count > 0);

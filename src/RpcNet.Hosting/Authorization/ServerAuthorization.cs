@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Hosting.Configuration;
-using RpcNet.Server;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
 
@@ -29,13 +28,6 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
 
     private MethodRules Rules => field ??= new MethodRules(
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
-
-    /// <summary>Protects the methods of a server that isn't created yet, and returns its <see cref="RpcServerOptions.Authorize"/>.</summary>
-    public Func<RpcMethod, Func<RpcCallContext, ValueTask>?> Protect(RpcServiceMap map)
-    {
-        var checks = map.Methods.ToDictionary(static m => m.Descriptor, Protect);
-        return method => checks[method];
-    }
 
     /// <summary>Reads the rules of all methods. The server then listens.</summary>
     /// <param name="clients">Validates the certificates of clients; null accepts none.</param>
@@ -88,13 +80,14 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         }
     }
 
-    private Func<RpcCallContext, ValueTask> Protect(ServerMethod method)
+    /// <summary>Called once for each method, while the server is created.</summary>
+    public CallGuard CreateGuard(ServerMethod method)
     {
         var authorization = new MethodAuthorization(method.Descriptor, _authentication, _transformation, _policies, services.GetRequiredService<AuthorizationAudit>());
         _methods.Add(authorization);
         if (registration.Members.GetValueOrDefault(method.Descriptor.FullName) is not ServedObject served)
         {
-            return authorization.AuthorizeAsync;
+            return new CallGuard(authorization.AuthorizeAsync);
         }
 
         if (!_implementations.TryGetValue(served.Contract, out var classes))
@@ -103,14 +96,14 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         }
 
         var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules, classes, Warnings);
-        var check = objects.Protect(method, hasFilters: registration.Filters.Count > 0);
+        var guard = objects.CreateGuard(canActivate: method.Activate is not null, hasFilters: registration.Filters.Count > 0);
         if (served.FindEndpoints is null)
         {
-            return check;
+            return guard;
         }
 
-        _endpoints.Add(new EndpointAuthorization(served, authorization, check, () => Rules, services));
-        return _endpoints[^1].AuthorizeAsync;
+        _endpoints.Add(new EndpointAuthorization(served, authorization, () => Rules, services));
+        return guard with { CheckCaller = _endpoints[^1].AuthorizeAsync };
     }
 
     private async Task<MethodRule> CreateRuleAsync(RpcMethod method)

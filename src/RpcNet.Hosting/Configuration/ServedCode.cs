@@ -12,8 +12,7 @@ internal sealed record ServedDelegate(Delegate Handler) : ServedCode;
 /// <param name="Contract">The interface, or the generated base class of a gRPC service.</param>
 /// <param name="Declared">The type that AddService names, or that of its instance.</param>
 /// <param name="FindDescriptor">Returns how the object is made, once the host is built; null if the service collection doesn't say.</param>
-/// <param name="Resolve">Returns the object for a call; null if the handler creates it, and then has it authorized.</param>
-internal sealed record ServedObject(Type Contract, Type Declared, Func<ServiceDescriptor?> FindDescriptor, Func<RpcCallContext, object>? Resolve) : ServedCode
+internal sealed record ServedObject(Type Contract, Type Declared, Func<ServiceDescriptor?> FindDescriptor) : ServedCode
 {
     /// <summary>Returns the metadata of a method's endpoints in the host's web server, and whether that has started, so that they're final.</summary>
     public Func<RpcMethod, IServiceProvider, (IEnumerable<object> Metadata, bool IsFinal)>? FindEndpoints { get; init; }

@@ -105,9 +105,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                 }
 
                 RpcContextAccessor.Current = context;
-                if (method.Authorize is { } authorize)
+                if (method.Guard is { } guard)
                 {
-                    await authorize(context).ConfigureAwait(false);
+                    await guard.AdmitCallerAsync(context).ConfigureAwait(false);
                 }
 
                 await call.ReceiveRequestAsync().ConfigureAwait(false);

@@ -11,6 +11,7 @@ namespace RpcNet.Server.Internal;
 internal abstract class IncomingCall
 {
     private IDisposable? _deadlineWatch;
+    private object? _service;
 
     public ServerMethod Method { get; protected set; } = null!;
 
@@ -50,10 +51,10 @@ internal abstract class IncomingCall
     public ClaimsPrincipal? User { get; set; }
 
     /// <summary>What the host's authentication has found out, for its later checks.</summary>
-    public object? Caller { get; set; }
+    public CallerIdentity? Caller { get; set; }
 
-    /// <summary>The object that handles the call, if the host's authorization had to see it first.</summary>
-    public object? Service { get; set; }
+    /// <summary>Whether the <see cref="CallGuard"/> has admitted an object to handle the call.</summary>
+    public bool HasService => _service is not null;
 
     /// <summary>Null unless the call ends with the caller's credentials.</summary>
     public CallExpiration? Expiration { get; private set; }
@@ -61,12 +62,23 @@ internal abstract class IncomingCall
     /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
     public void ExpireAt(DateTimeOffset expires, TimeProvider time) => Expiration = new CallExpiration(this, expires, time);
 
+    /// <summary>Continues the call with the object that the guard has admitted.</summary>
+    public ValueTask RunWith(object service, RpcFilterDelegate next)
+    {
+        _service = service;
+        return next(Context!);
+    }
+
+    /// <summary>Returns the object that the guard has admitted, or creates one if it needs no check.</summary>
+    public TService GetService<TService>(Func<RpcCallContext, TService> activate)
+        where TService : class => _service is null ? activate(Context!) : (TService)_service;
+
     /// <summary>Creates the user of <see cref="PeerCertificate"/>, or one that isn't authenticated.</summary>
     public virtual ClaimsPrincipal CreateUser() => new(new ClaimsIdentity());
 
     /// <summary>Returns the user that the door's own server has authenticated; null for none.</summary>
     /// <param name="schemes">The authentication schemes that the method asks for.</param>
-    public virtual ValueTask<DoorUser?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
+    public virtual ValueTask<CallerIdentity?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
 
     /// <summary>Tells the door that a rule applies which refuses some callers. The response must not be shared with others.</summary>
     public virtual void OnRestricted()
@@ -114,7 +126,7 @@ internal abstract class IncomingCall
         ResponseState = ServerResponseState.Missing;
         User = null;
         Caller = null;
-        Service = null;
+        _service = null;
         Expiration = null;
         Method = null!;
         Metadata = null;
@@ -122,6 +134,3 @@ internal abstract class IncomingCall
         Deadline = default;
     }
 }
-
-/// <summary>A user that a door has authenticated, and whose claims are transformed already.</summary>
-internal sealed record DoorUser(ClaimsPrincipal User, string[] Schemes, DateTimeOffset? Expires);

@@ -16,7 +16,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
 
     /// <summary>Refuses callers that may not call the method; null without such a rule.</summary>
-    public Func<RpcCallContext, ValueTask>? Authorize { get; set; }
+    public CallGuard? Guard { get; private set; }
 
     /// <summary>The application's delegate, whose parameter may have validation attributes; null for a method of a contract.</summary>
     public Delegate? Handler { get; set; }
@@ -24,14 +24,11 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Null if nothing is validated.</summary>
     public MethodValidator? Validator { get; set; }
 
-    /// <summary>Wraps the handler, inside of the filters and the validation.</summary>
-    public Func<RpcFilterDelegate, RpcFilterDelegate>? AroundHandler { get; set; }
+    /// <summary>Returns the object that handles a call; null unless the method belongs to a contract.</summary>
+    public Func<RpcCallContext, object>? Activate { get; set; }
 
-    /// <summary>Wraps the filters. It returns before a response that a filter has set is sent.</summary>
+    /// <summary>Wraps the filters in the conventions of a gRPC endpoint, such as its rate limit.</summary>
     public Func<RpcFilterDelegate, RpcFilterDelegate>? AroundFilters { get; set; }
-
-    /// <summary>For a handler that creates its service itself: refuses callers that the object's attributes don't admit. Null without such a rule.</summary>
-    public Func<RpcCallContext, object, ValueTask>? AuthorizeService { get; set; }
 
     /// <summary>What the caller gets for an unexpected exception.</summary>
     public RpcStatusCode FailureStatus { get; init; } = RpcStatusCode.Internal;
@@ -40,11 +37,13 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     public bool HasDetailedErrors { get; init; }
 
     /// <remarks>Validation comes after the filters, which may refuse the caller or replace the request.</remarks>
-    public void Compose(FilterPipelines pipelines)
+    public void Compose(FilterPipelines pipelines, CallGuard? guard)
     {
-        var handler = AroundHandler?.Invoke(EnterHandlerAsync) ?? EnterHandlerAsync;
-        var filters = pipelines.Compose(Validator?.Guard(handler) ?? handler);
+        Guard = guard;
+        var filters = guard is null || Activate is null ? AddFilters(EnterHandlerAsync) : guard.Compose(EnterHandlerAsync, AddFilters);
         Pipeline = Compose(AroundFilters?.Invoke(filters) ?? filters);
+
+        RpcFilterDelegate AddFilters(RpcFilterDelegate handler) => pipelines.Compose(Validator?.Guard(handler) ?? handler);
     }
 
     /// <summary>Describes the method with its messages.</summary>
@@ -84,7 +83,7 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
 internal sealed class UnaryServerMethod<TRequest, TResponse>(
     RpcUnaryMethod<TRequest, TResponse> method,
-    Func<TRequest, RpcCallContext, CancellationToken, ValueTask<TResponse>> handler) : ServerMethod(method)
+    Func<TRequest, ServerCallContext, CancellationToken, ValueTask<TResponse>> handler) : ServerMethod(method)
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, RpcMarshaller.Empty, method.Response);
 
@@ -113,7 +112,7 @@ internal sealed class UnaryServerMethod<TRequest, TResponse>(
 
 internal sealed class ClientStreamingServerMethod<TRequest, TInput, TOutput>(
     RpcStreamingMethod<TRequest, TInput, TOutput> method,
-    Func<TRequest, IAsyncEnumerable<TInput>, RpcCallContext, CancellationToken, ValueTask<TOutput>> handler) : ServerMethod(method)
+    Func<TRequest, IAsyncEnumerable<TInput>, ServerCallContext, CancellationToken, ValueTask<TOutput>> handler) : ServerMethod(method)
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, method.Input, method.Output);
 
@@ -134,7 +133,7 @@ internal sealed class ClientStreamingServerMethod<TRequest, TInput, TOutput>(
 /// <summary>A method that streams its response, and perhaps its request.</summary>
 internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
     RpcStreamingMethod<TRequest, TInput, TOutput> method,
-    Func<TRequest, IAsyncEnumerable<TInput>, RpcCallContext, CancellationToken, IAsyncEnumerable<TOutput>> handler) : ServerMethod(method)
+    Func<TRequest, IAsyncEnumerable<TInput>, ServerCallContext, CancellationToken, IAsyncEnumerable<TOutput>> handler) : ServerMethod(method)
 {
     public override void Describe(DescriptionBuilder builder) => builder.Add(method, method.Request, method.Input, method.Output);
 

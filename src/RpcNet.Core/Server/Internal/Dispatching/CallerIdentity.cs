@@ -1,12 +1,14 @@
 using System.Security.Claims;
 
-namespace RpcNet.Hosting.Authorization;
+namespace RpcNet.Server.Internal;
 
 /// <summary>Who makes a call.</summary>
 /// <param name="User">The user that policies see.</param>
 /// <param name="NamedSchemes">The schemes that the authenticator or the door names, if any.</param>
 /// <param name="Failure">Why the credentials are invalid, if they are.</param>
-internal sealed record CallerIdentity(ClaimsPrincipal User, string?[]? NamedSchemes = null, string? Failure = null)
+/// <param name="Expires">When the credentials that a door has accepted expire.</param>
+internal sealed record CallerIdentity(
+    ClaimsPrincipal User, string?[]? NamedSchemes = null, DateTimeOffset? Expires = null, string? Failure = null)
 {
     /// <summary>How the caller authenticated. It stays when a claims transformation replaces the user.</summary>
     public string[] Schemes { get; } = [.. User.Identities.Where(static i => i.IsAuthenticated)
