@@ -45,5 +45,20 @@ public sealed class SlowConnectionTests : TargetTests
         Assert.True(call.IsCompletedSuccessfully, call.Exception?.Message);
     }
 
+    [Fact]
+    public async Task Hedge_TheOtherServerIsSlowToConnect_GoesThereWhenItIsConnected()
+    {
+        await using var d = await Deployment.StartAsync(2);
+        var slow = d.Workers[1];
+        d.OnJob = (worker, _, token) => worker == slow ? Task.CompletedTask : Task.Delay(Timeout.Infinite, token);
+        await d.Cluster.PauseAsync(slow.Name);
+        var client = d.Client(TargetKind.Name, static o => o.Retries.HedgingDelay = TimeSpan.FromMilliseconds(100));
+
+        var calls = await d.BeginAsync(client, new Job(JobKind.Read), Calls);
+        await d.Cluster.ResumeAsync(slow.Name);
+
+        Assert.All(await d.FinishAsync(calls), worker => Assert.Equal(slow.Name, worker));
+    }
+
     private static RpcFaultException Busy() => new(RpcStatusCode.ResourceExhausted, "busy") { MayHaveExecuted = false };
 }

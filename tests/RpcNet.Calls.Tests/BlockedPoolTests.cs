@@ -1,0 +1,143 @@
+using System.Collections.Concurrent;
+using System.Net;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Client;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Transports;
+using RpcNet.Transports.Ngtcp2;
+
+namespace RpcNet.Calls.Tests;
+
+/// <summary>A deadline doesn't need the thread pool, whatever the call is waiting for.</summary>
+[CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
+[Collection(nameof(BlockedPoolTests))]
+public sealed class BlockedPoolTests : IAsyncDisposable
+{
+    private static readonly RpcCallOptions Brief = new() { Timeout = TimeSpan.FromSeconds(1), WaitForReady = true };
+
+    private readonly ConcurrentStack<IAsyncDisposable> _owned = new();
+    private readonly Exchange _exchange = new();
+    private ITransport _transport = null!;
+    private IPEndPoint _server = null!;
+
+    public static TheoryData<string> Engines { get; } = new("Ngtcp2", "Tcp", "SystemNetQuic");
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Calls_ThePoolIsBlocked_EndAtTheirDeadline(string engine)
+    {
+        await ServeAsync(engine);
+        Dictionary<string, IExchange> clients = [];
+        foreach (var target in Enum.GetValues<TargetKind>())
+        {
+            foreach (var state in new[] { "new", "connected", "filtered", "hedged", "full" })
+            {
+                clients[$"{target}, {state}"] = await CreateClientAsync(target, state);
+            }
+        }
+
+        _exchange.OnCall = static (_, token) => new ValueTask(Task.Delay(Timeout.Infinite, token));
+        using var pool = new BlockedPool();
+        var calls = clients.SelectMany(static c => Start(c.Value).Select((call, i) => (Name: $"{c.Key}, call {i}", Task: call))).ToList();
+
+        var haveEnded = pool.WaitFor(() => calls.TrueForAll(static c => c.Task.IsCompleted));
+
+        Assert.True(haveEnded, string.Join("; ", calls.Where(static c => !c.Task.IsCompleted).Select(static c => c.Name)));
+        Assert.All(calls, static c =>
+            Assert.Equal(RpcStatusCode.DeadlineExceeded, Assert.IsType<RpcFaultException>(c.Task.Exception?.InnerException).Status));
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Handlers_ThePoolIsBlocked_AreCancelledAtTheirDeadline(string engine)
+    {
+        await ServeAsync(engine);
+        var client = await CreateClientAsync(TargetKind.Address, "connected");
+        ConcurrentQueue<CancellationToken> tokens = [];
+        _exchange.OnCall = (_, token) =>
+        {
+            tokens.Enqueue(token);
+            return new ValueTask(Task.Delay(Timeout.Infinite, token));
+        };
+        var calls = Start(client);
+        await Eventually.True(() => tokens.Count == calls.Length || calls[^1].IsCompleted);
+
+        using var pool = new BlockedPool();
+
+        Assert.True(pool.WaitFor(() => tokens.All(static t => t.IsCancellationRequested) && calls.All(static c => c.IsCompleted)));
+    }
+
+    /// <summary>This engine receives on a thread of its own, so responses arrive and then wait for the pool.</summary>
+    [Fact]
+    public async Task Calls_ThatAreAnsweredAndWhoseCallersBlock_AllEnd()
+    {
+        await ServeAsync("Ngtcp2");
+        var client = await CreateClientAsync(TargetKind.Address, "connected");
+        var ended = new CountdownEvent(5);
+        using var pool = new BlockedPool();
+
+        for (var i = 0; i < ended.InitialCount; i++)
+        {
+            _ = client.PingAsync().AsTask().ContinueWith(
+                _ => ended.Signal() || ended.Wait(TimeSpan.FromSeconds(20)), TaskContinuationOptions.ExecuteSynchronously);
+        }
+
+        Assert.True(pool.WaitFor(() => ended.IsSet));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var owned in _owned)
+        {
+            await owned.DisposeAsync();
+        }
+    }
+
+    private static Task[] Start(IExchange client) =>
+    [
+        .. Enum.GetValues<RpcMethodKind>().Select(kind => client.CallAsync(kind, new Message([]))),
+        client.ReadAsync(new Message([])).AsTask(),
+        client.ReadAsync(new Message(new byte[300_000])).AsTask(),
+    ];
+
+    private async Task ServeAsync(string engine)
+    {
+        var obstacle = engine switch
+        {
+            "Ngtcp2" => Ngtcp2Transport.UnsupportedReason,
+            "Tcp" => TcpTransport.UnsupportedReason,
+            _ => SystemNetQuicTransport.UnsupportedReason,
+        };
+        Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
+        _transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : engine == "Tcp" ? new TcpTransport() : new SystemNetQuicTransport();
+        var listener = await RpcListener.StartAsync(
+            _transport,
+            new IPEndPoint(IPAddress.Loopback, 0),
+            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server },
+            [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange), new RpcServerOptions())]);
+        _owned.Push(listener);
+        _server = listener.LocalEndPoint;
+    }
+
+    private async Task<IExchange> CreateClientAsync(TargetKind target, string state)
+    {
+        var channel = await Targets.ConnectAsync(target, _transport, _server, CreateOptions, _owned.Push);
+        _owned.Push(channel);
+        if (state != "new")
+        {
+            await channel.CreateClient<IExchange>().PingAsync();
+        }
+
+        return channel.CreateClient<IExchange>(Brief);
+
+        RpcChannelOptions CreateOptions(RpcTarget found) => new()
+        {
+            Target = found,
+            Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
+            Filters = state == "filtered" ? [new RpcInlineFilter(static (call, next) => next(call))] : [],
+            Retries = new RpcRetryOptions { HedgingDelay = state == "hedged" ? TimeSpan.FromMilliseconds(100) : null },
+            Limits = state == "full" ? new RpcLimits { CallsPerConnection = 1 } : new RpcLimits(),
+        };
+    }
+}
