@@ -32,23 +32,31 @@ internal sealed class AttemptLoop(ClientCall call)
 
     /// <summary>Makes attempts until one succeeds or the call fails.</summary>
     /// <param name="send">Sends an attempt. If it opens a response stream, the stream disposes the attempt later.</param>
-    /// <param name="attempt">The attempt that the call has begun, if any. The loop takes it over.</param>
+    /// <param name="attempt">What the picker has offered, which may be nothing. The loop takes it over.</param>
     /// <param name="isReady">Whether that attempt can be sent at once.</param>
     /// <param name="fault">That attempt's fault, if it has failed already.</param>
     public async ValueTask<RunOutcome<T>> RunAsync<T>(
-        Func<Attempt, ValueTask<T>> send, Attempt attempt = default, bool isReady = false, RpcFaultException? fault = null)
+        Func<Attempt, ValueTask<T>> send, Attempt attempt, bool isReady = false, RpcFaultException? fault = null)
     {
         try
         {
             var step = fault is not null ? OnFault(attempt, fault)
                 : isReady ? new Step(StepKind.Send, "it's the first attempt")
-                : Decide(ref attempt);
+                : Decide(attempt, hasWaitedForIt: false);
             while (step.Kind != StepKind.Fail)
             {
                 if (step.Kind is not (StepKind.Send or StepKind.SendIfConnected))
                 {
-                    attempt = await WaitAsync(step, attempt).ConfigureAwait(false);
-                    step = Decide(ref attempt, hasWaitedForIt: attempt.Exists);
+                    await call.WaitAsync(FindAwaited(step, attempt) ?? Task.CompletedTask, step.Duration).ConfigureAwait(false);
+                    if (step.Kind != StepKind.WaitForCandidate)
+                    {
+                        // Cleared first, because picking can throw.
+                        attempt.Dispose();
+                        attempt = default;
+                        attempt = Pick();
+                    }
+
+                    step = Decide(attempt, hasWaitedForIt: step.Kind == StepKind.WaitForCandidate);
                     continue;
                 }
 
@@ -111,29 +119,29 @@ internal sealed class AttemptLoop(ClientCall call)
         return false;
     }
 
-    /// <summary>Picks a server unless the attempt has one, and asks what to do with it.</summary>
-    private Step Decide(ref Attempt attempt, bool hasWaitedForIt = false)
+    /// <summary>Returns an attempt at a server that the call may use, or none.</summary>
+    public Attempt Pick()
     {
-        call.CancellationToken.ThrowIfCancellationRequested();
         RpcEndpoint[] excluded;
-        bool isUrgent;
-        bool mayConnect;
         lock (_gate)
         {
-            _channel.ThrowIfClosed(hasStarted: true, Failover.MayHaveExecuted);
-            ReportConnections();
+            CatchUp();
             excluded = Failover.Excluded;
-            isUrgent = Failover.IsUrgent;
-            mayConnect = !hasWaitedForIt || _connecting.ContainsKey(attempt.Endpoint);
         }
 
         // Outside of the lock, because balancers and event handlers are the application's code.
-        attempt = attempt.Exists ? attempt : call.Pick(excluded);
-        var pending = mayConnect ? attempt.Lease?.Subchannel.StartConnecting(isUrgent) : null;
+        return call.Pick(excluded);
+    }
+
+    private Step Decide(in Attempt attempt, bool hasWaitedForIt)
+    {
         Step step;
         bool failsOver;
         lock (_gate)
         {
+            CatchUp();
+            var hasJustEnded = hasWaitedForIt && !_connecting.ContainsKey(attempt.Endpoint);
+            var pending = hasJustEnded ? null : attempt.Lease?.Subchannel.StartConnecting(Failover.IsUrgent);
             if (pending is { Ended: var ended })
             {
                 _connecting[attempt.Endpoint] = ended;
@@ -172,13 +180,11 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    /// <summary>Carries out a step that sends nothing. Returns the attempt if the step keeps it, and else disposes it.</summary>
-    private async ValueTask<Attempt> WaitAsync(Step step, Attempt attempt)
+    private Task? FindAwaited(Step step, in Attempt attempt)
     {
-        Task? awaited;
         lock (_gate)
         {
-            awaited = step.Kind switch
+            return step.Kind switch
             {
                 StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
@@ -187,15 +193,13 @@ internal sealed class AttemptLoop(ClientCall call)
                 _ => null,
             };
         }
+    }
 
-        await call.WaitAsync(awaited ?? Task.CompletedTask, step.Duration).ConfigureAwait(false);
-        if (step.Kind == StepKind.WaitForCandidate)
-        {
-            return attempt;
-        }
-
-        attempt.Dispose();
-        return default;
+    /// <summary>Takes in what has happened to the channel and its connections.</summary>
+    private void CatchUp()
+    {
+        _channel.ThrowIfClosed(hasStarted: true, Failover.MayHaveExecuted);
+        ReportConnections();
     }
 
     private void ReportConnections()

@@ -14,7 +14,7 @@ internal static class Hedging
         // Continues inline, because only this method waits for it.
         var firstServer = new TaskCompletionSource<RpcEndpoint>();
         RpcEndpoint? unreported = null;
-        var first = call.Loop.RunAsync(SendAsync).AsTask();
+        var first = call.Loop.RunAsync(SendAsync, call.Pick([])).AsTask();
         var second = first;
         try
         {
@@ -22,7 +22,7 @@ internal static class Hedging
             await call.WaitAsync(first, delay).ConfigureAwait(false);
             unreported = first.IsCompleted ? null : await firstServer.Task.ConfigureAwait(false);
             var isHedged = unreported is not null && call.Loop.TryStartHedge(unreported);
-            second = isHedged ? call.Loop.RunAsync(SendHedgeAsync).AsTask() : first;
+            second = isHedged ? call.Loop.RunAsync(SendHedgeAsync, call.Loop.Pick()).AsTask() : first;
 
             var winner = await Task.WhenAny(first, second).ConfigureAwait(false);
             var outcome = await winner.ConfigureAwait(false);
