@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
-using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Balancing;
@@ -102,7 +101,7 @@ public class RpcEndpoint
     /// </summary>
     internal bool IsStandby => _state switch
     {
-        RpcEndpointState.Starting => ReportedState == ResolvedState.Ready && Tags.GetValueOrDefault(LocalHost.StartingTag) == LocalHost.StartingValue,
+        RpcEndpointState.Starting => ReportedState == ResolvedState.Ready && Tags.GetValueOrDefault(StateTags.Starting) == StateTags.HoldsCalls,
         RpcEndpointState.Draining => _resolved.OwnHost is { IsStopping: true },
         _ => false,
     };

@@ -9,12 +9,6 @@ namespace RpcNet.Lifetime;
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class LocalHost
 {
-    /// <summary>The tag of a member that isn't ready.</summary>
-    public const string StartingTag = "starting";
-
-    /// <summary>The value of <see cref="StartingTag"/> which says that the member makes callers wait, so that it's safe to call.</summary>
-    public const string StartingValue = "host";
-
     private static readonly AsyncLocal<LocalHost?> s_current = new();
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);

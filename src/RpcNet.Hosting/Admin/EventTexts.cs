@@ -1,5 +1,5 @@
+using RpcNet.Balancing;
 using RpcNet.Cluster;
-using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -39,9 +39,9 @@ internal static class EventTexts
     private static string DescribeTags(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> now)
     {
         var (wasDraining, isDraining) = (MemberConditions.IsDraining(before), MemberConditions.IsDraining(now));
-        var isReady = before.ContainsKey(LocalHost.StartingTag) && !now.ContainsKey(LocalHost.StartingTag);
+        var isReady = before.ContainsKey(StateTags.Starting) && !now.ContainsKey(StateTags.Starting);
         var keys = before.Keys.Union(now.Keys).Where(k => before.GetValueOrDefault(k) != now.GetValueOrDefault(k))
-            .Where(k => !(k == MemberService.DrainingTag && wasDraining != isDraining) && !(k == LocalHost.StartingTag && isReady))
+            .Where(k => !(k == StateTags.Draining && wasDraining != isDraining) && !(k == StateTags.Starting && isReady))
             .Order(StringComparer.Ordinal).ToLookup(now.ContainsKey);
         string?[] parts =
         [

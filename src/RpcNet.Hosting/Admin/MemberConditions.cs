@@ -1,6 +1,6 @@
+using RpcNet.Balancing;
 using RpcNet.Cluster;
 using RpcNet.Input;
-using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -24,7 +24,7 @@ internal static class MemberConditions
         { State: MemberState.Suspect } => MemberCondition.Suspect,
         { IsDraining: true } => MemberCondition.Draining,
         { Ejected: not null } => MemberCondition.Ejected,
-        _ when HasFlag(member.Tags, LocalHost.StartingTag) => MemberCondition.Starting,
+        _ when StateTags.IsSet(member.Tags, StateTags.Starting) => MemberCondition.Starting,
         _ => MemberCondition.Alive,
     };
 
@@ -39,15 +39,12 @@ internal static class MemberConditions
 
     /// <summary>Whether balancing can choose the member. It chooses a suspect or ejected one if there's no other.</summary>
     public static bool TakesCalls(this MemberInfo member) =>
-        member is { State: not MemberState.Failed, IsDraining: false } && !HasFlag(member.Tags, LocalHost.StartingTag);
+        member is { State: not MemberState.Failed, IsDraining: false } && !StateTags.IsSet(member.Tags, StateTags.Starting);
 
     public static string ToWord(this MemberCondition condition) => condition.ToString().ToLowerInvariant();
 
-    public static bool IsDraining(IReadOnlyDictionary<string, string> tags) => HasFlag(tags, MemberService.DrainingTag);
+    public static bool IsDraining(IReadOnlyDictionary<string, string> tags) => StateTags.IsSet(tags, StateTags.Draining);
 
     /// <summary>The tag "role"; null if there's none.</summary>
     public static string? RoleOf(IReadOnlyDictionary<string, string> tags) => TypedText.Clean(TagText.Find(tags, "role") ?? "") is { Length: > 0 } role ? role : null;
-
-    private static bool HasFlag(IReadOnlyDictionary<string, string> tags, string key) =>
-        tags.TryGetValue(key, out var value) && !value.Equals("false", StringComparison.OrdinalIgnoreCase);
 }

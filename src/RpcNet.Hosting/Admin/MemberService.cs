@@ -1,6 +1,7 @@
 using System.Reflection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Leases;
 using RpcNet.Cluster.Topics;
@@ -13,9 +14,6 @@ namespace RpcNet.Hosting.Admin;
 internal sealed class MemberService(
     ClusterNode node, CallMeter meter, Journal journal, IHostApplicationLifetime lifetime, ILoggerFactory loggers, TimeProvider time) : IMemberService
 {
-    /// <summary>The tag that stops load balancing from choosing a member.</summary>
-    public const string DrainingTag = "draining";
-
     private static readonly string? ApplicationVersion = VersionOf(Assembly.GetEntryAssembly());
     private static readonly string? OwnVersion = VersionOf(typeof(MemberService).Assembly);
 
@@ -110,8 +108,8 @@ internal sealed class MemberService(
     {
         var (set, remove) = action.Kind switch
         {
-            MemberActionKind.Drain => (new() { [DrainingTag] = "true" }, []),
-            MemberActionKind.Resume => ([], [DrainingTag]),
+            MemberActionKind.Drain => (new() { [StateTags.Draining] = "true" }, []),
+            MemberActionKind.Resume => ([], [StateTags.Draining]),
             _ => (action.SetTags, action.RemoveTags),
         };
         return set.Count + remove.Count == 0 ? ValueTask.CompletedTask : node.ChangeTags(

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
+using RpcNet.Balancing;
 using RpcNet.Cluster.Swim;
 using RpcNet.Input;
-using RpcNet.Lifetime;
 
 namespace RpcNet.Cluster.Membership;
 
@@ -9,17 +9,17 @@ namespace RpcNet.Cluster.Membership;
 internal static class StartingTag
 {
     /// <summary>Whether it's the host's tag, which an application may have copied from the local member.</summary>
-    public static bool Matches(KeyValuePair<string, string> tag) => tag is { Key: LocalHost.StartingTag, Value: LocalHost.StartingValue };
+    public static bool Matches(KeyValuePair<string, string> tag) => tag is { Key: StateTags.Starting, Value: StateTags.HoldsCalls };
 
     /// <summary>Adds the tag, unless the application has its own or there's no room. The server makes callers wait without it too.</summary>
     public static FrozenDictionary<string, string> AddTo(FrozenDictionary<string, string> tags, int maxBytes)
     {
-        if (tags.ContainsKey(LocalHost.StartingTag))
+        if (tags.ContainsKey(StateTags.Starting))
         {
             return tags;
         }
 
-        var marked = TagText.Freeze(tags.Append(new(LocalHost.StartingTag, LocalHost.StartingValue)));
+        var marked = TagText.Freeze(tags.Append(new(StateTags.Starting, StateTags.HoldsCalls)));
         return SwimCodec.MeasureTags(marked) <= maxBytes ? marked : tags;
     }
 }

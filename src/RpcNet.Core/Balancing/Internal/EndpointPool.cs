@@ -407,15 +407,12 @@ internal sealed class EndpointPool : IAsyncDisposable
     private static RpcEndpointState StateOf(RpcEndpoint endpoint) => endpoint switch
     {
         { ReportedState: ResolvedState.Draining } or { Resolved.State: ResolvedState.Draining } => RpcEndpointState.Draining,
-        _ when HasFlag(endpoint, "draining") => RpcEndpointState.Draining,
+        _ when StateTags.IsSet(endpoint.Tags, StateTags.Draining) => RpcEndpointState.Draining,
         { ReportedState: ResolvedState.Starting } or { Resolved.State: ResolvedState.Starting } => RpcEndpointState.Starting,
-        _ when HasFlag(endpoint, "starting") => RpcEndpointState.Starting,
+        _ when StateTags.IsSet(endpoint.Tags, StateTags.Starting) => RpcEndpointState.Starting,
         { Resolved.State: ResolvedState.Suspect } => RpcEndpointState.Suspect,
         _ => RpcEndpointState.Ready,
     };
-
-    private static bool HasFlag(RpcEndpoint endpoint, string tag) =>
-        endpoint.Tags.TryGetValue(tag, out var value) && !string.Equals(value, "false", StringComparison.OrdinalIgnoreCase);
 
     private void OnTick() => Change(notices => _targets.ForEach(target => target.Tick(notices)));
 
