@@ -96,7 +96,7 @@ internal static class DescribeCommand
         output.WriteLine($"  {input}{command}{arguments}{options}");
     }
 
-    private static string FormatDefault(Member parameter) =>
+    private static string FormatDefault(SchemaMember parameter) =>
         parameter.Default is null ? "" : ExampleWriter.FormatDefault(parameter) is { } value ? $" (optional) = {value}" : " (optional)";
 
     /// <summary>Formats a method as C# has it, with "stream of" for messages that follow each other.</summary>

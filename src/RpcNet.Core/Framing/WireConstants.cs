@@ -82,5 +82,5 @@ internal static class WireLimits
     public const int MethodNameBytes = 1024;
 
     /// <summary>The number of response streams that a client allows at a time.</summary>
-    public static int ResponseStreams(int callsPerConnection) => Math.Min(callsPerConnection, 256);
+    public static int MaxResponseStreams(int callsPerConnection) => Math.Min(callsPerConnection, 256);
 }

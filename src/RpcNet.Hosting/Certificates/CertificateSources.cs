@@ -45,7 +45,7 @@ internal sealed record CertificateSources(
 
     private static IEnumerable<(string Key, RpcNetIdentityOptions Options)> ListUnnamed(RpcNetOptions options, IReadOnlyDictionary<string, RpcClientOptions> clients) =>
     [
-        (CallerKey, options.Certificates.CallerIdentity),
+        (CallerKey, options.Certificates.ClientIdentity),
         (MemberKey, options.Certificates.Cluster.Identity),
         .. clients.Select(static c => (KeyOfClient(c.Key), c.Value.OwnCertificate)),
         .. options.Servers.Select(static s => (KeyOfServer(s.Key), (RpcNetIdentityOptions)s.Value.OwnCertificates)),

@@ -187,7 +187,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
             TrustedCaPath = made.AuthorityPath,
             Names = options.Names,
             Client = options.Client,
-            CallerIdentity = options.CallerIdentity,
+            ClientIdentity = options.ClientIdentity,
             Cluster = options.Cluster,
             DevelopmentDirectory = options.DevelopmentDirectory,
             RevocationListPath = options.RevocationListPath,

@@ -59,7 +59,7 @@ internal static class FormerSettings
     [
         .. MapSources("Certificates", static (o, _) => o.Certificates),
         .. MapSources("Certificates:Names:*", static (o, names) => GetOrAdd(o.Certificates.Names, names[0])),
-        .. MapIdentity("Certificates:Client", static (o, _) => o.Certificates.CallerIdentity),
+        .. MapIdentity("Certificates:Client", static (o, _) => o.Certificates.ClientIdentity),
         .. MapIdentity("Certificates:Cluster", static (o, _) => o.Certificates.Cluster.Identity),
         .. MapIdentity("Servers:*:Certificates", static (o, names) => GetServer(o, names).OwnCertificates),
         .. MapIdentity("Servers:*:Certificates:Names:*", static (o, names) => GetOrAdd(GetServer(o, names).OwnCertificates.Names, names[1])),

@@ -56,10 +56,10 @@ public sealed class RpcNetCertificateOptions : RpcNetIdentityOptions
     internal string? ClosedFolder { get; set; }
 
     /// <summary>What this process presents when it calls servers, but not to members: Client as a section.</summary>
-    internal RpcNetIdentityOptions CallerIdentity { get; set; } = new();
+    internal RpcNetIdentityOptions ClientIdentity { get; set; } = new();
 
     /// <summary>Whether this process may present another certificate to members than to the servers that it calls.</summary>
-    internal bool SeparatesMembers => CallerIdentity.HasIdentity || Cluster.Identity.HasIdentity;
+    internal bool SeparatesMembers => ClientIdentity.HasIdentity || Cluster.Identity.HasIdentity;
 }
 
 /// <summary>Who may be a member of the cluster. Configuration section <c>RpcNet:Certificates:Cluster</c>.</summary>

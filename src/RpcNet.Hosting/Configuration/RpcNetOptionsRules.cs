@@ -176,7 +176,7 @@ internal sealed class RpcNetOptionsRules
     {
         CheckIdentity(o, "Certificates");
         CheckIdentity(o.Cluster.Identity, "Certificates:Cluster");
-        CheckOwnIdentity(o.CallerIdentity, "Certificates:Client", o.Client, "Certificates:Client");
+        CheckOwnIdentity(o.ClientIdentity, "Certificates:Client", o.Client, "Certificates:Client");
         CheckCertificateName(o.Client, "Certificates:Client", o);
         CheckTargetHost(o.Cluster.TargetHost, "Certificates:Cluster:TargetHost");
         if (o.Client is { Length: > 0 } && o.Names.TryGetValue(o.Client, out var client) && !client.HasIdentity)

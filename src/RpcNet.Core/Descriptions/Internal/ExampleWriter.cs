@@ -28,7 +28,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
     }
 
     /// <summary>Returns the JSON of an optional argument's default value; null if it has none that can be shown.</summary>
-    public static string? FormatDefault(Member member)
+    public static string? FormatDefault(SchemaMember member)
     {
         if (member.Default is not { Length: < SoftLimit } payload)
         {

@@ -20,7 +20,7 @@ internal sealed class SchemaMembers
         All = [.. properties.EnumerateObject().Select(Read).DistinctBy(static m => m.Name)];
         Form = new ObjectForm { Members = new MemberIndex([.. All]), IsArguments = isArguments, Places = FindPlaces() };
 
-        Member Read(JsonProperty property)
+        SchemaMember Read(JsonProperty property)
         {
             var json = property.Value;
             long? key = json.TryGetProperty(Keywords.Key, out var index) ? index.GetInt32() : null;
@@ -37,7 +37,7 @@ internal sealed class SchemaMembers
             var hidesDefault = isArguments && !HasDefaults;
             var substitute = (isArguments ? given : null)
                 ?? (isOnWire && values.AllowsNull && !hidesDefault ? [MessagePackCode.Nil] : null);
-            return new Member(property.Name, (object?)key ?? property.Name, values, hidesDefault)
+            return new SchemaMember(property.Name, (object?)key ?? property.Name, values, hidesDefault)
             {
                 Default = given,
                 Substitute = substitute,
@@ -47,9 +47,9 @@ internal sealed class SchemaMembers
         }
     }
 
-    public IReadOnlyList<Member> All { get; }
+    public IReadOnlyList<SchemaMember> All { get; }
 
-    /// <summary>Whether arguments without a <see cref="Member.Default"/> are known to have none.</summary>
+    /// <summary>Whether arguments without a <see cref="SchemaMember.Default"/> are known to have none.</summary>
     public bool HasDefaults { get; }
 
     public ObjectForm Form { get; }
@@ -95,7 +95,7 @@ internal sealed class SchemaMembers
 
 /// <summary>A property or an argument of a description.</summary>
 /// <param name="HidesDefault">Whether it's an argument whose server doesn't say if it's optional.</param>
-internal sealed record Member(string Name, object Wire, Schema Schema, bool HidesDefault) : JsonMember(Name, Wire, Schema)
+internal sealed record SchemaMember(string Name, object Wire, Schema Schema, bool HidesDefault) : JsonMember(Name, Wire, Schema)
 {
     /// <summary>The MessagePack of an optional argument's default value.</summary>
     public byte[]? Default { get; init; }

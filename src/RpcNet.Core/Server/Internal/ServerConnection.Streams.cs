@@ -145,7 +145,7 @@ internal sealed partial class ServerConnection
         MessageLimit = new MessageLimit(settings.MaxMessageBytes, OfServer: false);
         MaxMetadataBytes = Math.Min(settings.MaxMetadataBytes, ushort.MaxValue);
         Compression = PayloadCompression.Negotiate(Server.Options.Compression, settings, Logger);
-        ResponseStreams.Allowed = WireLimits.ResponseStreams(settings.MaxCallsPerConnection);
+        ResponseStreams.Allowed = WireLimits.MaxResponseStreams(settings.MaxCallsPerConnection);
         _pauses!.Apply(settings.Pauses);
         _peerSettings.TrySetResult(settings);
     }

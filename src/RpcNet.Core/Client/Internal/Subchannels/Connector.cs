@@ -402,7 +402,7 @@ internal sealed partial class Connector(
         MaxInboundBidirectionalStreams = 0,
         StreamReceiveWindow = options.StreamReceiveWindow,
         ConnectionReceiveWindow = options.ConnectionReceiveWindow,
-        MaxInboundUnidirectionalStreams = options.Limits.Lanes + 1 + WireLimits.ResponseStreams(options.Limits.CallsPerConnection),
+        MaxInboundUnidirectionalStreams = options.Limits.Lanes + 1 + WireLimits.MaxResponseStreams(options.Limits.CallsPerConnection),
         DefaultCloseErrorCode = RpcErrorCode.NoError,
         DefaultStreamErrorCode = RpcErrorCode.Cancelled,
     };
