@@ -32,13 +32,9 @@ internal sealed class Dashboard
     /// <summary>Maps the dashboard of the cluster that an admin service shows.</summary>
     /// <param name="endpoints">The application.</param>
     /// <param name="pattern">The page's path.</param>
-    /// <param name="admin">Shows the cluster and changes it.</param>
+    /// <param name="admin">Returns the admin service. Called for the first request.</param>
     /// <param name="connect">Connects to members to call their methods; null if users can't do that.</param>
-    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, IAdminService admin, MemberConnector? connect = null) =>
-        Map(endpoints, pattern, () => admin, connect);
-
-    /// <summary>Maps a dashboard whose admin service is created for the first request.</summary>
-    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect)
+    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect = null)
     {
         var environment = endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>();
         var dashboard = new Lazy<Dashboard>(() => new Dashboard(admin(), connect, endpoints.ServiceProvider));

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.AspNetCore;
-using RpcNet.AspNetCore.Calls;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Admin;
 
@@ -37,7 +36,8 @@ public static class RpcNetDashboardExtensions
 
         // In Development, everyone may call all services anyway. Elsewhere, this member may call more than the page's users.
         var isDevelopment = services.GetRequiredService<IHostEnvironment>().IsDevelopment();
-        return Dashboard.Map(endpoints, pattern, services.GetRequiredService<IAdminService>, isDevelopment ? new MemberConnector(ConnectAsync) : null);
+        var connect = services.GetService<MemberConnector>() ?? (isDevelopment ? new MemberConnector(ConnectAsync) : null);
+        return Dashboard.Map(endpoints, pattern, services.GetRequiredService<IAdminService>, connect);
 
         async ValueTask<MemberChannel> ConnectAsync(string address, CancellationToken cancellationToken)
         {

@@ -1,7 +1,6 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet.Cluster;
-using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Aspire.Hosting;
 
@@ -11,6 +10,7 @@ internal sealed class ClusterHealthCheck(ClusterPlan plan, MemberClient client) 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var problem = "The cluster has no members. Add some with AddMember.";
+        var once = new WatchRequest(Follow: false, TimeSpan.FromSeconds(1));
         foreach (var address in plan.Addresses)
         {
             try
@@ -19,7 +19,7 @@ internal sealed class ClusterHealthCheck(ClusterPlan plan, MemberClient client) 
                     address,
                     async channel =>
                     {
-                        await foreach (var update in channel.CreateClient<IAdminService>().WatchAsync(new WatchRequest(), cancellationToken).ConfigureAwait(false))
+                        await foreach (var update in channel.CreateClient<IMemberAdmin>().WatchAsync(once, cancellationToken).ConfigureAwait(false))
                         {
                             return update;
                         }

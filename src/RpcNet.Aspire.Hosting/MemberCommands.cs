@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
-using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Aspire.Hosting;
 
@@ -34,7 +33,7 @@ internal static class MemberCommands
         context.ResourceSnapshot.State?.Text == KnownResourceStates.Running ? ResourceCommandState.Enabled : ResourceCommandState.Disabled;
 
     private static async Task<ExecuteCommandResult> ActAsync(
-        ExecuteCommandContext context, Func<IAdminService, ActionRequest, CancellationToken, ValueTask<ActionResult>> act)
+        ExecuteCommandContext context, Func<IMemberAdmin, ActionRequest, CancellationToken, ValueTask<ActionResult>> act)
     {
         if (Find(context) is not { IsRunning: true, Address: { } address })
         {
@@ -45,7 +44,7 @@ internal static class MemberCommands
         {
             var result = await context.Services.GetRequiredService<MemberClient>().CallAsync(
                 address,
-                channel => act(channel.CreateClient<IAdminService>(), new ActionRequest { Member = address, OnBehalfOf = "the Aspire dashboard" }, context.CancellationToken),
+                channel => act(channel.CreateClient<IMemberAdmin>(), new ActionRequest(address, "the Aspire dashboard"), context.CancellationToken),
                 context.CancellationToken).ConfigureAwait(false);
             return CommandResults.Success(result.Text);
         }

@@ -66,7 +66,7 @@ public static partial class RpcNetServiceCollectionExtensions
         if (target is not null && !target.Contains(':', StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"'{target}' isn't a target: it {TargetText.Forms}.", nameof(target));
+                $"'{target}' isn't a target: it {TargetRules.Forms}.", nameof(target));
         }
 
         var key = name ?? type.Name;

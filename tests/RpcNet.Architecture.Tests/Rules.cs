@@ -47,7 +47,7 @@ internal static class Rules
         ["RpcNet.Leases.PostgreSql"] = ["Microsoft.Extensions.", "Npgsql"],
         ["RpcNet.OpenTelemetry"] = ["OpenTelemetry.Api"],
         ["RpcNet.ServiceDiscovery"] = ["Microsoft.Extensions."],
-        ["RpcNet.Aspire.Hosting"] = ["Microsoft.Extensions.", "Aspire.Hosting"],
+        ["RpcNet.Aspire.Hosting"] = ["PolyType", "Nerdbank.MessagePack", "Microsoft.Extensions.", "Aspire.Hosting"],
         ["RpcNet.Testing"] = ["Microsoft.Extensions."],
         ["RpcNet.Serialization.MessagePack"] = ["MessagePack", "MessagePack.Annotations"],
     };

@@ -177,7 +177,7 @@ public sealed class AccessTests
         },
         app =>
         {
-            var dashboard = Dashboard.Map(app, "/rpcnet", _admin);
+            var dashboard = Dashboard.Map(app, "/rpcnet", () => _admin);
             configure?.Invoke(dashboard);
         },
         environment);

@@ -114,7 +114,7 @@ public sealed class CrossSiteTests(Browser browser)
             });
             app.MapGet("/", static () => Results.Content("<body></body>", "text/html"));
             app.MapRpcService<IAccount>();
-            Dashboard.Map(app, "/rpcnet", new FakeAdmin()).AllowAnonymous();
+            Dashboard.Map(app, "/rpcnet", () => new FakeAdmin()).AllowAnonymous();
         });
 
     private sealed class Account(ConcurrentQueue<string> calls) : IAccount

@@ -84,7 +84,7 @@ public sealed class PageTests(Browser browser)
     {
         var admin = new FakeAdmin();
         var holder = FakeAdmin.Member("a") with { Singletons = [new() { Name = "Nightly", FencingNumber = 7 }] };
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
         admin.Send(FakeAdmin.Update(holder, FakeAdmin.Member("b") with { Singletons = [new() { Name = "Nightly", Obstacle = "it's draining" }] }));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await Expect(tab.Page.Locator("#singletons")).ToHaveTextAsync("Singletons: Nightly on a.");
@@ -103,7 +103,7 @@ public sealed class PageTests(Browser browser)
     public async Task Timeline_Dragged_ShowsTheMembersAsTheyWere()
     {
         var (admin, now) = (new FakeAdmin(), DateTimeOffset.UtcNow);
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a"), FakeAdmin.Member("c") with { IsDraining = true, Tags = new() { ["draining"] = "true" } }) with
         {
             Events =
@@ -165,7 +165,7 @@ public sealed class PageTests(Browser browser)
     public async Task Keyboard_Alone_FindsAndDrainsAMember()
     {
         var admin = new FakeAdmin();
-        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", admin));
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
         admin.Send(FakeAdmin.Update(Enumerable.Range(1, 30).Select(static i => FakeAdmin.Member($"worker-{i}"))));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         await Expect(tab.Row("worker-30")).ToBeAttachedAsync();

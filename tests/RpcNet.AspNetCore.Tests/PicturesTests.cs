@@ -1,9 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using RpcNet.AspNetCore.Calls;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Admin;
+
 using static Microsoft.Playwright.Assertions;
 
 namespace RpcNet.AspNetCore.Tests;
@@ -25,7 +25,7 @@ public sealed class PicturesTests(Browser browser)
         var (admin, shop) = (new FakeAdmin(), new Shop(DateTimeOffset.UtcNow));
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("worker-1")),
-            app => Dashboard.Map(app, "/rpcnet", admin, (_, _) => new(ConnectToItself(app.Services))));
+            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, _) => new(ConnectToItself(app.Services))));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/", new()
         {
             ViewportSize = new() { Width = width, Height = height },

@@ -35,7 +35,7 @@ public sealed class ProxyTests
             }
 
             app.UseForwardedHeaders(options);
-            Dashboard.Map(app, "/rpcnet", admin);
+            Dashboard.Map(app, "/rpcnet", () => admin);
         });
         var routes = host.Services.GetRequiredService<EndpointDataSource>().Endpoints.Cast<RouteEndpoint>().SelectMany(
             static e => e.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods,

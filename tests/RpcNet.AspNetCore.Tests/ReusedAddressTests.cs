@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
-using RpcNet.AspNetCore.Calls;
 using RpcNet.AspNetCore.Tests.Support;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.AspNetCore.Tests;
 
@@ -13,7 +13,7 @@ public sealed class ReusedAddressTests
         var admin = new FakeAdmin();
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("stranger")),
-            app => Dashboard.Map(app, "/rpcnet", admin, (_, token) => ConnectToItselfAsync(app.Services, token)));
+            app => Dashboard.Map(app, "/rpcnet", () => admin, (_, token) => ConnectToItselfAsync(app.Services, token)));
         await using var news = await News.OpenAsync(host.Client);
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("a") with { Address = "127.0.0.1:1", NamesItself = true }));
         await news.NextAsync();

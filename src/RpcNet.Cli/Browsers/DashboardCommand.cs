@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RpcNet.AspNetCore.Calls;
 using RpcNet.Cli.Cluster;
 using RpcNet.Cli.Commands;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Browsers;
 
@@ -43,12 +43,14 @@ internal static class DashboardCommand
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(o => o.Listen(IPAddress.Loopback, port));
         builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton<IAdminService>(new ClusterAdmin(client));
+        builder.Services.AddSingleton(new MemberConnector(ConnectAsync));
         var application = builder.Build();
         await using var stopping = application.ConfigureAwait(false);
         var gate = new BrowserGate(next => console.Error.Verbatim().WriteLine($"For another browser: {AddressOf(application, next)}"));
         application.Use((context, next) => gate.HandleAsync(context, next));
         application.UseRouting();
-        AspNetCore.Dashboard.Map(application, "/", new ClusterAdmin(client), ConnectAsync).AllowAnonymous();
+        application.MapRpcNetDashboard("/").AllowAnonymous();
         await application.StartAsync(cancellationToken).ConfigureAwait(false);
         await console.Error.WriteLineAsync("Open this address in a browser. Ctrl+C ends the dashboard.").ConfigureAwait(false);
         await console.Output.Verbatim().WriteLineAsync(AddressOf(application, gate.Token)).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cli.Commands;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Certificates;
+using RpcNet.Input;
 
 namespace RpcNet.Cli.Certs;
 

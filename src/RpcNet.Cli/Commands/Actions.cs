@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using RpcNet.AspNetCore.Calls;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Cli.Commands;
 

@@ -4,9 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Cli.Commands;
 using RpcNet.Client;
+using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Clients;
-using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
@@ -69,7 +69,9 @@ internal sealed class ServerConnection : IAsyncDisposable
             await console.Error.WriteLineAsync("rpcnet: --insecure: the server's certificate isn't checked. Anyone on the way can read and change the calls.").ConfigureAwait(false);
         }
 
-        return TargetText.TryParse(target, [], out var text, out _) && text.Scheme == TargetText.Cluster
+        // Creating the channel says what's wrong with a malformed target.
+        var text = TargetText.Split(TypedText.Clean(target));
+        return text is { Scheme: TargetText.Cluster, HasAddressAsTags: false } && TagExpression.TryParse(text.Tags, out _, out _)
             ? await OpenClusterAsync(text.Tags, settings, cancellationToken).ConfigureAwait(false)
             : await OpenAsync(target, members: null, settings, cancellationToken).ConfigureAwait(false);
     }
@@ -257,7 +259,7 @@ internal sealed class ServerConnection : IAsyncDisposable
     /// <summary>Whether a server or director is addressed on this machine.</summary>
     private static bool IsLocal(string target)
     {
-        var addresses = TargetText.TryParse(target, [], out var text, out _) && text.Scheme == TargetText.Director ? text.Directors : target;
+        var addresses = TargetText.Split(TypedText.Clean(target)) is { Scheme: TargetText.Director } text ? text.Directors : target;
         return ListText.Split(addresses).All(static a => HostPort.TryParse(a, out var endPoint) && endPoint switch
         {
             IPEndPoint ip => IPAddress.IsLoopback(ip.Address),

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Input;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Certificates;

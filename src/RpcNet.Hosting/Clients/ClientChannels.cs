@@ -8,6 +8,7 @@ using RpcNet.Cluster.Director;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
 using RpcNet.Lifetime;
+using RpcNet.Resolvers;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Clients;
@@ -61,7 +62,7 @@ internal sealed class ClientChannels(
     public RpcChannel Create(string target, Action<RpcClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(target);
-        if (!TargetText.TryParse(target, Schemes(), out _, out var complaint))
+        if (!TargetRules.TryParse(target, Schemes(), out _, out var complaint))
         {
             throw new ArgumentException($"The target '{RpcText.ToPrintable(target)}' {complaint}.", nameof(target));
         }
@@ -132,7 +133,7 @@ internal sealed class ClientChannels(
 
     private RpcChannel Create(string? name, RpcClientOptions client)
     {
-        _ = TargetText.TryParse(client.Target!, Schemes(), out var text, out _);
+        _ = TargetRules.TryParse(client.Target!, Schemes(), out var text, out _);
         var isMember = text.Scheme is TargetText.Cluster or TargetText.Director;
         var target = text.Scheme switch
         {

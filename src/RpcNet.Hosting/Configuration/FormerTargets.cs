@@ -1,4 +1,5 @@
 using RpcNet.Cluster;
+using RpcNet.Resolvers;
 
 namespace RpcNet.Hosting.Configuration;
 

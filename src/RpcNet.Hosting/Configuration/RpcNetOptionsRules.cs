@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.Cluster;
 using RpcNet.Input;
+using RpcNet.Resolvers;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
@@ -50,13 +51,13 @@ internal sealed class RpcNetOptionsRules
         else if (string.IsNullOrEmpty(o.Target))
         {
             rules._complaints.Add(
-                $"{section}:{key}:Target is missing: set it in the configuration, or as AddRpcClient<T>(\"…\"). It {TargetText.Forms}.");
+                $"{section}:{key}:Target is missing: set it in the configuration, or as AddRpcClient<T>(\"…\"). It {TargetRules.Forms}.");
         }
-        else if (o.Parts.SharedDirector is { } director && TargetText.CheckDirectors(director.Split('?')[0], AddressText.Rule) is { } wrong)
+        else if (o.Parts.SharedDirector is { } director && TargetRules.CheckDirectors(director.Split('?')[0], AddressText.Rule) is { } wrong)
         {
             rules.Complain("Director", director, wrong);
         }
-        else if (!TargetText.TryParse(o.Target, schemes, out var target, out var complaint))
+        else if (!TargetRules.TryParse(o.Target, schemes, out var target, out var complaint))
         {
             rules.Complain($"{key}:Target", o.Target, complaint);
         }

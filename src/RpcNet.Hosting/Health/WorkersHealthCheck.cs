@@ -2,6 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Resolvers;
 
 namespace RpcNet.Hosting.Health;
 
@@ -18,5 +19,5 @@ internal sealed class WorkersHealthCheck(WorkerRegistry registry, RpcNetSettings
     }
 
     private IEnumerable<Worker> FindMembers(RpcClientOptions client) =>
-        TargetText.TryParse(client.Target!, [], out var text, out _) && text.Scheme == TargetText.Cluster ? registry.WorkersWithTags(text.Tags) : [];
+        TargetRules.TryParse(client.Target!, [], out var text, out _) && text.Scheme == TargetText.Cluster ? registry.WorkersWithTags(text.Tags) : [];
 }

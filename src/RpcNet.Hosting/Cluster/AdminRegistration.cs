@@ -3,11 +3,12 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Topics;
+using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
 
-namespace RpcNet.Hosting.Admin;
+namespace RpcNet.Hosting.Cluster;
 
 internal static class AdminRegistration
 {

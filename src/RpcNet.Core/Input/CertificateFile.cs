@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace RpcNet.Hosting.Certificates;
+namespace RpcNet.Input;
 
 /// <summary>The certificates, keys and revocation lists in a file: PEM in any text encoding, DER, PKCS #7 or PKCS #12.</summary>
 internal sealed partial class CertificateFile

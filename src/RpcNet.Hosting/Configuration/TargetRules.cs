@@ -5,23 +5,12 @@ using RpcNet.Resolvers;
 
 namespace RpcNet.Hosting.Configuration;
 
-/// <summary>A target in the form used in the configuration: "host:port" or "scheme:value".</summary>
-/// <param name="Scheme">The scheme; empty for an address.</param>
-/// <param name="Value">The address, or the part after the scheme.</param>
-internal readonly record struct TargetText(string Scheme, string Value)
+/// <summary>Decides whether a text is a target that this process can call.</summary>
+internal static class TargetRules
 {
-    public const string Cluster = "cluster";
-    public const string Director = "director";
-
     public const string Forms =
         "must be an address such as \"orders.example:61000\", members of this process's cluster such as \"cluster:role=worker\", or the workers "
         + "that a director reports, such as \"director:10.0.0.5:61000?role=worker\"";
-
-    /// <summary>The addresses in a director target.</summary>
-    public string Directors => Value.Split('?', 2)[0].Trim().Trim('/');
-
-    /// <summary>The tags in a cluster or director target.</summary>
-    public string Tags => Scheme == Cluster ? Value.TrimStart('/', '?', ' ') : Value.Split('?', 2) is [_, var tags] ? tags : "";
 
     /// <summary>Parses a target.</summary>
     /// <param name="text">The text.</param>
@@ -33,25 +22,16 @@ internal readonly record struct TargetText(string Scheme, string Value)
     {
         complaint = null;
         text = TypedText.Clean(text);
-        target = new TargetText("", text);
-        if (HostPort.TryParse(text, out _))
+        target = TargetText.Split(text);
+        if (target.Scheme.Length == 0)
         {
-            return true;
+            complaint = HostPort.TryParse(text, out _) ? null : WithFix(Forms, text);
         }
-
-        var colon = text.IndexOf(':', StringComparison.Ordinal);
-        if (colon <= 0)
-        {
-            complaint = WithFix(Forms, text);
-            return false;
-        }
-
-        target = new TargetText(text[..colon].TrimEnd().ToLowerInvariant(), text[(colon + 1)..]);
-        if (target.Scheme is Cluster or Director)
+        else if (target.Scheme is TargetText.Cluster or TargetText.Director)
         {
             complaint = !TagExpression.TryParse(target.Tags, out _, out var malformed) ? malformed
-                : target.Scheme == Director ? CheckDirectors(target.Directors, "must name a director as \"director:host:port?tags\"")
-                : HostPort.TryParse(target.Tags.TrimEnd('/'), out _) ? "takes tags, such as \"cluster:role=worker\". For a director's address, write \"director:host:port\""
+                : target.Scheme == TargetText.Director ? CheckDirectors(target.Directors, "must name a director as \"director:host:port?tags\"")
+                : target.HasAddressAsTags ? "takes tags, such as \"cluster:role=worker\". For a director's address, write \"director:host:port\""
                 : null;
         }
         else if (!schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase))

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace RpcNet.AspNetCore.Calls;
+namespace RpcNet.Hosting.Admin;
 
 /// <summary>Shows the fault of a call with JSON to a person, on the dashboard and in the rpcnet tool.</summary>
 internal static class FaultText
