@@ -4,7 +4,6 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CodeActions;
 using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.Text;
-using RpcNet.Generators.Baseline;
 
 namespace RpcNet.Generators.CodeFixes;
 
@@ -22,25 +21,19 @@ public sealed class AcceptBaselineFix : CodeFixProvider
     public override Task RegisterCodeFixesAsync(CodeFixContext context)
     {
         var project = context.Document.Project;
-        var path = BaselineFile.Find(project.AnalyzerOptions)?.Path;
+        var properties = context.Diagnostics[0].Properties;
+        var path = properties.GetValueOrDefault("Path");
         var file = project.AdditionalDocuments.FirstOrDefault(d => (d.FilePath ?? d.Name) == path);
         if (file is not null)
         {
             context.RegisterCodeFix(
                 CodeAction.Create(
                     "Accept the contract into " + Path.GetFileName(path),
-                    token => AcceptAsync(project, file.Id, token),
+                    _ => Task.FromResult(project.Solution.WithAdditionalDocumentText(file.Id, SourceText.From(properties["Text"]!))),
                     nameof(AcceptBaselineFix)),
                 context.Diagnostics);
         }
 
         return Task.CompletedTask;
-    }
-
-    private static async Task<Solution> AcceptAsync(Project project, DocumentId file, CancellationToken cancellationToken)
-    {
-        var compilation = await project.GetCompilationAsync(cancellationToken).ConfigureAwait(false);
-        var baseline = GeneratedBaseline.ReadOrBuild(compilation!, cancellationToken);
-        return project.Solution.WithAdditionalDocumentText(file, SourceText.From(BaselineJson.Write(baseline)));
     }
 }

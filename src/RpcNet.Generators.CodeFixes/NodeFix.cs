@@ -20,7 +20,7 @@ public abstract class NodeFix<TNode> : CodeFixProvider
         var model = await document.GetSemanticModelAsync(context.CancellationToken).ConfigureAwait(false);
         if (root?.FindNode(context.Span).FirstAncestorOrSelf<TNode>() is { } node
             && model is not null
-            && Find(new Place(document, root, model, context.CancellationToken), node) is { } change)
+            && Find(new Place(context, root, model), node) is { } change)
         {
             context.RegisterCodeFix(
                 CodeAction.Create(change.Title, change.ApplyAsync, $"{GetType().Name} {change.Title}"), context.Diagnostics);
@@ -31,17 +31,19 @@ public abstract class NodeFix<TNode> : CodeFixProvider
     private protected abstract Change? Find(Place place, TNode node);
 
     /// <summary>The location of the node.</summary>
-    private protected sealed class Place(Document document, SyntaxNode root, SemanticModel model, CancellationToken cancellationToken)
+    private protected sealed class Place(CodeFixContext context, SyntaxNode root, SemanticModel model)
     {
-        public Document Document => document;
+        public Document Document => context.Document;
+
+        public Diagnostic Diagnostic => context.Diagnostics[0];
 
         public SemanticModel Model => model;
 
-        public CancellationToken CancellationToken => cancellationToken;
+        public CancellationToken CancellationToken => context.CancellationToken;
 
         /// <summary>Returns the document with the node replaced.</summary>
         public Task<Document> ReplaceAsync(SyntaxNode old, SyntaxNode replacement) =>
-            Task.FromResult(document.WithSyntaxRoot(root.ReplaceNode(old, replacement)));
+            Task.FromResult(Document.WithSyntaxRoot(root.ReplaceNode(old, replacement)));
     }
 
     /// <summary>A change with its title in the editor.</summary>

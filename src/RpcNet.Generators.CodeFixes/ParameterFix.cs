@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
 using System.Composition;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
-using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.Simplification;
-using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.CodeFixes;
 
@@ -37,7 +36,8 @@ public sealed class ParameterFix : NodeFix<ParameterSyntax>
                 parameter, parameter.WithModifiers(SyntaxFactory.TokenList(kept)).WithTriviaFrom(parameter)));
         }
 
-        if (symbol.RefKind == RefKind.None && Symbols.IsCancellationToken(symbol.Type)
+        var type = symbol.Type.ToDisplayString();
+        if (symbol.RefKind == RefKind.None && type == "System.Threading.CancellationToken"
             && list.Parameters.Count(p => p.Type?.ToString() == parameter.Type?.ToString()) == 1
             && !list.Parameters.Any(p => p.Modifiers.Any(SyntaxKind.ParamsKeyword)))
         {
@@ -48,10 +48,8 @@ public sealed class ParameterFix : NodeFix<ParameterSyntax>
                 SyntaxFactory.SeparatedList(order, list.Parameters.GetSeparators())));
         }
 
-        var bytes = symbol.Type is INamedTypeSymbol { TypeArguments: { Length: 1 } arguments }
-            && arguments[0].SpecialType == SpecialType.System_Byte;
-        var isSpan = Symbols.Is(symbol.Type, "System", "Span", 1) || Symbols.Is(symbol.Type, "System", "ReadOnlySpan", 1);
-        if (symbol.RefKind == RefKind.None && isSpan && bytes && parameter.Type is not null)
+        var isByteSpan = type is "System.Span<byte>" or "System.ReadOnlySpan<byte>";
+        if (symbol.RefKind == RefKind.None && isByteSpan && parameter.Type is not null)
         {
             var memory = SyntaxFactory.ParseTypeName("global::System.ReadOnlyMemory<byte>")
                 .WithAdditionalAnnotations(Simplifier.Annotation)

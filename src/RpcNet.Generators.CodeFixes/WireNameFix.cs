@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using System.Composition;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
-using Microsoft.CodeAnalysis.CodeFixes;
 using Microsoft.CodeAnalysis.Editing;
-using RpcNet.Generators.Contracts;
-using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.CodeFixes;
 
@@ -20,16 +18,10 @@ public sealed class WireNameFix : NodeFix<MethodDeclarationSyntax>
     /// <summary>Not supported: two fixes could choose the same name.</summary>
     public override FixAllProvider? GetFixAllProvider() => null;
 
-    private protected override Change? Find(Place place, MethodDeclarationSyntax node)
-    {
-        if (place.Model.GetDeclaredSymbol(node, place.CancellationToken) is not { } symbol)
-        {
-            return null;
-        }
-
-        var name = Name(symbol);
-        return new($"Name it \"{name}\" on the wire", token => NameAsync(place.Document, node, name, token));
-    }
+    private protected override Change? Find(Place place, MethodDeclarationSyntax node) =>
+        place.Diagnostic.Properties.GetValueOrDefault("WireName") is { } name
+            ? new($"Name it \"{name}\" on the wire", token => NameAsync(place.Document, node, name, token))
+            : null;
 
     private static async Task<Document> NameAsync(
         Document document, MethodDeclarationSyntax method, string name, CancellationToken cancellationToken)
@@ -56,24 +48,5 @@ public sealed class WireNameFix : NodeFix<MethodDeclarationSyntax>
         }
 
         return editor.GetChangedDocument();
-    }
-
-    private static string Name(IMethodSymbol method)
-    {
-        var taken = new HashSet<string>(
-            method.ContainingType.AllInterfaces.Prepend(method.ContainingType)
-                .SelectMany(i => i.GetMembers().OfType<IMethodSymbol>())
-                .Select(ContractParser.WireName),
-            StringComparer.Ordinal);
-        var argument = method.Parameters.FirstOrDefault(p => !Symbols.IsCancellationToken(p.Type))?.Name;
-        var start = ContractParser.WireName(method)
-            + (argument is null ? "" : $"By{char.ToUpperInvariant(argument[0])}{argument.Substring(1)}");
-        var name = start;
-        for (var i = 2; taken.Contains(name); i++)
-        {
-            name = start + i;
-        }
-
-        return name;
     }
 }

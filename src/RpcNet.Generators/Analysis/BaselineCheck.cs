@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Text;
@@ -20,6 +21,7 @@ internal sealed class BaselineCheck
     private readonly ContractBaseline? _baseline;
     private readonly string? _error;
     private ContractBaseline? _current;
+    private ImmutableDictionary<string, string?>? _fix;
 
     private BaselineCheck(string path, SourceText? text, bool isShared)
     {
@@ -56,12 +58,10 @@ internal sealed class BaselineCheck
         var place = Symbols.LocationOf(context.Symbol);
         if (_baseline.HasOnlyNames)
         {
-            context.ReportDiagnostic(Diagnostic.Create(Rules.BaselineWithoutMessages, place, contract.ServiceName, FileName));
+            context.ReportDiagnostic(Diagnostic.Create(Rules.BaselineWithoutMessages, place, GetFix(context), contract.ServiceName, FileName));
         }
 
-        var now = _baseline.HasOnlyNames
-            ? BaselineBuilder.BuildNames(contract)
-            : LazyInitializer.EnsureInitialized(ref _current, () => GeneratedBaseline.ReadOrBuild(context.Compilation, context.CancellationToken))!;
+        var now = _baseline.HasOnlyNames ? BaselineBuilder.BuildNames(contract) : GetCurrent(context);
         foreach (var change in ServiceComparer.Compare(_baseline, now, contract.ServiceName))
         {
             var rule = change.Kind switch
@@ -70,7 +70,7 @@ internal sealed class BaselineCheck
                 ChangeKind.MethodRemoved => Rules.BaselineMethodRemoved,
                 _ => Rules.BaselineChanged,
             };
-            context.ReportDiagnostic(Diagnostic.Create(rule, place, change.Subject, FileName, change.Text));
+            context.ReportDiagnostic(Diagnostic.Create(rule, place, GetFix(context), change.Subject, FileName, change.Text));
         }
     }
 
@@ -96,6 +96,13 @@ internal sealed class BaselineCheck
             report(Diagnostic.Create(Rules.BaselineServiceRemoved, Place($"\"{service}\""), service, FileName));
         }
     }
+
+    private ContractBaseline GetCurrent(SymbolAnalysisContext context) => LazyInitializer.EnsureInitialized(
+        ref _current, () => GeneratedBaseline.ReadOrBuild(context.Compilation, context.CancellationToken))!;
+
+    /// <summary>Tells the code fix what to write to which file.</summary>
+    private ImmutableDictionary<string, string?> GetFix(SymbolAnalysisContext context) =>
+        _fix ??= ImmutableDictionary<string, string?>.Empty.Add("Path", _path).Add("Text", BaselineJson.Write(GetCurrent(context)));
 
     private Location Place(string text)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Errors;
@@ -250,11 +251,11 @@ internal sealed partial class ContractParser
         }
         else if (other.Name == method.Name)
         {
-            Fail(Rules.Overload, Symbols.LocationOf(method), method.Name, wireName);
+            FailName(Rules.Overload, method, method.Name, wireName);
         }
         else
         {
-            Fail(Rules.DuplicateWireName, Symbols.LocationOf(method), method.Name, wireName, other.Name);
+            FailName(Rules.DuplicateWireName, method, method.Name, wireName, other.Name);
         }
     }
 
@@ -264,8 +265,35 @@ internal sealed partial class ContractParser
         var types = method.Parameters.Select(p => p.Type.ToDisplayString(Symbols.Readable));
         if (!seen.Add($"{method.Name}({string.Join(",", types)})") && !_failed)
         {
-            Fail(Rules.Overload, Symbols.LocationOf(method), method.Name, wireName);
+            FailName(Rules.Overload, method, method.Name, wireName);
         }
+    }
+
+    /// <summary>Reports a wire name that's taken, with a free one for the code fix.</summary>
+    private void FailName(DiagnosticDescriptor rule, IMethodSymbol method, params object[] arguments)
+    {
+        _failed = true;
+        var fix = ImmutableDictionary<string, string?>.Empty.Add("WireName", SuggestWireName(method.OriginalDefinition));
+        _report?.Invoke(Diagnostic.Create(rule, Place(Symbols.LocationOf(method)), fix, arguments));
+    }
+
+    private static string SuggestWireName(IMethodSymbol method)
+    {
+        var taken = new HashSet<string>(
+            method.ContainingType.AllInterfaces.Prepend(method.ContainingType)
+                .SelectMany(i => i.GetMembers().OfType<IMethodSymbol>())
+                .Select(WireName),
+            StringComparer.Ordinal);
+        var argument = method.Parameters.FirstOrDefault(p => !Symbols.IsCancellationToken(p.Type))?.Name;
+        var start = WireName(method)
+            + (argument is null ? "" : $"By{char.ToUpperInvariant(argument[0])}{argument.Substring(1)}");
+        var name = start;
+        for (var i = 2; taken.Contains(name); i++)
+        {
+            name = start + i;
+        }
+
+        return name;
     }
 
     /// <summary>RpcMethodAttribute.Name, or the C# name without "Async" at the end.</summary>
