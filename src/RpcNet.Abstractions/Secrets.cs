@@ -17,58 +17,29 @@ internal static partial class Secrets
     private static readonly string[] EncodedMarkers = ["LS0tLS1CRUdJT", "0tLS0tQkVHSU", "tLS0tLUJFR0lO", "b3BlbnNzaC1rZXk"];
 
     [GeneratedRegex($@"-----BEGIN[A-Z0-9 ]{{1,40}}-----(?:(?>(?:[A-Za-z0-9+/=\s\\:,]+|-(?!-))*)-----END[A-Z0-9 ]{{1,40}}-----|{Break}?{Lines})")]
-    private static partial Regex Pem { get; }
+    public static partial Regex Pem { get; }
 
     [GeneratedRegex(Lines)]
-    private static partial Regex Base64 { get; }
-
-    /// <summary>Without one of its own two characters, it may be a part of ordinary Base64.</summary>
-    [GeneratedRegex("(?<![A-Za-z0-9_-])(?=(?>[A-Za-z0-9]*)[_-])(?>[A-Za-z0-9_-]{43,})")]
-    private static partial Regex Base64Url { get; }
+    public static partial Regex Base64 { get; }
 
     [GeneratedRegex(Break)]
     private static partial Regex LineBreak { get; }
 
     [GeneratedRegex(@"(?<![A-Za-z0-9_-])eyJ(?>[A-Za-z0-9_-]{12,})\.[A-Za-z0-9_.-]{15,}[A-Za-z0-9_-]")]
-    private static partial Regex WebToken { get; }
+    public static partial Regex WebToken { get; }
 
     /// <summary>Digits after the colon are a port if a path or a query follows. Stopping at the next URL keeps the search linear.</summary>
     [GeneratedRegex(@"(://[^\s/:\[]{0,256}:)(?![0-9]{1,5}[/?,;'""])(?:(?!://)\S){1,512}(?=@)")]
-    private static partial Regex UrlPassword { get; }
+    public static partial Regex UrlPassword { get; }
 
-    /// <summary>A password in a connection string, in a query, or in an address without a scheme. "': " ends the value that an error quotes.</summary>
-    [GeneratedRegex("""(?<name>(?i:password|pwd|secret|token|accountkey|accesskey)=)(?:"[^"]{0,256}"|(?:(?!': )[^;&]){1,256}(?=;|': )|[^\s;&']+)"""
-        + @"|(?<name>(?:^|')[\w.-]+:)[^\s/:?=']+(?=@)")]
-    private static partial Regex OtherPassword { get; }
-
-    /// <summary>Says what kind of secret a text contains, such as "a token"; null if it has none.</summary>
-    public static string? Describe(string text) =>
-        Pem.IsMatch(text) ? "a key or certificate in PEM format"
-        : WebToken.IsMatch(text) ? "a token"
-        : UrlPassword.IsMatch(text) ? "a URL with a password"
-        : Base64.Matches(text).Any(static m => IsKey(m.Value)) ? "a key or certificate in Base64"
-        : null;
-
-    /// <summary>Replaces what <see cref="Describe"/> finds.</summary>
+    /// <summary>Replaces keys, certificates, tokens and the passwords in URLs.</summary>
     public static string Hide(string text)
     {
         text = UrlPassword.Replace(WebToken.Replace(Pem.Replace(text, Hidden), Hidden), $"$1{Hidden}");
         return Base64.Replace(text, static m => IsKey(m.Value) ? Hidden : m.Value);
     }
 
-    /// <summary>
-    /// Also replaces what only may be a secret, such as random bytes in Base64. For errors about the user's own input, which the user can look
-    /// up. In a peer's text, the same form is often a hash or an id.
-    /// </summary>
-    public static string HideSuspected(string text)
-    {
-        text = OtherPassword.Replace(Hide(text), $"${{name}}{Hidden}");
-        return Base64.Replace(Base64Url.Replace(text, HideRandom), HideRandom);
-
-        static string HideRandom(Match found) => LooksRandom(found.Value) ? Hidden : found.Value;
-    }
-
-    private static bool IsKey(string lines)
+    public static bool IsKey(string lines)
     {
         var text = LineBreak.Replace(lines, "");
         for (var i = 0; i <= text.Length - 60; i++)
@@ -90,19 +61,5 @@ internal static partial class Secrets
         return Convert.TryFromBase64Chars(base64, bytes, out _)
             && bytes is [0x30, <= 0x83 and var length, ..]
             && bytes[(2 + Math.Max(0, length - 0x80))..] is [0x02, 0x01, <= 3, ..] or [0x30, 0x81 or 0x82, ..] or [0x30, _, 0x06, ..];
-    }
-
-    /// <summary>A path consists of the same characters, but has words and no padding. Only the end counts, since a folder may come first.</summary>
-    private static bool LooksRandom(string text)
-    {
-        const int Shortest = 43;
-        return text.Length >= Shortest && (IsMixed(text[Math.Max(0, text.Length - 64)..]) || (text.Length > Shortest && text[^(Shortest + 1)] == '/' && IsMixed(text[^Shortest..])));
-
-        static bool IsMixed(string end)
-        {
-            var rarerCase = Math.Min(end.Count(char.IsAsciiLetterUpper), end.Count(char.IsAsciiLetterLower));
-            var changes = end.Zip(end.Skip(1)).Count(static pair => char.GetUnicodeCategory(pair.First) != char.GetUnicodeCategory(pair.Second));
-            return end.EndsWith('=') ? rarerCase >= 5 : rarerCase >= 0.2 * end.Length && changes >= 0.45 * end.Length;
-        }
     }
 }

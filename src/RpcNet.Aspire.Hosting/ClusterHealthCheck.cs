@@ -10,7 +10,6 @@ internal sealed class ClusterHealthCheck(ClusterPlan plan, MemberClient client) 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var problem = "The cluster has no members. Add some with AddMember.";
-        var once = new WatchRequest(Follow: false, TimeSpan.FromSeconds(1));
         foreach (var address in plan.Addresses)
         {
             try
@@ -19,7 +18,7 @@ internal sealed class ClusterHealthCheck(ClusterPlan plan, MemberClient client) 
                     address,
                     async channel =>
                     {
-                        await foreach (var update in channel.CreateClient<IMemberAdmin>().WatchAsync(once, cancellationToken).ConfigureAwait(false))
+                        await foreach (var update in channel.CreateClient<IMemberAdmin>().WatchAsync(new WatchRequest(), cancellationToken).ConfigureAwait(false))
                         {
                             return update;
                         }

@@ -17,7 +17,7 @@ internal interface IMemberAdmin
     ValueTask<ActionResult> ResumeAsync(ActionRequest request, CancellationToken cancellationToken = default);
 }
 
-internal sealed record WatchRequest([property: Key(0)] bool Follow, [property: Key(1)] TimeSpan Interval);
+internal sealed record WatchRequest([property: Key(0)] bool Follow = false);
 
 internal sealed record ClusterUpdate([property: Key(3)] List<MemberInfo> Members);
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using RpcNet.Cli.Cluster;
 using RpcNet.Cli.Connections;
+using RpcNet.Validation;
 
 namespace RpcNet.Cli;
 
@@ -16,18 +17,18 @@ internal sealed class CommandLineSecrets(ParseResult parsed)
     /// <summary>Says which option has a secret that it doesn't take; null if none has.</summary>
     public string? FindMisplaced() => (
         from given in ListValues(parsed.RootCommandResult).Concat(ListVariables()).Append((Name: "An extra argument", Value: string.Join(' ', parsed.UnmatchedTokens)))
-        let kind = Secrets.Describe(WithoutData(given.Name, given.Value))
+        let kind = InputSecrets.Describe(WithoutData(given.Name, given.Value))
         where kind is not null
         select $"{given.Name} looks like {kind}, so it isn't shown. Pass keys and certificates by their path, and a token with --token. "
             + "--help says what the command takes.").FirstOrDefault();
 
     /// <summary>Hides the token in a printable text, also if a server repeats it, and the arguments that may be secrets.</summary>
-    public string Hide(string text) => _known.Aggregate(text, static (rest, secret) => rest.Replace(secret, Secrets.Hidden, StringComparison.Ordinal));
+    public string Hide(string text) => _known.Aggregate(text, static (rest, secret) => rest.Replace(secret, InputSecrets.Hidden, StringComparison.Ordinal));
 
     private static IEnumerable<string?> ListKnown(ParseResult parsed)
     {
         var words = parsed.Tokens.Select(static t => t.Value).ToList();
-        return words.Where((word, i) => (i > 0 && words[i - 1] is "--token" or "Bearer") || Secrets.HideSuspected(word) == Secrets.Hidden)
+        return words.Where((word, i) => (i > 0 && words[i - 1] is "--token" or "Bearer") || InputSecrets.HideSuspected(word) == InputSecrets.Hidden)
             .Append(Environment.GetEnvironmentVariable(ConnectionOptions.TokenVariable));
     }
 

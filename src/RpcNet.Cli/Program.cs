@@ -7,6 +7,7 @@ using RpcNet.Cli.Commands;
 using RpcNet.Cli.Completion;
 using RpcNet.Cli.Doctor;
 using RpcNet.Cli.Services;
+using RpcNet.Validation;
 
 namespace RpcNet.Cli;
 
@@ -21,7 +22,7 @@ internal static class Program
         catch (Exception e)
         {
             // The runtime would print a stack trace, and the message as it is. That can quote a server.
-            await Console.Error.WriteLineAsync($"rpcnet: {e.GetType().Name}: {Secrets.HideSuspected(RpcText.ToPrintable(e.Message))}").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"rpcnet: {e.GetType().Name}: {InputSecrets.HideSuspected(RpcText.ToPrintable(e.Message))}").ConfigureAwait(false);
             return ExitCodes.Failed;
         }
     }
@@ -85,7 +86,7 @@ internal static class Program
 
         // The parser puts each value that it accepts on a line of its own.
         Error = new PrintableWriter(
-            console.Error, text => Secrets.HideSuspected(secrets.Hide(RunsCommand(parsed) ? text : text.Replace(@"\n\t", " ", StringComparison.Ordinal)))),
+            console.Error, text => InputSecrets.HideSuspected(secrets.Hide(RunsCommand(parsed) ? text : text.Replace(@"\n\t", " ", StringComparison.Ordinal)))),
         Input = console.Input,
         IsTerminal = console.IsTerminal,
         IsErrorTerminal = console.IsErrorTerminal,

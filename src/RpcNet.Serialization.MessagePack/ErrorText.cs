@@ -23,5 +23,15 @@ internal static class ErrorText
         : type.Name;
 
     /// <summary>A cause can quote the payload, such as a duplicate key.</summary>
-    private static string Shorten(string text) => RpcText.ToPrintable(text.ReplaceLineEndings(" ").TrimEnd('.'), MaxCauseLength);
+    private static string Shorten(string text)
+    {
+        var line = RpcText.ToPrintable(text.ReplaceLineEndings(" ").TrimEnd('.'));
+        if (line.Length <= MaxCauseLength)
+        {
+            return line;
+        }
+
+        var start = line[..(MaxCauseLength - 1)];
+        return $"{(char.IsHighSurrogate(start[^1]) ? start[..^1] : start)}…";
+    }
 }

@@ -8,7 +8,7 @@ public static class RpcNetObsoleteMethodMembers
     extension(RpcMethod method)
     {
         /// <summary>Always false: there is no early data.</summary>
-        [Obsolete(Obsoletions.NoEffect), EditorBrowsable(EditorBrowsableState.Never)]
+        [Obsolete("This has no effect. See docs/operate/upgrade.md."), EditorBrowsable(EditorBrowsableState.Never)]
         public bool Replayable => false;
     }
 }

@@ -1,4 +1,5 @@
 using RpcNet.Cli.Commands;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Cluster;
 
@@ -43,6 +44,6 @@ internal sealed class Screen(ToolConsole console)
         var all = lines.ToList();
         var visible = all.Count <= height ? all : [.. all.Take(height - 1), $"… {all.Count - height + 1} more lines"];
         return [.. visible.Concat(Enumerable.Repeat("", Math.Max(0, Math.Min(before, height) - visible.Count)))
-            .Select(l => TextEscapes.Escape(l, width).PadRight(width))];
+            .Select(l => OutputText.Escape(l, width).PadRight(width))];
     }
 }

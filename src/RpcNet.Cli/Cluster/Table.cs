@@ -1,3 +1,5 @@
+using RpcNet.Diagnostics;
+
 namespace RpcNet.Cli.Cluster;
 
 /// <summary>Text in columns, each as wide as its widest cell. Empty columns are left out.</summary>
@@ -7,7 +9,7 @@ internal sealed class Table(params string[] headings)
 
     private readonly List<string[]> _rows = [];
 
-    public void Add(params string?[] cells) => _rows.Add([.. cells.Select(static c => RpcText.ToPrintable(c ?? "", MaxCellLength))]);
+    public void Add(params string?[] cells) => _rows.Add([.. cells.Select(static c => OutputText.ToPrintable(c ?? "", MaxCellLength))]);
 
     public IEnumerable<string> ToLines()
     {

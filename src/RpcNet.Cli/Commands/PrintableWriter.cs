@@ -1,4 +1,5 @@
 using System.Text;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Cli.Commands;
 
@@ -30,5 +31,5 @@ internal sealed class PrintableWriter(TextWriter raw, Func<string, string> hide)
 
     public override void Flush() => raw.Flush();
 
-    private string Clean(string? text) => TextEscapes.Escape(hide(RpcText.ToPrintable(text ?? "", MaxLineLength)), MaxLineLength);
+    private string Clean(string? text) => OutputText.Escape(hide(OutputText.ToPrintable(text ?? "", MaxLineLength)), MaxLineLength);
 }

@@ -147,6 +147,15 @@ internal static class Faults
         };
     }
 
+    /// <summary>Whether the server has answered the call with this fault.</summary>
+    public static bool IsAnswer(Exception? error) => error is RpcFaultException { Origin: FaultOrigin.Server };
+
+    public static bool IsUnreachable(RpcFaultException fault) => fault.Origin == FaultOrigin.Connecting;
+
+    /// <summary>Whether RpcNet has written the message in this process, so that it has none of an application's data.</summary>
+    public static bool HasOwnMessage(Exception? error) =>
+        error is RpcFaultException { Origin: FaultOrigin.Local or FaultOrigin.Connecting or FaultOrigin.Connection };
+
     public static string Describe(TransportException e) => e.ApplicationErrorCode switch
     {
         RpcErrorCode.Draining => "the server is shutting down",

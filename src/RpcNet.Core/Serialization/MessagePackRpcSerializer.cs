@@ -32,6 +32,10 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <summary>Created on first use, since generated codecs don't need it and it's slow to load.</summary>
     private MessagePackSerializer Library { get => field ??= MessageLibrary.Extend(MessageLibrary.CreateDefault()); init; }
 
+    /// <summary>Whether <see cref="Default"/> can write and read a type.</summary>
+    internal static bool HasCodeFor<T>() =>
+        MessageRegistry.Find<T>() is not null || RpcAttributedTypes.Find<T>() is not null || MessageShapes.Find<T>() is not null;
+
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {

@@ -28,7 +28,7 @@ internal static class OptionRules
 
     /// <summary>"Key = 'value': must be …"</summary>
     public static string Explain(string key, object? value, string rule) =>
-        Secrets.HideSuspected($"{key} = '{Convert.ToString(value, CultureInfo.InvariantCulture)}': {rule}.");
+        InputSecrets.HideSuspected($"{key} = '{Convert.ToString(value, CultureInfo.InvariantCulture)}': {rule}.");
 
     private static IEnumerable<(PropertyInfo Option, object Value, string Rule)> FindWrong<[DynamicallyAccessedMembers(Properties)] T>(T options)
     {

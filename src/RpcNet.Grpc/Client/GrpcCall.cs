@@ -1,4 +1,5 @@
 using Grpc.Core;
+using RpcNet.Framing;
 using RpcNet.Grpc.Calls;
 
 namespace RpcNet.Grpc.Client;
@@ -21,8 +22,7 @@ internal sealed class GrpcCall
 
     public GrpcCall(RpcInvoker channel, RpcCallOptions options, CallAuthentication? authentication, CancellationToken cancellationToken)
     {
-        Action<RpcMetadata> onHeaders = SetHeaders;
-        _options = options with { OnResponseMetadata = onHeaders, OnEarlyMetadata = onHeaders, OnTrailers = trailers => _trailers = trailers };
+        _options = AdaptedCalls.Observe(options, SetHeaders, trailers => _trailers = trailers);
         (_channel, _authentication, _callerToken) = (channel, authentication, cancellationToken);
         _registration = cancellationToken.UnsafeRegister(static call => ((GrpcCall)call!).Cancel(), this);
     }
@@ -171,7 +171,7 @@ internal sealed class GrpcCall
             _ => new RpcException(new Status(StatusCode.Internal, $"Error starting gRPC call. {error.GetType().Name}: {error.Message}", error)),
         };
         _hasEnded = true;
-        if (error is null or RpcFaultException { Origin: FaultOrigin.Server })
+        if (error is null || Faults.IsAnswer(error))
         {
             SetHeaders(NoHeaders);
         }

@@ -16,7 +16,7 @@ internal sealed class RpcCallInvoker(RpcInvoker channel, CallCredentials? creden
     private static readonly Func<object, Metadata> GetTrailers = static call => ((GrpcCall)call).GetTrailers();
     private static readonly Action<object> Cancel = static call => ((GrpcCall)call).Cancel();
 
-    /// <inheritdoc cref="RpcCallOptions.Scope"/>
+    /// <summary>Returns the services of the caller's scope, for the client's filters.</summary>
     public Func<IServiceProvider?>? Scope { get; init; }
 
     public string Target => (channel as RpcChannel)?.Target.ToString() ?? "rpcnet";
@@ -60,13 +60,8 @@ internal sealed class RpcCallInvoker(RpcInvoker channel, CallCredentials? creden
 
     private GrpcCall CreateCall(IMethod method, CallOptions options)
     {
-        var settings = new RpcCallOptions
-        {
-            Timeout = GrpcCall.ToTimeout(options.Deadline, time),
-            Metadata = options.Headers is { Count: > 0 } headers ? new RpcMetadata().AddAll(headers) : RpcMetadata.Empty,
-            WaitForReady = options.IsWaitForReady,
-            Scope = Scope,
-        };
+        var metadata = options.Headers is { Count: > 0 } headers ? new RpcMetadata().AddAll(headers) : RpcMetadata.Empty;
+        var settings = AdaptedCalls.Own(metadata, GrpcCall.ToTimeout(options.Deadline, time), options.IsWaitForReady, Scope);
         var authentication = (credentials ?? options.Credentials) is null
             ? null
             : new CallAuthentication($"https://{Target}/{method.ServiceName}", method.Name, credentials, options.Credentials, time);

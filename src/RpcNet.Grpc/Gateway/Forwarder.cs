@@ -39,13 +39,8 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             metadata.Add(CallHeaders.Encoding, encoding);
         }
 
-        var options = new RpcCallOptions
-        {
-            IsForwarded = true,
-            Metadata = metadata,
-            Timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System),
-            Scope = CallerScope.Of(http.RequestServices),
-        };
+        var timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System);
+        var options = AdaptedCalls.Forwarded(metadata, timeout, CallerScope.Of(http.RequestServices));
         return new ForwardedCall(new GrpcCall(channel, options, authentication: null, context.CancellationToken), method, context, this);
     }
 
@@ -57,7 +52,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             case OperationCanceledException when Stopped.IsCancellationRequested:
                 return CreateUnavailable().Status;
             case null or OperationCanceledException:
-            case RpcFaultException { Origin: FaultOrigin.Server, MayHaveExecuted: true }:
+            case RpcFaultException { MayHaveExecuted: true } fault when Faults.IsAnswer(fault):
             case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:
                 return new Status(status.StatusCode, ServerHint.Remove(status.Detail));
             case RpcFaultException { Status: RpcStatusCode.DeadlineExceeded }:

@@ -8,6 +8,7 @@ using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Grpc.Methods;
 
 namespace RpcNet.Grpc.Gateway;
@@ -165,7 +166,7 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
             _listings[server] = Listing.Empty;
             return true;
         }
-        catch (RpcFaultException e) when (e.Origin == FaultOrigin.Connecting && !server.HasAnswered)
+        catch (RpcFaultException e) when (Faults.IsUnreachable(e) && !server.HasAnswered)
         {
             return null;
         }

@@ -29,7 +29,7 @@ internal static class GrpcMethods
 
     /// <summary>Creates a method whose messages are bytes.</summary>
     public static RpcMethod CreateRaw(string service, string name, RpcMethodKind kind, bool idempotent) =>
-        Create(service, name, kind, idempotent, RpcMarshaller.Raw, RpcMarshaller.Raw);
+        AdaptedCalls.CreateMethod(GrpcCodec.Instance, service, name, kind, idempotent, RpcMarshaller.Raw, RpcMarshaller.Raw);
 
     /// <summary>Returns the protobuf descriptor of a method; null if it has none.</summary>
     public static MethodDescriptor? DescriptorOf(RpcMethod method) => Descriptors.TryGetValue(method, out var descriptor) ? descriptor : null;
@@ -43,7 +43,8 @@ internal static class GrpcMethods
             MethodType.ClientStreaming => RpcMethodKind.ClientStreaming,
             _ => RpcMethodKind.Bidirectional,
         };
-        var created = Create(
+        var created = AdaptedCalls.CreateMethod(
+            GrpcCodec.Instance,
             method.ServiceName,
             method.Name,
             kind,
@@ -57,15 +58,6 @@ internal static class GrpcMethods
 
         return created;
     }
-
-    private static RpcMethod Create<TRequest, TResponse>(
-        string service, string name, RpcMethodKind kind, bool idempotent, RpcMarshaller<TRequest> request, RpcMarshaller<TResponse> response) => kind switch
-        {
-            RpcMethodKind.Unary => new RpcUnaryMethod<TRequest, TResponse>(service, name, request, response, idempotent) { Serializer = GrpcCodec.Instance },
-            RpcMethodKind.ServerStreaming =>
-                new RpcStreamingMethod<TRequest, RpcEmpty, TResponse>(service, name, kind, request, RpcMarshaller.Empty, response, idempotent) { Serializer = GrpcCodec.Instance },
-            _ => new RpcStreamingMethod<RpcEmpty, TRequest, TResponse>(service, name, kind, RpcMarshaller.Empty, request, response, idempotent) { Serializer = GrpcCodec.Instance },
-        };
 
     /// <summary>
     /// A method doesn't refer to its descriptor. But the generated class that has the descriptor also has the marshallers' code. Other methods

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using RpcNet.Messages;
+using RpcNet.JsonForms;
 
 namespace RpcNet.Grpc.Methods;
 
@@ -25,31 +25,12 @@ internal sealed class ProtoJson
         _formatter = new JsonFormatter(JsonFormatter.Settings.Default.WithTypeRegistry(types).WithFormatDefaultValues(true));
     }
 
-    public void Write(IBufferWriter<byte> output, IMessage value)
-    {
-        var writer = new MessageWriter(output);
-        JsonFormat.Write(ref writer, JsonElement.Parse(_formatter.Format(value)));
-        writer.Flush();
-    }
+    public void Write(IBufferWriter<byte> output, IMessage value) => JsonPayload.Write(output, _formatter.Format(value));
 
     /// <summary>Nil is the empty message.</summary>
-    public IMessage Read(ReadOnlyMemory<byte> payload)
-    {
-        var reader = new MessageReader(payload);
-        if (reader.TryReadNil())
-        {
-            return _message.Parser.ParseFrom([]);
-        }
-
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            JsonFormat.Read(ref reader, json);
-        }
-
-        RpcMarshaller.EnsureConsumed(reader.Rest);
-        return _parser.Parse(QuoteLargeIntegers(buffer.WrittenSpan), _message);
-    }
+    public IMessage Read(ReadOnlyMemory<byte> payload) => JsonPayload.Read(payload) is { IsEmpty: false } json
+        ? _parser.Parse(QuoteLargeIntegers(json), _message)
+        : _message.Parser.ParseFrom([]);
 
     private static string QuoteLargeIntegers(ReadOnlySpan<byte> json)
     {

@@ -53,7 +53,7 @@ internal sealed class ServiceBinder<TService> : ServiceBinderBase
         EndpointConventions.Watch(typeof(TService).Name, endpoints, services);
         if (!map.TryGet(ServiceListing.Method.FullName, out _))
         {
-            var listing = new Lazy<string>(() => ServiceListing.Write([.. map.Methods.Select(static m => m.Descriptor).Where(static m => m.Serializer is GrpcCodec)]));
+            var listing = new Lazy<string>(() => ServiceListing.Write([.. map.Methods.Select(static m => m.Descriptor).Where(static m => m.HasFormat(GrpcCodec.Instance))]));
             map.MapUnary(ServiceListing.Method, (_, _, _) => new ValueTask<string>(listing.Value));
         }
     }

@@ -11,7 +11,7 @@ using RpcNet.Hosting;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Singletons;
-using RpcNet.Messages;
+using RpcNet.Serialization;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -79,7 +79,7 @@ public static class RpcNetCoordinationExtensions
                 : throw new ArgumentException($"The topic {other.Name} was added before, for {other.Type}. Each topic needs its own name and type.", nameof(name));
         }
 
-        if (MessageRegistry.Find<T>() is null && RpcAttributedTypes.Find<T>() is null && MessageShapes.Find<T>() is null)
+        if (!MessagePackRpcSerializer.HasCodeFor<T>())
         {
             throw new InvalidOperationException(
                 $"The topic {topic.Name} has no code to write and read {typeof(T)}. RpcNet generates it where C# calls AddClusterTopic with the type itself, "

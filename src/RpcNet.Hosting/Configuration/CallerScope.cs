@@ -5,7 +5,7 @@ namespace RpcNet.Hosting.Configuration;
 /// <summary>Gives a client's tokens and filters the scope of the caller, so that callers never share a scoped service.</summary>
 internal static class CallerScope
 {
-    /// <summary>Returns the <see cref="RpcCallOptions.Scope"/> for the services that a client is created from.</summary>
+    /// <summary>Returns a function that gives the services that a client is created from, or null after their scope has ended.</summary>
     public static Func<IServiceProvider?> Of(IServiceProvider scope) => () =>
     {
         try

@@ -141,7 +141,7 @@ internal sealed class ConfigurationInspector
         int GetRank(string key) => _origins?.GetRank(key) ?? 0;
 
         // In pieces, what may be a secret couldn't be recognized and hidden.
-        static string[] Split(string text) => ListText.Split(text) is var all && all.Length > 1 && Secrets.HideSuspected(text) != text ? [text] : all;
+        static string[] Split(string text) => ListText.Split(text) is var all && all.Length > 1 && InputSecrets.HideSuspected(text) != text ? [text] : all;
     }
 
     private bool RefuseSecret(string path, string text)

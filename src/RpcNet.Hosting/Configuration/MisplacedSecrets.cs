@@ -10,20 +10,20 @@ internal static class MisplacedSecrets
     /// <summary>Returns the complaints about secrets, followed by those about other settings. None of them repeats a secret.</summary>
     public static List<string> Check(object options, OptionsModel model, string path, IEnumerable<string> complaints)
     {
-        var found = ListTexts(options, model, path).Where(static s => Secrets.Describe(s.Value) is not null).ToList();
+        var found = ListTexts(options, model, path).Where(static s => InputSecrets.Describe(s.Value) is not null).ToList();
 
         // The paths that follow from a folder aren't the user's mistake.
         var pasted = found.Where(s => !found.Exists(folder => s.Value.Length > folder.Value.Length && s.Value.StartsWith(folder.Value, StringComparison.Ordinal)));
         return
         [
             .. pasted.Select(static s => Complain(s.Key, s.Value)!),
-            .. complaints.Where(c => !found.Exists(s => c.StartsWith($"{s.Key} = ", StringComparison.Ordinal))).Select(Secrets.HideSuspected),
+            .. complaints.Where(c => !found.Exists(s => c.StartsWith($"{s.Key} = ", StringComparison.Ordinal))).Select(InputSecrets.HideSuspected),
         ];
     }
 
     /// <summary>Returns the complaint about a value that looks like a secret; null for other values.</summary>
     public static string? Complain(string key, string value) =>
-        Secrets.Describe(value) is { } kind ? OptionRules.Explain(key, Secrets.Hidden, $"the value looks like {kind}. {Advise(key)}") : null;
+        InputSecrets.Describe(value) is { } kind ? OptionRules.Explain(key, InputSecrets.Hidden, $"the value looks like {kind}. {Advise(key)}") : null;
 
     private static string Advise(string key) =>
         key.EndsWith("Path", StringComparison.Ordinal) ? "This setting takes the path of a file, not its contents. Save them in a file and set its path"

@@ -1,3 +1,6 @@
+using RpcNet.Diagnostics;
+using RpcNet.Validation;
+
 namespace RpcNet.Hosting;
 
 /// <summary>
@@ -26,9 +29,9 @@ public sealed class RpcNetStartupException : Exception
     /// <inheritdoc/>
     public override string ToString() => $"RpcNet cannot start. {Message}";
 
-    private static string Clean(string? problem) => TextEscapes.Escape(Secrets.HideSuspected(problem ?? ""), int.MaxValue);
+    private static string Clean(string? problem) => OutputText.Escape(InputSecrets.HideSuspected(problem ?? ""), int.MaxValue);
 
-    private static bool HasSecret(Exception? e) => e is not null && (Secrets.HideSuspected(e.Message) != e.Message || HasSecret(e.InnerException));
+    private static bool HasSecret(Exception? e) => e is not null && (InputSecrets.HideSuspected(e.Message) != e.Message || HasSecret(e.InnerException));
 
     private static string Text(IReadOnlyList<string> problems)
     {

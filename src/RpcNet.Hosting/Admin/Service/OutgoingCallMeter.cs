@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Admin;
@@ -25,7 +27,7 @@ internal sealed class OutgoingCallMeter : IOutgoingCallObserver
         if (CallTotals.NeedsAction(status))
         {
             // An application's own message can hold its users' data, which watchers may not read.
-            row.Reason = error is RpcFaultException { Origin: FaultOrigin.Local or FaultOrigin.Connecting or FaultOrigin.Connection } ? error.Message : null;
+            row.Reason = Faults.HasOwnMessage(error) ? error!.Message : null;
         }
 
         row.Counts.Add(status, duration);
@@ -35,7 +37,7 @@ internal sealed class OutgoingCallMeter : IOutgoingCallObserver
     public List<MethodTraffic> Read(string member) => [.. _rows.Select(r => r.Value.Counts.Read(member, r.Key.Method) with
     {
         Target = r.Key.Target,
-        Reason = r.Value.Reason is { } reason ? RpcText.ToPrintable(reason, MaxReasonLength) : null,
+        Reason = r.Value.Reason is { } reason ? OutputText.ToPrintable(reason, MaxReasonLength) : null,
     })];
 
     private sealed class Row

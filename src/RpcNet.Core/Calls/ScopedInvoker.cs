@@ -1,4 +1,4 @@
-namespace RpcNet.Hosting.Clients;
+namespace RpcNet;
 
 /// <summary>Adds the caller's scope to each call. A client's own options can't hold it, because WithCallOptions replaces them.</summary>
 internal sealed class ScopedInvoker(RpcInvoker channel, Func<IServiceProvider?> scope) : RpcInvoker
