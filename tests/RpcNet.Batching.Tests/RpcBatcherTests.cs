@@ -27,6 +27,27 @@ public sealed class RpcBatcherTests
     }
 
     [Fact]
+    public async Task InvokeAll_WithAnIdleHandler_FillsTheFirstBatch()
+    {
+        _gate.Release(4);
+        await using var batcher = new RpcBatcher<int, string>(HandleAsync, new RpcBatchOptions { MaxSize = 3 });
+
+        Assert.Equal(["<0>", "<1>", "<2>", "<3>"], await batcher.InvokeAllAsync([0, 1, 2, 3], Token));
+        Assert.Equal(["0 1 2", "3"], _batches);
+    }
+
+    [Fact]
+    public async Task InvokeAll_Cancelled_ThrowsWithTheCallersToken()
+    {
+        await using var batcher = new RpcBatcher<int, string>(HandleAsync);
+        var cancelled = new CancellationToken(canceled: true);
+
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => batcher.InvokeAllAsync([0, 1], cancelled));
+
+        Assert.Equal(cancelled, error.CancellationToken);
+    }
+
+    [Fact]
     public async Task IdleHandler_WithMaxWait_WaitsForMoreCallsButNotForAFullBatch()
     {
         var time = new FakeTimeProvider();

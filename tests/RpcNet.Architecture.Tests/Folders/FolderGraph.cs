@@ -6,8 +6,12 @@ namespace RpcNet.Architecture.Tests.Folders;
 
 /// <summary>
 /// Shows which folders of a project use each other. The compiler resolves every name in the sources, so constants, extension methods and
-/// members of inferred types count as well. A folder named "Internal" belongs to its parent.
+/// members of inferred types count as well.
 /// </summary>
+/// <remarks>
+/// A folder named "Internal" implements its parent's public types, so from outside it counts as the parent. The folders below it are
+/// compared with each other, and with the files directly in it.
+/// </remarks>
 internal sealed class FolderGraph
 {
     private const string Compatibility = "Compatibility";
@@ -26,7 +30,7 @@ internal sealed class FolderGraph
     private static readonly Lazy<PortableExecutableReference[]> References = new(static () =>
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(static p => MetadataReference.CreateFromFile(p))]);
 
-    private readonly SortedDictionary<string, SortedDictionary<string, string>> _uses = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedDictionary<string, SortedSet<string>>> _uses = new(StringComparer.Ordinal);
 
     /// <summary>Reads the sources of a project.</summary>
     /// <param name="project">The project's name. Its own assembly isn't referenced.</param>
@@ -46,32 +50,43 @@ internal sealed class FolderGraph
         }
     }
 
-    /// <summary>The uses that are part of a cycle, each with an example.</summary>
+    /// <summary>The uses that are part of a cycle, each with examples.</summary>
     public IEnumerable<string> Cycles =>
         from user in _uses
         from used in user.Value
         where Reaches(used.Key, user.Key, [])
-        select $"{user.Key} uses {used.Key} ({used.Value})";
+        select $"{user.Key} uses {used.Key} ({string.Join(", ", used.Value.Take(20))})";
+
+    /// <summary>The folders that a folder uses.</summary>
+    public IEnumerable<string> UsedBy(string folder) => _uses.TryGetValue(folder, out var uses) ? uses.Keys : [];
 
     private bool Reaches(string from, string to, HashSet<string> visited) =>
         from == to || (visited.Add(from) && _uses.TryGetValue(from, out var uses) && uses.Keys.Any(next => Reaches(next, to, visited)));
 
     private void AddUses(SemanticModel model)
     {
-        var user = FolderOf(model.SyntaxTree);
         foreach (var node in model.SyntaxTree.GetRoot().DescendantNodes().Where(static n => n is SimpleNameSyntax or BaseObjectCreationExpressionSyntax))
         {
             var info = model.GetSymbolInfo(node);
             var symbol = info.Symbol ?? info.CandidateSymbols.FirstOrDefault();
             var type = (symbol as INamedTypeSymbol ?? symbol?.ContainingType)?.OriginalDefinition;
-            if (FindDeclaration(symbol, type) is { } declaration && type is not null && FolderOf(declaration) is var used && used != user)
+            if (type is null || FindDeclaration(symbol, type) is not { } declaration)
+            {
+                continue;
+            }
+
+            var isInside = FolderOf(model.SyntaxTree) == FolderOf(declaration) && IsInternal(model.SyntaxTree) && IsInternal(declaration);
+            var user = FolderOf(model.SyntaxTree, isInside);
+            var used = FolderOf(declaration, isInside);
+            if (used != user)
             {
                 if (!_uses.TryGetValue(user, out var uses))
                 {
                     _uses.Add(user, uses = new(StringComparer.Ordinal));
                 }
 
-                uses.TryAdd(used, $"{Path.GetFileName(model.SyntaxTree.FilePath)}: {type.Name}");
+                uses.TryAdd(used, new(StringComparer.Ordinal));
+                uses[used].Add($"{Path.GetFileName(model.SyntaxTree.FilePath)}: {type.Name}");
             }
         }
     }
@@ -82,9 +97,13 @@ internal sealed class FolderGraph
             ? own
             : type?.DeclaringSyntaxReferences.Select(static d => d.SyntaxTree).OrderBy(static tree => FolderOf(tree) == Compatibility).FirstOrDefault();
 
-    private static string FolderOf(SyntaxTree tree)
+    private static string[] SplitFolders(SyntaxTree tree) => Path.GetDirectoryName(tree.FilePath)!.Split(Path.DirectorySeparatorChar);
+
+    private static bool IsInternal(SyntaxTree tree) => SplitFolders(tree).Contains("Internal");
+
+    private static string FolderOf(SyntaxTree tree, bool belowInternal = false)
     {
-        var folders = Path.GetDirectoryName(tree.FilePath)!.Split(Path.DirectorySeparatorChar).TakeWhile(static f => f != "Internal");
+        var folders = SplitFolders(tree).TakeWhile(f => belowInternal || f != "Internal");
         return string.Join('/', folders) is { Length: > 0 } folder ? folder : ".";
     }
 }

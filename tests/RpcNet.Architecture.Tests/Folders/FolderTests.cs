@@ -8,7 +8,34 @@ public sealed class FolderTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Folders_HaveNoCycles(string project) => Assert.Empty(new FolderGraph(project, Sources(project)).Cycles);
+    public void Folders_HaveNoCycles(string project)
+    {
+        var cycles = new FolderGraph(project, Sources(project)).Cycles.ToList();
+        Assert.True(cycles.Count == 0, string.Join(Environment.NewLine, cycles));
+    }
+
+    [Fact]
+    public void Admin_UsesNothingElseOfHosting()
+    {
+        var hosting = new FolderGraph("RpcNet.Hosting", Sources("RpcNet.Hosting"));
+        Assert.Empty(hosting.UsedBy("Admin"));
+        Assert.Equal(["Admin"], hosting.UsedBy("Admin/Service"));
+    }
+
+    [Theory]
+    [InlineData("Calls/Internal/Writing", 2)]
+    [InlineData("Calls/Internal/Reading/Parts", 2)]
+    [InlineData("Calls/Internal", 2)]
+    [InlineData("Calls", 0)]
+    public void Cycle_BelowInternal_IsReported(string folder, int uses)
+    {
+        var graph = new FolderGraph("Sample",
+        [
+            ("Calls/Internal/Reading/Reader.cs", "class Reader { Writer? Other; }"),
+            ($"{folder}/Writer.cs", "class Writer { Reader? Other; }"),
+        ]);
+        Assert.Equal(uses, graph.Cycles.Count());
+    }
 
     [Theory]
     [InlineData("typeof(Sample.Calls.Limits)")]
