@@ -20,7 +20,7 @@ public sealed class MemberAdminTests
         var lost = cluster.Add("c", static host => host.Services.AddRpcNet().AddCluster());
         await cluster.StartAsync();
         var membership = member.Services.GetRequiredService<IClusterMembership>();
-        await cluster.AdvanceUntilAsync(() => membership.Members.Count == 3, TimeSpan.FromMinutes(1), Token);
+        await cluster.AdvanceUntilAsync(() => membership.Members.Length == 3, TimeSpan.FromMinutes(1), Token);
         await cluster.KillAsync("c");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(40), Token);
         var address = member.Address.ToString();

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cli.Commands;
 using RpcNet.Cluster;
-using RpcNet.Hosting.Certificates;
 using RpcNet.Input;
 
 namespace RpcNet.Cli.Certs;

@@ -25,9 +25,6 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     private ITimer? _end;
     private long _sampledAt;
 
-    /// <summary>Whether calls are being measured.</summary>
-    public bool IsOn => _server?.Dispatcher.Observer is not null;
-
     public OutgoingCallMeter Outgoing { get; } = new();
 
     public int InFlight => _server?.CallsInFlight ?? 0;
