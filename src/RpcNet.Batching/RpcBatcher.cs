@@ -62,14 +62,37 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
         Enqueue(request, startsAtOnce: true, cancellationToken);
 
     /// <summary>Adds several calls at once, so that an idle handler doesn't begin with the first one alone.</summary>
-    internal Task<TResponse>[] InvokeAll(IEnumerable<TRequest> requests, CancellationToken cancellationToken)
+    /// <returns>The responses, in the order of the requests. The first failure in that order cancels the other calls.</returns>
+    /// <exception cref="RpcFaultException">A call was refused, as in <see cref="InvokeAsync"/>. Others may have run.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
+    public async Task<TResponse[]> InvokeAllAsync(IEnumerable<TRequest> requests, CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(requests);
+        TRequest[] all = [.. requests];
+        using var rest = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<TResponse>[] outcomes;
         lock (_gate)
         {
-            var outcomes = requests.Select(request => Enqueue(request, startsAtOnce: false, cancellationToken)).ToArray();
+            outcomes = Array.ConvertAll(all, request => Enqueue(request, startsAtOnce: false, rest.Token));
             RunBatches();
-            return outcomes;
         }
+
+        try
+        {
+            foreach (var outcome in outcomes)
+            {
+                await outcome.ConfigureAwait(false);
+            }
+        }
+        catch
+        {
+            await rest.CancelAsync().ConfigureAwait(false);
+            await ((Task)Task.WhenAll(outcomes)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            throw;
+        }
+
+        return await Task.WhenAll(outcomes).ConfigureAwait(false);
     }
 
     /// <summary>Refuses further calls and waits for those that were accepted.</summary>
@@ -231,8 +254,24 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
         catch (Exception e)
         {
             // Whatever it is, it belongs to the callers. Each gets an exception of its own, because they throw it at the same time.
-            Fail(calls, () => SharedFailures.Wrap(e, $"The batch failed: {e.Message}"));
+            Fail(calls, () => Wrap(e));
         }
+    }
+
+    private static Exception Wrap(Exception cause)
+    {
+        Exception wrapper = RpcFaultException.Of(cause) is { } fault
+            ? new RpcFaultException(fault.Status, fault.Message, fault.Details, cause)
+            {
+                MayHaveExecuted = fault.MayHaveExecuted,
+                Trailers = fault.Trailers,
+                ValidationErrors = fault.ValidationErrors,
+            }
+            : new InvalidOperationException($"The batch failed: {cause.Message}", cause);
+
+        // With this mark, a server looks for a declared error inside the wrapper.
+        wrapper.Data["RpcNet.IsWrapper"] = true;
+        return wrapper;
     }
 
     private static void Fail(RpcBatchCall<TRequest, TResponse>[] calls, Func<Exception> createException)

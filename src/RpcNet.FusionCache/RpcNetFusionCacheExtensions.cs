@@ -3,7 +3,7 @@ using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Logging;
 using RpcNet.Caching;
 using RpcNet.Cluster;
-using RpcNet.Diagnostics;
+using RpcNet.Hosting;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -86,6 +86,6 @@ public static class RpcNetFusionCacheExtensions
             _entries!,
             _loads,
             options,
-            SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.FusionCache"));
+            services.GetRequiredKeyedService<Func<string, ILogger>>(typeof(IRpcNetBuilder))("RpcNet.FusionCache"));
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RpcNet.Diagnostics;
 using RpcNet.Hosting;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Certificates;
@@ -139,6 +140,10 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<RpcNetOptionsSetup>().SectionPath,
             p.GetRequiredService<RpcNetOptionsSetup>().Origins));
         services.TryAddSingleton(TimeProvider.System);
+
+        // Packages that are no friends of Core get their loggers from here.
+        services.AddKeyedSingleton<Func<string, ILogger>>(
+            typeof(IRpcNetBuilder), static (p, _) => category => SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), category));
         services.TryAddSingleton<IRpcTransportFactory>(static p => new TransportFactory(
             p.GetRequiredService<ILoggerFactory>(),
             p.GetRequiredService<TimeProvider>(),

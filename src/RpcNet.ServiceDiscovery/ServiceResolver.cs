@@ -15,7 +15,11 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
 {
     private const string DefaultEndpoint = "rpc";
 
-    private readonly LookupSchedule _schedule = new(time);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IntervalWithFailedNames = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShortestInterval = TimeSpan.FromSeconds(1);
+
+    private volatile TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -46,7 +50,7 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
         }
     }
 
-    public void Refresh() => _schedule.Request();
+    public void Refresh() => _requested.TrySetResult();
 
     private async Task<IEnumerable<ResolvedEndpoint>> ToAddressesAsync(string hostPort, CancellationToken cancellationToken)
     {
@@ -78,11 +82,11 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
     {
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var registration = token.RegisterChangeCallback(static state => ((TaskCompletionSource)state!).TrySetResult(), changed);
-        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var due = _schedule.WaitAsync(isIncomplete, timer.Token);
-        await Task.WhenAny(changed.Task, due).ConfigureAwait(false);
-        await timer.CancelAsync().ConfigureAwait(false);
-        await due.ConfigureAwait(false);
+        await changed.Task.WaitAsync(ShortestInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task due = Task.WhenAny(changed.Task, _requested.Task);
+        await due.WaitAsync(isIncomplete ? IntervalWithFailedNames : Interval, time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

@@ -26,27 +26,8 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
 
     public string Name { get; }
 
-    public async Task<EmbeddedText[]> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken)
-    {
-        // If one text fails, nobody needs the others.
-        using var rest = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var embeddings = _batcher.InvokeAll(call.Texts.Select(text => (text, call)), rest.Token);
-        try
-        {
-            foreach (var embedding in embeddings)
-            {
-                await embedding.ConfigureAwait(false);
-            }
-        }
-        catch
-        {
-            await rest.CancelAsync().ConfigureAwait(false);
-            await ((Task)Task.WhenAll(embeddings)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
-
-        return await Task.WhenAll(embeddings).ConfigureAwait(false);
-    }
+    public Task<EmbeddedText[]> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken) =>
+        _batcher.InvokeAllAsync(call.Texts.Select(text => (text, call)), cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

@@ -73,7 +73,9 @@ internal static class DeclaredErrors
     public static RpcFaultException Unreadable(RpcFaultException fault, Exception cause) =>
         Copy(fault, $"{fault.Message} (the error's data can't be read)", cause, fault.SerializedError);
 
-    private static Exception ErrorIn(Exception exception) => (exception as RpcFaultException)?.Error ?? SharedFailures.Unwrap(exception);
+    /// <summary>A batch gives each of its calls a marked wrapper of one exception. An application's wrappers stay closed.</summary>
+    private static Exception ErrorIn(Exception exception) => (exception as RpcFaultException)?.Error
+        ?? (exception.InnerException is { } cause && exception.Data.Contains("RpcNet.IsWrapper") ? cause : exception);
 
     private static RpcFaultException Copy(RpcFaultException fault, string message, Exception? cause, SerializedError? error) =>
         new(fault.Status, message, fault.Details, cause)

@@ -7,7 +7,13 @@ namespace RpcNet.Resolvers;
 /// <summary>Follows the addresses of a host name.</summary>
 internal sealed class DnsResolver(DnsEndPoint name, ITransport transport, TimeProvider time) : IRpcResolver
 {
-    private readonly LookupSchedule _schedule = new(time);
+    /// <summary>The system's resolver doesn't report how long a record is valid, so the interval is fixed.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+
+    /// <summary>The shortest time between two lookups, even if many calls fail. Most systems cache records.</summary>
+    private static readonly TimeSpan ShortestInterval = TimeSpan.FromSeconds(1);
+
+    private volatile TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -27,12 +33,14 @@ internal sealed class DnsResolver(DnsEndPoint name, ITransport transport, TimePr
                 yield return [.. known.Select(ToEndpoint)];
             }
 
-            await _schedule.WaitAsync(isIncomplete: false, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(ShortestInterval, time, cancellationToken).ConfigureAwait(false);
+            await _requested.Task.WaitAsync(Interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
 
-    public void Refresh() => _schedule.Request();
+    public void Refresh() => _requested.TrySetResult();
 
     private ResolvedEndpoint ToEndpoint(IPAddress address)
     {
