@@ -137,9 +137,10 @@ internal static class Faults
     /// <summary>The deadline passed while the call was waiting.</summary>
     /// <param name="wait">What it was doing, such as "waiting for a server".</param>
     /// <param name="cause">Why it had to wait, if that's known.</param>
-    public static RpcFaultException DeadlineExceeded(RpcMethod method, bool mayHaveExecuted, string wait, Exception? cause)
+    public static RpcFaultException DeadlineExceeded(RpcMethod method, bool mayHaveExecuted, string wait, RpcFaultException? cause)
     {
-        var message = $"The deadline of {method.FullName} passed while {wait}. {cause?.Message}".TrimEnd();
+        var why = cause is null || HasOwnMessage(cause) ? cause?.Message : $"The last attempt failed with {cause.Status}.";
+        var message = $"The deadline of {method.FullName} passed while {wait}. {why}".TrimEnd();
         return new(RpcStatusCode.DeadlineExceeded, message, innerException: cause)
         {
             MayHaveExecuted = mayHaveExecuted,

@@ -59,7 +59,7 @@ internal sealed class DeadlineScope : IDisposable
     }
 
     /// <summary>Returns what the caller gets after <see cref="Token"/> has ended a wait of a call that wasn't sent.</summary>
-    public Exception Explain(string wait, Exception? cause = null) => _callerToken.IsCancellationRequested
+    public Exception Explain(string wait, RpcFaultException? cause = null) => _callerToken.IsCancellationRequested
         ? new OperationCanceledException(_callerToken)
         : Faults.DeadlineExceeded(_method, mayHaveExecuted: false, wait, cause);
 
