@@ -53,7 +53,7 @@ cat >"$source/docfx.json" <<EOF
 {
   "metadata": [
     {
-      "src": [{ "src": "$PWD/tests/RpcNet.Architecture.Tests/bin/Release/net10.0", "files": ["RpcNet.*.dll"], "exclude": ["*.Tests.dll"] }],
+      "src": [{ "src": "$PWD/tests/RpcNet.Architecture.Tests/bin/Release/net10.0", "files": ["RpcNet.*.dll"], "exclude": ["*.Tests.dll", "RpcNet.TestKit.dll"] }],
       "dest": "api",
       "namespaceLayout": "flattened"
     }

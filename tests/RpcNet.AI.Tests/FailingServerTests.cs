@@ -195,9 +195,9 @@ public sealed class FailingServerTests
         await using var fleet = await Fleet.StartAsync();
         var worker = await fleet.AddAsync(builder => builder.AddEmbeddingGenerator("tiny", _ => Clients.Embeddings(api, server.Address)));
         var first = fleet.Embeddings.GenerateVectorAsync("a");
-        await Fleet.UntilAsync(() => !server.Requests.IsEmpty);
+        await Eventually.True(() => !server.Requests.IsEmpty);
         var calls = Enumerable.Range(1, 30).Select(i => fleet.Embeddings.GenerateAsync([new string('x', i == 7 ? 2000 : i)])).ToList();
-        await Fleet.UntilAsync(() => worker.Services.GetRequiredService<RpcNet.Server.RpcServer>().CallsInFlight >= 31);
+        await Eventually.True(() => worker.Services.GetRequiredService<RpcNet.Server.RpcServer>().CallsInFlight >= 31);
         gate.SetResult();
         await first;
 

@@ -29,7 +29,7 @@ public sealed class RealServerTests
         var limited = Read(new() { Temperature = continues && hasLimit ? 1 : 0, MaxOutputTokens = 12 });
         var json = Read(new() { Temperature = 0, ResponseFormat = ChatResponseFormat.ForJsonSchema<Letters>() });
         var whole = fleet.Chat.GetResponseAsync("Hi", Interruption.After(10, new() { Temperature = 1 }));
-        await Fleet.UntilAsync(() => doomed.Stopped == 5 && new[] { sampled, greedy, limited, json }.All(static a => a.Count == 10));
+        await Eventually.True(() => doomed.Stopped == 5 && new[] { sampled, greedy, limited, json }.All(static a => a.Count == 10));
         await fleet.AddAsync(builder => builder.AddChatClient("tiny", _ => Clients.Chat(api, server.Address)));
         fleet.KillFirst();
 
@@ -62,7 +62,7 @@ public sealed class RealServerTests
         await using var healthy = await RealServer.StartLlamaCppAsync();
         await using var fleet = await Fleet.StartAsync(Clients.Chat(Api.OpenAI, doomed.Address), Clients.Chat(Api.OpenAI, healthy.Address));
         var answers = Enumerable.Range(0, 80).Select(i => Answer.Read(fleet.Chat, $"{i}", TimeProvider.System)).ToList();
-        await Fleet.UntilAsync(() => answers.Count(static a => a.Count > 5) >= 8);
+        await Eventually.True(() => answers.Count(static a => a.Count > 5) >= 8);
         await doomed.KillAsync();
 
         await Task.WhenAll(answers.Select(static a => a.Reading));

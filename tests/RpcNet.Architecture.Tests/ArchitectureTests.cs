@@ -27,7 +27,7 @@ public sealed class ArchitectureTests
     public void Assemblies_OfTheProduct_AreAllUnderTheRules()
     {
         var built = Directory.GetFiles(AppContext.BaseDirectory, "RpcNet.*.dll").Select(static f => Path.GetFileNameWithoutExtension(f)!)
-            .Where(static name => !name.EndsWith(".Tests", StringComparison.Ordinal));
+            .Where(static name => !name.EndsWith(".Tests", StringComparison.Ordinal) && name != "RpcNet.TestKit");
         Assert.Equal(Rules.Arrows.Keys.Order(), built.Order());
     }
 

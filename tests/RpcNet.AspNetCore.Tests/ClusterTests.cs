@@ -23,7 +23,7 @@ public sealed class ClusterTests
         Assert.True(traffic.GetProperty("total").GetProperty("p99").GetDouble() > 0);
 
         Assert.Equal((HttpStatusCode.OK, "worker-a gets no new calls"), await ActAsync(cluster, "drain", "worker-a"));
-        await Eventually.TrueAsync(() => cluster.Registry.Workers.Single(static w => w.Label == "worker-a").State == RpcEndpointState.Draining, "worker-a drains");
+        await Eventually.True(() => cluster.Registry.Workers.Single(static w => w.Label == "worker-a").State == RpcEndpointState.Draining, "worker-a drains");
         await news.NextAsync(static u => StateOf(u, "worker-a") == "draining");
         Assert.Equal((HttpStatusCode.OK, "worker-a gets calls again"), await ActAsync(cluster, "resume", "worker-a"));
 

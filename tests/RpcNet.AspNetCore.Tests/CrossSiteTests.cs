@@ -61,7 +61,7 @@ public sealed class CrossSiteTests(Browser browser)
         await using var tab = await browser.OpenAsync($"http://{page}:{host.Address.Port}/");
 
         await tab.Page.EvaluateAsync(EveryWay, new object[] { $"http://{shop}:{host.Address.Port}", Paths });
-        await Eventually.TrueAsync(() => Volatile.Read(ref _counted) == 3 * Paths.Length, "the forms and beacons arrive");
+        await Eventually.True(() => Volatile.Read(ref _counted) == 3 * Paths.Length, "the forms and beacons arrive");
 
         Assert.Empty(_calls);
     }

@@ -53,7 +53,7 @@ public sealed class FeedTests : IAsyncLifetime
             Assert.Equal((1, 1), (_admin.Watches, _admin.Started));
         }
 
-        await Eventually.TrueAsync(() => _admin.Watches == 0, "nobody watches");
+        await Eventually.True(() => _admin.Watches == 0, "nobody watches");
     }
 
     [Fact(Timeout = 60_000)]

@@ -16,7 +16,7 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
     [Fact(Timeout = 120_000)]
     public async Task Page_With500Members_KeepsUpAndPatchesOnlyWhatHasChanged()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it renders 500 members");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it renders 500 members");
         await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         var members = Enumerable.Range(0, Members).Select(static i => FakeAdmin.Member($"worker-{i}", $"eu-{i % 3}")).ToList();

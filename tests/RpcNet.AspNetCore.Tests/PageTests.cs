@@ -54,7 +54,7 @@ public sealed class PageTests(Browser browser)
     [Fact(Timeout = 120_000)]
     public async Task Workers_AllDrained_WarnsFirst_AndThenShowsThatCallsFail()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: calls wait 2 s for a worker before they fail");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: calls wait 2 s for a worker before they fail");
         await using var cluster = await TestCluster.StartAsync();
         await using var tab = await browser.OpenAsync(cluster.Page);
         var (page, dialog) = (tab.Page, tab.Page.GetByRole(AriaRole.Dialog));
@@ -183,11 +183,11 @@ public sealed class PageTests(Browser browser)
         await keyboard.PressAsync("Enter");
         Assert.Equal("Drain", await FocusedAsync());
         await keyboard.PressAsync("Enter");
-        await Eventually.TrueAsync(() => !admin.Actions.IsEmpty, "the member is asked to drain");
+        await Eventually.True(() => !admin.Actions.IsEmpty, "the member is asked to drain");
         Assert.Equal(["drain worker-3 for a browser at 127.0.0.1"], admin.Actions);
         await PressUntilAsync("Tab", "Undo");
         await keyboard.PressAsync("Enter");
-        await Eventually.TrueAsync(() => admin.Actions.Count == 2, "the member is asked to resume");
+        await Eventually.True(() => admin.Actions.Count == 2, "the member is asked to resume");
         tab.AssertNoErrors();
 
         Task<string> FocusedAsync() => tab.Page.EvaluateAsync<string>("document.activeElement.getAttribute('aria-label') ?? document.activeElement.textContent");

@@ -21,7 +21,7 @@ public sealed class PicturesTests(Browser browser)
     [InlineData("phone", 390, 780, ColorScheme.Light)]
     public async Task Page_OfACluster_FitsIntoItsWindow(string name, int width, int height, ColorScheme colors)
     {
-        Assert.SkipUnless(name == "phone" || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: the phone has the least room");
+        Assert.SkipUnless(name == "phone" || TestRun.IsSlowTier, "set RPCNET_TESTS=all: the phone has the least room");
         var (admin, shop) = (new FakeAdmin(), new Shop(DateTimeOffset.UtcNow));
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("worker-1")),
@@ -49,9 +49,9 @@ public sealed class PicturesTests(Browser browser)
         await tab.Page.EvaluateAsync("scrollTo(0, 0)");
         var overflow = await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         Assert.Equal(0, overflow);
-        if (Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1")
+        if (TestRun.UpdatesFiles)
         {
-            await SaveAsync(tab.Page, Path.Combine(FindImages(AppContext.BaseDirectory), $"dashboard-{name}.webp"));
+            await SaveAsync(tab.Page, Path.Combine(Repository.Root, "docs", "operate", "images", $"dashboard-{name}.webp"));
         }
 
         tab.AssertNoErrors();
@@ -77,8 +77,4 @@ public sealed class PicturesTests(Browser browser)
         });
         await File.WriteAllBytesAsync(path, picture!.Value.GetProperty("data").GetBytesFromBase64());
     }
-
-    private static string FindImages(string folder) => File.Exists(Path.Combine(folder, "RpcNet.sln"))
-        ? Directory.CreateDirectory(Path.Combine(folder, "docs", "operate", "images")).FullName
-        : FindImages(Path.GetDirectoryName(folder.TrimEnd('/'))!);
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Reflection;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -95,10 +94,8 @@ internal sealed class RunningApp : IAsyncDisposable
         var path = typeof(Projects.ClusterTutorial_AppHost).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(static a => a.Key == "dcpclipath")?.Value
             ?? AppHostMetadata("dcpclipath");
         Assert.SkipUnless(File.Exists(path), "Aspire's orchestrator isn't on this machine: its package has no files for this system.");
-        using var version = Process.Start(new ProcessStartInfo(path!, "version") { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var output = version.StandardOutput.ReadToEnd() + version.StandardError.ReadToEnd();
-        version.WaitForExit();
-        Assert.SkipUnless(version.ExitCode == 0, $"Aspire's orchestrator doesn't run here: {output}");
+        var (code, output) = Shell.TryAsync(path!, ["version"]).GetAwaiter().GetResult();
+        Assert.SkipUnless(code == 0, $"Aspire's orchestrator doesn't run here: {output}");
     }
 
     private static string? AppHostMetadata(string key) =>

@@ -11,7 +11,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Worker_DrainedAndKilled_IsReplaced()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it starts an app host");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it starts an app host");
         await using var app = await RunningApp.StartTutorialAsync();
         await app.WaitUntilHealthyAsync("tutorial");
         await using var client = app.ReadLogAsync("client").GetAsyncEnumerator(TestContext.Current.CancellationToken);
@@ -35,7 +35,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Run_BesideAnotherWithMoreReplicas_HasItsOwnCluster()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it starts two app hosts");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it starts two app hosts");
         await using var first = await RunningApp.StartTutorialAsync(LeaveClientStopped);
         await using var second = await RunningApp.StartTutorialAsync(static b =>
         {

@@ -11,7 +11,7 @@ public abstract partial class CallSuite
     {
         var client = await StartAsync();
         var request = OfSize(271_828);
-        var answers = await Task.WhenAll(Enumerable.Range(0, AllTests ? 1000 : 60).Select(_ => client.AskAsync(request).AsTask()));
+        var answers = await Task.WhenAll(Enumerable.Range(0, TestRun.IsSlowTier ? 1000 : 60).Select(_ => client.AskAsync(request).AsTask()));
         Assert.All(answers, a => Assert.Equal(request.Body, a.Body));
     }
 
@@ -108,7 +108,7 @@ public abstract partial class CallSuite
     {
         var client = await StartAsync();
         var request = OfSize(271_828);
-        for (var i = 0; i < (AllTests ? 20_000 : 20); i++)
+        for (var i = 0; i < (TestRun.IsSlowTier ? 20_000 : 20); i++)
         {
             Assert.Equal(271_828, (await client.AskAsync(request)).Body.Length);
         }
@@ -121,7 +121,7 @@ public abstract partial class CallSuite
     public async Task Soak_AChannelForEachCall_LeavesNothingOpen()
     {
         await ServeAsync();
-        for (var i = 0; i < (AllTests ? 3000 : 10); i++)
+        for (var i = 0; i < (TestRun.IsSlowTier ? 3000 : 10); i++)
         {
             await using var channel = Connect();
             Assert.Equal(1000, (await channel.CreateClient<IExchange>().AskAsync(OfSize(1000))).Body.Length);

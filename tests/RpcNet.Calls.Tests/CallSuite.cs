@@ -21,8 +21,6 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
 
     public static TheoryData<RpcMethodKind> Kinds { get; } = new(Enum.GetValues<RpcMethodKind>());
 
-    private static bool AllTests => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     /// <summary>The engine's name.</summary>
     protected abstract string Engine { get; }
 
@@ -53,7 +51,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         Assert.SkipWhen(UnsupportedReason is not null, $"{Engine} can't load here: {UnsupportedReason}");
-        Assert.SkipUnless(AllTests || IsAlwaysInFastTier || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
+        Assert.SkipUnless(TestRun.IsSlowTier || IsAlwaysInFastTier || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
         ServerTransport = CreateTransport();
         ClientTransport = CreateTransport();
         return default;

@@ -8,17 +8,13 @@ public sealed partial class ComingFromGrpcTests
     [Fact]
     public void Differences_OnTheDocumentationPage_NameTestsThatExist()
     {
-        var page = File.ReadAllText(Path.Combine(FindRoot(AppContext.BaseDirectory), "docs", "coming-from", "grpc-dotnet.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "coming-from", "grpc-dotnet.md"));
         var table = page[page.IndexOf("## What behaves differently", StringComparison.Ordinal)..page.IndexOf("## What RpcNet doesn't do", StringComparison.Ordinal)];
         var rows = table.Split('\n').Where(static line => line.StartsWith("| ", StringComparison.Ordinal)).Skip(1).ToList();
         var tests = typeof(CallSuite).GetMethods().Select(static m => m.Name).ToHashSet();
         Assert.NotEmpty(rows);
         Assert.All(rows, row => Assert.Contains(LastColumn().Match(row).Groups[1].Value, tests));
     }
-
-    private static string FindRoot(string folder) => File.Exists(Path.Combine(folder, "RpcNet.sln"))
-        ? folder
-        : FindRoot(Path.GetDirectoryName(folder.TrimEnd('/')) ?? throw new InvalidOperationException("The tests run outside of the repository."));
 
     [GeneratedRegex(@"`(\w+)` \|$")]
     private static partial Regex LastColumn();

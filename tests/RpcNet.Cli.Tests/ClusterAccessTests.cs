@@ -156,7 +156,7 @@ public sealed class ClusterAccessTests : IAsyncLifetime
         await StartAsync("director", settings: settings);
         await StartAsync("worker", settings: settings);
         await _hosts[0].Services.GetRequiredService<IClusterMembership>().WaitForAsync(static m => m.Length == 2, Token);
-        await Eventually.TrueAsync(() => _hosts[0].Services.GetRequiredService<WorkerRegistry>().Count == 1, "the director knows the worker");
+        await Eventually.True(() => _hosts[0].Services.GetRequiredService<WorkerRegistry>().Count == 1, "the director knows the worker");
         return _hosts[0].Address;
     }
 

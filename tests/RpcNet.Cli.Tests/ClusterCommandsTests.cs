@@ -29,7 +29,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
             await member.Services.GetRequiredService<IClusterMembership>().WaitForAsync(static m => m.Length == 3, Token);
         }
 
-        await Eventually.TrueAsync(() => Registry.Workers.Length == 2, "the director knows the workers");
+        await Eventually.True(() => Registry.Workers.Length == 2, "the director knows the workers");
     }
 
     public async ValueTask DisposeAsync()
@@ -117,7 +117,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         var drained = await Tool.RunAsync("drain", "worker-a", "--cluster", Address);
         Assert.Equal(0, drained.Code);
         Assert.Matches(@"^worker-a gets no new calls and finishes its (last call|\d+ calls)\.", drained.Output);
-        await Eventually.TrueAsync(() => Registry.Workers[0].State == RpcEndpointState.Draining, "the director knows that worker-a drains");
+        await Eventually.True(() => Registry.Workers[0].State == RpcEndpointState.Draining, "the director knows that worker-a drains");
         _gate.Opened.SetResult();
         await Task.WhenAll(running);
         for (var i = 0; i < 20; i++)
@@ -129,7 +129,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         Assert.Contains("draining", (await Tool.RunAsync("members", "--cluster", Address)).Output, StringComparison.Ordinal);
 
         Assert.Equal(0, (await Tool.RunAsync("drain", "worker-a", "--undo", "--cluster", Address)).Code);
-        await Eventually.TrueAsync(() => Registry.Workers[0].State == RpcEndpointState.Ready, "the director knows that worker-a is back");
+        await Eventually.True(() => Registry.Workers[0].State == RpcEndpointState.Ready, "the director knows that worker-a is back");
         var answers = new HashSet<string>();
         while (!answers.Contains("worker-a"))
         {
@@ -146,7 +146,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         var last = await Tool.RunAsync("drain", "worker-b", "--cluster", Address);
         Assert.Equal(0, last.Code);
         Assert.StartsWith("rpcnet: warning: worker-b is the last member with the role worker that takes calls.", last.Errors, StringComparison.Ordinal);
-        await Eventually.TrueAsync(() => Registry.Workers.All(static w => w.State == RpcEndpointState.Draining), "the director knows that both drain");
+        await Eventually.True(() => Registry.Workers.All(static w => w.State == RpcEndpointState.Draining), "the director knows that both drain");
 
         await using var channel = _members["director"].Services.GetRequiredService<IRpcChannelFactory>().Create("cluster:role=worker");
         var echo = channel.CreateClient<IEcho>().WithTimeout(TimeSpan.FromMilliseconds(90));
@@ -202,10 +202,10 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
     {
         var set = await Tool.RunAsync("tag", "worker-a", "gpu=true", "zone=eu", "--cluster", Address);
         Assert.Equal((0, $"worker-a has new tags: gpu=true, zone=eu.{Environment.NewLine}"), (set.Code, set.Output));
-        await Eventually.TrueAsync(() => Registry.WorkersWithTags("gpu=true") is [{ Label: "worker-a" }], "clients with gpu=true find worker-a");
+        await Eventually.True(() => Registry.WorkersWithTags("gpu=true") is [{ Label: "worker-a" }], "clients with gpu=true find worker-a");
 
         Assert.Equal(0, (await Tool.RunAsync("tag", "worker-a", "gpu=", "--cluster", Address)).Code);
-        await Eventually.TrueAsync(() => Registry.WorkersWithTags("gpu").IsEmpty, "no worker has the tag gpu");
+        await Eventually.True(() => Registry.WorkersWithTags("gpu").IsEmpty, "no worker has the tag gpu");
         Assert.Equal("eu", Registry.Workers[0].Tags["zone"]);
 
         var malformed = await Tool.RunAsync("tag", "worker-a", "gpu", "--cluster", Address);
@@ -227,7 +227,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
 
         await Tool.RunAsync("tag", "worker-a", "label=thumbnails", "--cluster", Address);
         await Tool.RunAsync("tag", "worker-b", "label=thumbnails", "--cluster", Address);
-        await Eventually.TrueAsync(() => Registry.Workers.All(static w => w.Label == "thumbnails"), "both have the same name");
+        await Eventually.True(() => Registry.Workers.All(static w => w.Label == "thumbnails"), "both have the same name");
         var ambiguous = await Tool.RunAsync("drain", "thumbnails", "--cluster", Address);
         Assert.Equal(64 + (int)RpcStatusCode.InvalidArgument, ambiguous.Code);
         Assert.Contains("Several members are called 'thumbnails'. Use an id: worker-a, worker-b", ambiguous.Errors, StringComparison.Ordinal);

@@ -25,5 +25,5 @@ internal sealed class SharedWriter : TextWriter
         }
     }
 
-    public Task WaitForAsync(string text) => Eventually.TrueAsync(() => ToString().Contains(text, StringComparison.Ordinal), $"'{text}' is printed");
+    public Task WaitForAsync(string text) => Eventually.True(() => ToString().Contains(text, StringComparison.Ordinal), $"'{text}' is printed");
 }

@@ -14,7 +14,9 @@ public sealed class PackageVersionsTests(Versions versions)
     public async Task Package_Packed_DependsOnOurExactVersion()
     {
         var (project, folder) = (Path.Combine(versions.Rebuilt.Sources, "src", "RpcNet.Hosting"), versions.Rebuilt.CreateFolder());
-        await Shell.RunAsync(new("dotnet", ["pack", project, "-c", Versions.Configuration, "-o", folder, "--no-build", "--disable-build-servers", "-p:Precompile=false"]));
+        await Shell.RunAsync(
+            new("dotnet", ["pack", project, "-c", Repository.Configuration, "-o", folder, "--no-build", "--disable-build-servers", "-p:Precompile=false"]),
+            TestDefaults.ProgramLimit);
         using var package = ZipFile.OpenRead(Path.Combine(folder, $"RpcNet.Hosting.{Version}.nupkg"));
         var ranges = XDocument.Load(package.GetEntry("RpcNet.Hosting.nuspec")!.Open()).Descendants().Where(static e => e.Name.LocalName == "dependency")
             .ToLookup(static e => e.Attribute("id")!.Value.StartsWith("RpcNet.", StringComparison.Ordinal), static e => e.Attribute("version")!.Value);
@@ -32,7 +34,7 @@ public sealed class PackageVersionsTests(Versions versions)
         var folder = versions.Rebuilt.CreateFolder();
 
         await Shell.RunAsync(new(
-            "dotnet", ["pack", project, "-o", folder, "--artifacts-path", folder, "--disable-build-servers", $"-p:{property}"]));
+            "dotnet", ["pack", project, "-o", folder, "--artifacts-path", folder, "--disable-build-servers", $"-p:{property}"]), TestDefaults.ProgramLimit);
 
         using var package = ZipFile.OpenRead(Path.Combine(folder, $"RpcNet.Templates.{version}.nupkg"));
         Assert.All(Directory.GetDirectories(Path.Combine(project, "content")), template =>

@@ -12,7 +12,7 @@ public sealed class SurfaceTests(Versions versions)
         [
             "msbuild", Path.Combine(versions[release].Upgraded.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
             $"-p:Released={versions[release].Released.Binaries}", $"-p:Current={versions[release].Upgraded.Binaries}",
-        ]));
+        ]), TestDefaults.ProgramLimit);
 
     /// <summary>ApiCompat compares the libraries beside the release's program, so none may be missing there.</summary>
     [Theory]

@@ -48,7 +48,7 @@ public sealed class BrokenBodyTests
         }
 
         first.Close();
-        await Deployment.UntilAsync(() => Count("ConnectionStop") >= (isAbandoned ? 1 : 2));
+        await Eventually.True(() => Count("ConnectionStop") >= (isAbandoned ? 1 : 2));
 
         Assert.All(site.Log.Exceptions, static e => Assert.False(e.Contains("Reading is already in progress"), e));
 
@@ -111,7 +111,7 @@ public sealed class BrokenBodyTests
         Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary))).Status);
         await leave.CancelAsync();
         await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Deployment.UntilAsync(() => deployment.Front.Log.Entries.Count(static e => e.Text.StartsWith("Request finished")) > calls.Count);
+        await Eventually.True(() => deployment.Front.Log.Entries.Count(static e => e.Text.StartsWith("Request finished")) > calls.Count);
 
         Assert.DoesNotContain(deployment.Front.Log.Entries, static e => e.Id.Name == "ApplicationError");
         GC.Collect();

@@ -100,11 +100,11 @@ public sealed class DoorMatrixTests
         {
             using var leaving = new CancellationTokenSource();
             var running = deployment.CallAsync(door, call with { Token = leaving.Token });
-            await Deployment.UntilAsync(() => deployment.Script.Running == 1);
+            await Eventually.True(() => deployment.Script.Running == 1);
             await leaving.CancelAsync();
 
             Assert.Equal(RpcStatusCode.Cancelled, (await running).Status);
-            await Deployment.UntilAsync(() => deployment.Script.Running == 0 && ServerOf(deployment.Worker).CallsInFlight == 0);
+            await Eventually.True(() => deployment.Script.Running == 0 && ServerOf(deployment.Worker).CallsInFlight == 0);
         }
 
         Assert.DoesNotContain(deployment.Worker.Log.Entries.Concat(deployment.Front.Log.Entries), static e => e.Level >= Microsoft.Extensions.Logging.LogLevel.Error);
@@ -127,7 +127,7 @@ public sealed class DoorMatrixTests
 
             deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);
             Assert.Equal(RpcStatusCode.DeadlineExceeded, (await deployment.CallAsync(door, call with { Timeout = TimeSpan.FromMilliseconds(100) })).Status);
-            await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+            await Eventually.True(() => deployment.Script.Running == 0);
         }
     }
 
@@ -139,7 +139,7 @@ public sealed class DoorMatrixTests
         var (server, release) = (ServerOf(deployment.Worker), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         deployment.Script.OnCall = (_, _) => release.Task;
         var running = deployment.CallAsync(door, new Call(RpcMethodKind.Unary));
-        await Deployment.UntilAsync(() => deployment.Script.Running == 1);
+        await Eventually.True(() => deployment.Script.Running == 1);
         Assert.Equal(1, server.CallsInFlight);
 
         server.UpdateLimits(new RpcLimits(), maxConcurrentCalls: 1);
@@ -162,7 +162,7 @@ public sealed class DoorMatrixTests
         await using var deployment = await new Deployment().StartAsync();
         deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);
         var running = deployment.CallAsync(Door.HttpLocal, new Call(RpcMethodKind.Unary));
-        await Deployment.UntilAsync(() => deployment.Script.Running == 1);
+        await Eventually.True(() => deployment.Script.Running == 1);
 
         Assert.False(await ServerOf(deployment.Worker).DrainAsync("a test", TimeSpan.FromMilliseconds(20)));
         Assert.Equal(RpcStatusCode.Cancelled, (await running).Status);
@@ -177,12 +177,12 @@ public sealed class DoorMatrixTests
         await using var deployment = await new Deployment { ConfigureWorker = DrainBriefly, ConfigureFront = DrainBriefly }.StartAsync();
         deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);
         var running = deployment.CallAsync(door, new Call(RpcMethodKind.ServerStreaming));
-        await Deployment.UntilAsync(() => deployment.Script.Running == 1);
+        await Eventually.True(() => deployment.Script.Running == 1);
 
         await (door == Door.HttpLocal ? deployment.Worker : deployment.Front).Services.GetRequiredService<IHost>().StopAsync();
 
         Assert.Equal(RpcStatusCode.Unavailable, (await running).Status);
-        await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+        await Eventually.True(() => deployment.Script.Running == 0);
 
         static void DrainBriefly(WebApplicationBuilder builder) => builder.Configuration["RpcNet:Server:DrainTimeout"] = "50ms";
     }
@@ -208,7 +208,7 @@ public sealed class DoorMatrixTests
         var doors = Enum.GetValues<Door>().Where(static d => d != Door.HttpLocal).ToList();
         var safe = doors.ConvertAll(door => deployment.CallAsync(door, new Call(RpcMethodKind.Unary) { IsIdempotent = true }));
         var unsafeCalls = doors.ConvertAll(door => deployment.CallAsync(door, new Call(RpcMethodKind.Unary)));
-        await Deployment.UntilAsync(() => deployment.Script.Running == 2 * doors.Count);
+        await Eventually.True(() => deployment.Script.Running == 2 * doors.Count);
         await deployment.AddWorkerAsync();
 
         deployment.Kill(deployment.Worker);

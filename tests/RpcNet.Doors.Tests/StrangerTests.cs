@@ -17,7 +17,7 @@ public sealed class StrangerTests
     private const int Large = 3_000_000;
     private const string SlowRow = "set RPCNET_TESTS=all for the slow tier";
 
-    public static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+    public static bool IsSlowTier => TestRun.IsSlowTier;
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpLocal, true, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
@@ -75,7 +75,7 @@ public sealed class StrangerTests
         while (refused is null && calls.Count < 200)
         {
             calls.Add(deployment.CallAsync(door, call));
-            await Deployment.UntilAsync(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) == calls.Count);
+            await Eventually.True(() => calls[^1].IsCompleted || Volatile.Read(ref waiting) == calls.Count);
             refused = calls[^1].IsCompleted ? await calls[^1] : null;
         }
 
@@ -85,7 +85,7 @@ public sealed class StrangerTests
         Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(RpcMethodKind.Unary))).Status);
         answering.SetResult();
         await Task.WhenAll(calls);
-        await Deployment.UntilAsync(() => deployment.CallAsync(door, call).Result.Status == RpcStatusCode.Ok);
+        await Eventually.True(() => deployment.CallAsync(door, call).Result.Status == RpcStatusCode.Ok);
 
         async ValueTask WaitAsync(RpcCallContext context, RpcFilterDelegate next)
         {
@@ -191,7 +191,7 @@ public sealed class StrangerTests
         var answer = new StreamReader(stranger.GetStream());
 
         Assert.StartsWith("HTTP/1.1 100", await answer.ReadLineAsync());
-        await Deployment.UntilAsync(() => deployment.Worker.Services.GetRequiredService<RpcServer>().CallsInFlight == 0);
+        await Eventually.True(() => deployment.Worker.Services.GetRequiredService<RpcServer>().CallsInFlight == 0);
         await stranger.GetStream().WriteAsync("""{"text":"a"}"""u8.ToArray());
         Assert.Equal(("", "HTTP/1.1 200 OK"), (await answer.ReadLineAsync(), await answer.ReadLineAsync()));
     }
@@ -234,7 +234,7 @@ public sealed class StrangerTests
         await AssertServedAsync(deployment, [Door.Contract, Door.Grpc]);
         await leave.CancelAsync();
         await Task.WhenAll(idle);
-        await Deployment.UntilAsync(() => server.Connections == connections);
+        await Eventually.True(() => server.Connections == connections);
         await AssertServedAsync(deployment, [door]);
     }
 
@@ -254,7 +254,7 @@ public sealed class StrangerTests
         var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), CancellationToken.None);
 
         await deployment.AddWorkerAsync();
-        await Deployment.UntilAsync(() => deployment.CallAsync(door, new Call(kind)).Result.Status == RpcStatusCode.Ok);
+        await Eventually.True(() => deployment.CallAsync(door, new Call(kind)).Result.Status == RpcStatusCode.Ok);
         for (var i = 0; i < 10; i++)
         {
             Assert.Equal(RpcStatusCode.Ok, (await deployment.CallAsync(door, new Call(kind))).Status);
@@ -284,7 +284,7 @@ public sealed class StrangerTests
         deployment.Script.OnCall = static (call, token) => Task.Delay(call.RequestMetadata["idle"] is null ? 0 : Timeout.Infinite, token);
         var call = new Call(kind) { Headers = new() { ["idle"] = "1" }, Token = leave };
         var calls = Enumerable.Range(0, count).Select(_ => deployment.CallAsync(door, call)).ToList();
-        await Deployment.UntilAsync(() => deployment.Script.Running == count);
+        await Eventually.True(() => deployment.Script.Running == count);
         return calls;
     }
 

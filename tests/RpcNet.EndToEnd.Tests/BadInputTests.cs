@@ -43,7 +43,7 @@ public sealed class BadInputTests
     {
         using var folder = new TempFolder();
         await using var process = SampleProcess.Start(
-            "director", folder.Path, ("DIRECTOR_ADDR", $"127.0.0.1:{Repository.FreePort()}"), (name, value));
+            "director", folder.Path, ("DIRECTOR_ADDR", $"127.0.0.1:{Ports.Find()}"), (name, value));
 
         Assert.NotEqual(0, await process.ExitAsync());
         Assert.Contains(expected, process.Output);
@@ -56,7 +56,7 @@ public sealed class BadInputTests
         Engine.Require();
         using var folder = new TempFolder();
         await using var process = SampleProcess.Start(
-            "director", folder.Path, ("DIRECTOR_ADDR", $"127.0.0.1:{Repository.FreePort()}"), ("DOTNET_ENVIRONMENT", "Production"));
+            "director", folder.Path, ("DIRECTOR_ADDR", $"127.0.0.1:{Ports.Find()}"), ("DOTNET_ENVIRONMENT", "Production"));
 
         Assert.NotEqual(0, await process.ExitAsync());
         Assert.Contains("RpcNet:Certificates", process.Output);
@@ -69,7 +69,7 @@ public sealed class BadInputTests
     {
         Engine.Require();
         using var folder = new TempFolder();
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         await using var client = SampleProcess.Start("client", folder.Path, ("DIRECTOR_ADDR", address));
 
         await client.ExpectAsync($"Failed to get worker: Unavailable: Cannot connect to {address}");

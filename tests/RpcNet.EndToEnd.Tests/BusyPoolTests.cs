@@ -11,7 +11,7 @@ public sealed class BusyPoolTests
     {
         if ((engine, side) != ("Tcp", "server"))
         {
-            SlowWorkPair.RequireSlowTier();
+            TestRun.RequireSlowTier();
         }
 
         // The process must stay audible: it doesn't help here that peers wait for paused ones.
@@ -26,7 +26,7 @@ public sealed class BusyPoolTests
     [MemberData(nameof(Cases))]
     public async Task Pool_BlockedForLongerThanGossipWaits_FailsNoCall(string engine, string side)
     {
-        SlowWorkPair.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: true);
 
         // Over TCP, a server refuses a message that stops arriving from a client that it still hears.
@@ -41,7 +41,7 @@ public sealed class BusyPoolTests
     [InlineData(true)]
     public async Task Handlers_ThatBlockTheirThreads_AllAnswerOverTcp(bool isCluster)
     {
-        SlowWorkPair.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair("Tcp", isCluster);
         await pair.BeginAsync("hold");
         pair.Client.Send("block");

@@ -5,8 +5,6 @@ namespace RpcNet.EndToEnd.Tests;
 /// <summary>Worker processes that die or are replaced under load, over real QUIC; the program itself judges the run.</summary>
 public sealed class FailoverTests
 {
-    private static bool AllTests => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     [Theory]
     [InlineData("rolling --workers 2 --rate 100 --drain 2")]
     public Task Workers_DieOrAreReplacedUnderLoad_EveryPromiseIsKept(string arguments) => RunAsync(arguments);
@@ -21,7 +19,7 @@ public sealed class FailoverTests
     [InlineData("outage")]
     public Task Workers_DieOrAreReplacedUnderLoadAtLength_EveryPromiseIsKept(string arguments)
     {
-        Assert.SkipUnless(AllTests, "set RPCNET_TESTS=all for the minute-long runs");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the minute-long runs");
         return RunAsync(arguments);
     }
 
@@ -43,26 +41,9 @@ public sealed class FailoverTests
 
     private static async Task<string> RunAsync(string program, string arguments)
     {
-        var start = new ProcessStartInfo(Repository.Executable("benchmarks", program), arguments.Split(' '))
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        var errors = process.StandardError.ReadToEndAsync();
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(4));
-        try
-        {
-            await process.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-        }
-
-        var printed = await output + await errors;
-        Assert.True(process.ExitCode == 0, printed);
+        var start = new ProcessStartInfo(Repository.Executable("benchmarks", program), arguments.Split(' '));
+        var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(4));
+        Assert.True(code == 0, printed);
         return printed;
     }
 }

@@ -11,7 +11,7 @@ public sealed class LoggingTests
         await using var director = SampleProcess.Start(
             "director",
             folder.Path,
-            ("DIRECTOR_ADDR", $"127.0.0.1:{Repository.FreePort()}"),
+            ("DIRECTOR_ADDR", $"127.0.0.1:{Ports.Find()}"),
             ("Serilog__MinimumLevel__Override__RpcNet", "Information"),
             ("Serilog__WriteTo__0__Args__outputTemplate", "<{Level}|{SourceContext}> {Message:lj}{NewLine}"));
         await director.ExpectAsync("<Information|RpcNet.Hosting> RpcNet listens on 127.0.0.1:");

@@ -3,13 +3,10 @@ namespace RpcNet.EndToEnd.Tests;
 /// <summary>What takes minutes: seeds that come and go, rolling restarts, a full connection. One after the other.</summary>
 public sealed class MembershipChaosTests
 {
-    private static void RequireSlowTier() =>
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
-
     [Fact]
     public async Task Kill_ThreeOfNineAtOnce_EachIsFailedOnceByEachSurvivor()
     {
-        RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(9, seeds: 2);
         await cluster.StartAllAsync();
 
@@ -26,7 +23,7 @@ public sealed class MembershipChaosTests
     [Fact]
     public async Task RollingRestart_OfAllFive_NobodyEverFails()
     {
-        RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5, seeds: 2);
         await cluster.StartAllAsync();
 
@@ -50,7 +47,7 @@ public sealed class MembershipChaosTests
     [Fact]
     public async Task Seed_DeadAtStart_AllJoinWhenItAppears()
     {
-        RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5);
         foreach (var id in cluster.Ids.Skip(1))
         {
@@ -70,7 +67,7 @@ public sealed class MembershipChaosTests
     [Fact]
     public async Task Seeds_AllDeadAndBack_TheClusterIsOneAgainAndTakesANewcomer()
     {
-        RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(7, seeds: 2);
         foreach (var id in cluster.Ids.SkipLast(1))
         {
@@ -93,7 +90,7 @@ public sealed class MembershipChaosTests
     [Fact]
     public async Task Flood_OfOneRpcConnection_FailsNobodyAndLosesNoGossip()
     {
-        RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5);
         await cluster.StartAllAsync();
         var marks = cluster.Mark();

@@ -47,7 +47,7 @@ public sealed class MembershipPauseTests
         var others = cluster.Running.Where(n => n != sleeper).ToArray();
 
         var suspicions = (await sleeper.StatsAsync())["n2"]["suspicions"];
-        await sleeper.SignalAsync("STOP");
+        sleeper.Signal(ProcessSignal.Stop);
         foreach (var node in others)
         {
             await node.ExpectAsync("suspect n2 by ");
@@ -55,7 +55,7 @@ public sealed class MembershipPauseTests
         }
 
         var marks = cluster.Mark();
-        await sleeper.SignalAsync("CONT");
+        sleeper.Signal(ProcessSignal.Continue);
 
         // What it believes as it wakes counts; later a loaded machine may give anybody a reason for a suspicion.
         await sleeper.ExpectAsync(" log 3012 ", marks[sleeper]);
@@ -85,10 +85,10 @@ public sealed class MembershipStarvationTests
     [InlineData("tcp")]
     public async Task Starve_TheThreadPoolOfFiveMembers_AccusesNobody(string transport)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        TestRun.RequireSlowTier();
         Engine.Require();
         using var folder = new TempFolder();
-        var addresses = Members.Select(m => $"{m}=127.0.0.1:{Repository.FreePort()}").ToArray();
+        var addresses = Members.Select(m => $"{m}=127.0.0.1:{Ports.Find()}").ToArray();
         await using var process = NodeProcess.Start(
             string.Join(',', addresses),
             addresses[0][2..],

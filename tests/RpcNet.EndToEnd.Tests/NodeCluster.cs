@@ -15,7 +15,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         Ids = [.. Enumerable.Range(0, nodes).Select(static i => $"n{i}")];
         foreach (var id in Ids)
         {
-            _addresses[id] = $"127.0.0.1:{Repository.FreePort()}";
+            _addresses[id] = $"127.0.0.1:{Ports.Find()}";
         }
 
         _seeds = string.Join(',', Ids.Take(seeds).Select(id => _addresses[id]));

@@ -18,7 +18,7 @@ public sealed class PauseTests
     [MemberData(nameof(Targets))]
     public Task LongPause_OfEitherSide_FailsNoCall(string engine, bool isCluster)
     {
-        SlowWorkPair.RequireSlowTier();
+        TestRun.RequireSlowTier();
         return Task.WhenAll(PauseAsync(engine, isCluster, "client", seconds: 45), PauseAsync(engine, isCluster, "server", seconds: 45));
     }
 
@@ -26,10 +26,10 @@ public sealed class PauseTests
     [MemberData(nameof(Sides))]
     public async Task Process_KilledWhilePaused_EndsItsCalls(string engine, string side)
     {
-        SlowWorkPair.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: false);
         await pair.BeginAsync("hold", "echo");
-        await pair[side].SignalAsync("STOP");
+        pair[side].Signal(ProcessSignal.Stop);
         await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken);
         await pair[side].KillAsync();
         await AssertCallsEndAsync(pair, side);
@@ -39,10 +39,10 @@ public sealed class PauseTests
     [MemberData(nameof(Sides))]
     public async Task Pause_LongerThanThePauseTimeout_EndsTheCalls(string engine, string side)
     {
-        SlowWorkPair.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: false, ("RpcNet__Transport__PauseTimeout", "00:00:04"));
         await pair.BeginAsync("hold", "echo");
-        await pair[side].SignalAsync("STOP");
+        pair[side].Signal(ProcessSignal.Stop);
         await AssertCallsEndAsync(pair, side);
     }
 
@@ -54,9 +54,9 @@ public sealed class PauseTests
     {
         await using var pair = new SlowWorkPair(engine, isCluster);
         await pair.BeginAsync("hold", "download", "echo");
-        await pair[side].SignalAsync("STOP");
+        pair[side].Signal(ProcessSignal.Stop);
         await Task.Delay(TimeSpan.FromSeconds(seconds));
-        await pair[side].SignalAsync("CONT");
+        pair[side].Signal(ProcessSignal.Continue);
         await pair.AssertCallsFinishAsync();
     }
 }

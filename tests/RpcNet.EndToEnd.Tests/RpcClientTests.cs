@@ -10,7 +10,7 @@ public sealed class RpcClientTests
     {
         Engine.Require();
         using var folder = new TempFolder();
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
         await director.ExpectAsync("Director ready");
 

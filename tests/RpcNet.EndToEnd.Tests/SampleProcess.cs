@@ -7,35 +7,23 @@ internal sealed class SampleProcess : IAsyncDisposable
 {
     private static readonly TimeSpan ExitLimit = TimeSpan.FromSeconds(30);
 
-    private readonly Process _process;
-    private readonly Lock _gate = new();
-    private readonly List<string> _lines = [];
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChildProcess _process;
 
-    private SampleProcess(Process process) => _process = process;
+    private SampleProcess(ChildProcess process) => _process = process;
+
+    public static string Executable { get; } = Repository.Executable("samples", "ClusterTutorial");
 
     /// <summary>Everything printed so far, both streams.</summary>
-    public string Output
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return string.Join('\n', _lines);
-            }
-        }
-    }
+    public string Output => _process.Output;
 
     public bool HasExited => _process.HasExited;
 
     /// <summary>Starts the sample with a role and an environment; the certificates of one test stay in its folder.</summary>
     public static SampleProcess Start(string? role, string folder, params (string Name, string Value)[] environment)
     {
-        var start = new ProcessStartInfo(Repository.SampleExecutable)
+        var start = new ProcessStartInfo(Executable)
         {
             WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
         };
         if (role is not null)
         {
@@ -50,103 +38,21 @@ internal sealed class SampleProcess : IAsyncDisposable
             start.Environment[name] = value;
         }
 
-        var process = Process.Start(start)!;
-        var sample = new SampleProcess(process);
-        process.OutputDataReceived += sample.OnLine;
-        process.ErrorDataReceived += sample.OnLine;
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return sample;
+        return new SampleProcess(new ChildProcess(start));
     }
 
     /// <summary>Lines printed so far.</summary>
-    public int LineCount
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _lines.Count;
-            }
-        }
-    }
+    public int LineCount => _process.Lines.Length;
 
     /// <summary>Waits until a line from <paramref name="from"/> on holds the text; fails the test with the whole output otherwise.</summary>
-    public async Task<string> ExpectAsync(string text, int seconds = 30, int from = 0)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        while (true)
-        {
-            Task changed;
-            lock (_gate)
-            {
-                if (_lines.Skip(from).FirstOrDefault(line => line.Contains(text, StringComparison.Ordinal)) is { } found)
-                {
-                    return found;
-                }
-
-                changed = _changed.Task;
-            }
-
-            try
-            {
-                await changed.WaitAsync(limit.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                Assert.Fail($"\"{text}\" was not printed within {seconds} s. The output was:\n{Output}");
-            }
-        }
-    }
+    public Task<string> ExpectAsync(string text, int seconds = 30, int from = 0) =>
+        _process.ExpectAsync(text, TimeSpan.FromSeconds(seconds), from);
 
     /// <summary>Waits for the end of the process; fails the test when it goes on.</summary>
-    public async Task<int> ExitAsync()
-    {
-        using var limit = new CancellationTokenSource(ExitLimit);
-        try
-        {
-            await _process.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            Assert.Fail($"The process goes on after {ExitLimit.TotalSeconds} s. The output was:\n{Output}");
-        }
-
-        return _process.ExitCode;
-    }
+    public Task<int> ExitAsync() => _process.ExitAsync(ExitLimit);
 
     /// <summary>What Ctrl+C sends.</summary>
-    public async Task InterruptAsync()
-    {
-        using var kill = Process.Start("kill", ["-INT", _process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync();
-    }
+    public void Interrupt() => _process.Signal(ProcessSignal.Interrupt);
 
-    public void Kill() => _process.Kill();
-
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync();
-        }
-
-        _process.Dispose();
-    }
-
-    private void OnLine(object sender, DataReceivedEventArgs e)
-    {
-        if (e.Data is null)
-        {
-            return;
-        }
-
-        lock (_gate)
-        {
-            _lines.Add(e.Data);
-            _changed.TrySetResult();
-            _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

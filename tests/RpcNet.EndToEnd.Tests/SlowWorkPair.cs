@@ -16,7 +16,7 @@ internal sealed class SlowWorkPair : IAsyncDisposable
             (engine == "Ngtcp2" && !Ngtcp2Transport.IsSupported) || (engine == "SystemNetQuic" && !SystemNetQuicTransport.IsSupported),
             $"{engine} can't be loaded on this machine.");
         _folder = new TempFolder();
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         Server = Start("server", address);
         Client = Start("client", "127.0.0.1:0");
 
@@ -38,9 +38,6 @@ internal sealed class SlowWorkPair : IAsyncDisposable
     public NodeProcess Client { get; }
 
     public NodeProcess this[string role] => role == "server" ? Server : Client;
-
-    public static void RequireSlowTier() =>
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "It runs with RPCNET_TESTS=all.");
 
     public async Task BeginAsync(params string[] calls)
     {

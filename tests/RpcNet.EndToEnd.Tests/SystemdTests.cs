@@ -19,7 +19,7 @@ public sealed class SystemdTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "systemd is Linux's.");
         using var folder = new TempFolder();
         using var notifications = Listen(folder);
-        var port = Repository.FreePort();
+        var port = Ports.Find();
         using var service = Start(folder, port);
 
         Assert.Contains("READY=1", await ReceiveAsync(notifications));
@@ -29,15 +29,11 @@ public sealed class SystemdTests
             Assert.Equal(SocketError.AddressAlreadyInUse, Assert.Throws<SocketException>(() => socket.Bind(new IPEndPoint(IPAddress.Loopback, port))).SocketErrorCode);
         }
 
-        var pid = await service.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
-        using (var kill = Process.Start("kill", ["-TERM", pid!]))
-        {
-            await kill.WaitForExitAsync(TestContext.Current.CancellationToken);
-        }
+        var pid = await service.ReadLineAsync(TimeSpan.FromMinutes(2));
+        await Shell.RunAsync("kill", ["-TERM", pid!]);
 
         Assert.Contains("STOPPING=1", await ReceiveAsync(notifications));
-        await service.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(0, service.ExitCode);
+        Assert.Equal(0, await service.ExitAsync());
     }
 
     [Fact(Timeout = 120_000)]
@@ -50,8 +46,7 @@ public sealed class SystemdTests
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         using var service = Start(folder, ((IPEndPoint)taken.LocalEndPoint!).Port);
-        await service.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(1, service.ExitCode);
+        Assert.Equal(1, await service.ExitAsync());
         while (notifications.Available > 0)
         {
             Assert.DoesNotContain("READY=1", await ReceiveAsync(notifications));
@@ -73,19 +68,18 @@ public sealed class SystemdTests
         return Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token));
     }
 
-    private static Process Start(TempFolder folder, int port)
+    private static ChildProcess Start(TempFolder folder, int port)
     {
         var systemd = Path.Combine(folder.Path, "systemd");
         File.Copy("/bin/bash", systemd);
-        var start = new ProcessStartInfo(systemd, ["-c", "export MANAGERPID=$$; \"$0\" --role director >log 2>&1 & echo $!; wait $!", Repository.SampleExecutable])
+        var start = new ProcessStartInfo(systemd, ["-c", "export MANAGERPID=$$; \"$0\" --role director >log 2>&1 & echo $!; wait $!", SampleProcess.Executable])
         {
             WorkingDirectory = folder.Path,
-            RedirectStandardOutput = true,
         };
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
         start.Environment["NOTIFY_SOCKET"] = Path.Combine(folder.Path, "notify");
         start.Environment["DIRECTOR_ADDR"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(folder.Path, "certs");
-        return Process.Start(start)!;
+        return new ChildProcess(start);
     }
 }

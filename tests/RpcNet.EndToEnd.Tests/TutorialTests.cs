@@ -13,30 +13,16 @@ public sealed class TutorialTests
         // The time that the failover takes is tested on virtual time, by TutorialFailoverTests.
         var start = Needs.WhyNoScripts is null
             ? new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "run-tutorial.sh"), "--no-build", "--untimed"])
-            : new ProcessStartInfo(Repository.SampleExecutable, ["--play", "--untimed"]);
-        start.RedirectStandardOutput = start.RedirectStandardError = true;
+            : new ProcessStartInfo(SampleProcess.Executable, ["--play", "--untimed"]);
         start.Environment["LC_ALL"] = "de_DE.UTF-8";
         start.Environment["CONFIGURATION"] = Repository.Configuration;
         foreach (var name in new[] { "DIRECTOR_PORT", "WORKER_A_PORT", "WORKER_B_PORT" })
         {
-            start.Environment[name] = Repository.FreePort().ToString(CultureInfo.InvariantCulture);
+            start.Environment[name] = Ports.Find().ToString(CultureInfo.InvariantCulture);
         }
 
-        using var script = Process.Start(start)!;
-        var output = script.StandardOutput.ReadToEndAsync();
-        var errors = script.StandardError.ReadToEndAsync();
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(4));
-        try
-        {
-            await script.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            script.Kill(entireProcessTree: true);
-        }
-
-        var printed = await output + await errors;
-        Assert.True(script.ExitCode == 0, printed);
+        var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(4));
+        Assert.True(code == 0, printed);
         Assert.Contains("tasks lost / done twice      0 / 0", printed);
 
         // On a busy machine, a connection by TCP can be ready first.
@@ -50,9 +36,9 @@ public sealed class TutorialTests
     {
         Engine.Require();
         using var folder = new TempFolder();
-        var director = $"127.0.0.1:{Repository.FreePort()}";
+        var director = $"127.0.0.1:{Ports.Find()}";
         await using var worker = SampleProcess.Start(
-            "worker", folder.Path, ("DIRECTOR_ADDR", director), ("WORKER_ADDR", $"127.0.0.1:{Repository.FreePort()}"), ("WORKER_LABEL", "early"));
+            "worker", folder.Path, ("DIRECTOR_ADDR", director), ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", "early"));
         await worker.ExpectAsync("RpcNet:Cluster:Seeds");
         Assert.False(worker.HasExited, worker.Output);
 
@@ -73,14 +59,14 @@ public sealed class TutorialTests
             authority.IssueClient(Path.Combine(folder.Path, "client"), "client").Dispose();
         }
 
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         (string, string)[] InProduction(string identity) =>
         [
             ("DOTNET_ENVIRONMENT", "Production"), ("RpcNet__Certificates__Directory", Path.Combine(folder.Path, identity)), ("DIRECTOR_ADDR", address),
         ];
         await using var director = SampleProcess.Start("director", folder.Path, InProduction("director"));
         await using var worker = SampleProcess.Start(
-            "worker", folder.Path, [.. InProduction("worker"), ("WORKER_ADDR", $"127.0.0.1:{Repository.FreePort()}"), ("WORKER_LABEL", "a")]);
+            "worker", folder.Path, [.. InProduction("worker"), ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", "a")]);
         await director.ExpectAsync("Node a joined");
 
         await using var client = SampleProcess.Start("client", folder.Path, InProduction("client"));
@@ -93,14 +79,14 @@ public sealed class TutorialTests
         Engine.Require();
         Assert.SkipUnless(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS(), "Ctrl+C is sent as SIGINT.");
         using var folder = new TempFolder();
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
         await using var worker = SampleProcess.Start(
-            "worker", folder.Path, ("DIRECTOR_ADDR", address), ("WORKER_ADDR", $"127.0.0.1:{Repository.FreePort()}"), ("WORKER_LABEL", "leaver"));
+            "worker", folder.Path, ("DIRECTOR_ADDR", address), ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"), ("WORKER_LABEL", "leaver"));
         await director.ExpectAsync("Node leaver joined");
         await worker.ExpectAsync("Worker 'leaver' is running and ready to handle requests");
 
-        await worker.InterruptAsync();
+        worker.Interrupt();
 
         await director.ExpectAsync("Node leaver left");
         Assert.Equal(0, await worker.ExitAsync());
@@ -110,16 +96,16 @@ public sealed class TutorialTests
     [Fact]
     public async Task Director_WhileACallRuns_PrintsOneConnectionAndZeroAfterwards()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it waits for two periodic reports");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it waits for two periodic reports");
         Engine.Require();
         using var folder = new TempFolder();
-        var address = $"127.0.0.1:{Repository.FreePort()}";
+        var address = $"127.0.0.1:{Ports.Find()}";
         await using var director = SampleProcess.Start("director", folder.Path, ("DIRECTOR_ADDR", address));
         await using var worker = SampleProcess.Start(
             "worker",
             folder.Path,
             ("DIRECTOR_ADDR", address),
-            ("WORKER_ADDR", $"127.0.0.1:{Repository.FreePort()}"),
+            ("WORKER_ADDR", $"127.0.0.1:{Ports.Find()}"),
             ("WORKER_LABEL", "busy"),
             ("WORK_TIME_MS", "15000"));
         await director.ExpectAsync("busy at 127.0.0.1:");

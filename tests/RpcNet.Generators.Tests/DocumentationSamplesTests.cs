@@ -49,7 +49,7 @@ public sealed partial class DocumentationSamplesTests
     // A sample may leave a variable unused, await nothing, or have public members without documentation.
     private static readonly HashSet<string> Accepted = ["CS0168", "CS0219", "CS1591", "CS1998", "CS8019", "CS8321", "CS8933"];
 
-    private static readonly string Docs = Path.Combine(GeneratorHarness.Metadata("Repository"), "docs");
+    private static readonly string Docs = Path.Combine(Repository.Root, "docs");
 
     public static TheoryData<string> Pages =>
     [

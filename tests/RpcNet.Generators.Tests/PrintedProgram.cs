@@ -31,7 +31,7 @@ internal sealed partial class PrintedProgram : IDisposable
         Assert.Empty(Problems(result.Diagnostics));
     }
 
-    public static string ReadPage(string path) => File.ReadAllText(Path.Combine(GeneratorHarness.Metadata("Repository"), path));
+    public static string ReadPage(string path) => File.ReadAllText(Path.Combine(Repository.Root, path));
 
     /// <summary>Replaces the page's ports with ones that are free for UDP and TCP.</summary>
     public static string WithFreePorts(string page)

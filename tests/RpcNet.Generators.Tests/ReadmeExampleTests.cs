@@ -20,7 +20,7 @@ public sealed partial class ReadmeExampleTests
     [Fact]
     public async Task Example_StartedByItsCommands_PrintsItsOutputAndSurvivesAKill()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all to run the example");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all to run the example");
         var page = PrintedProgram.WithFreePorts(PrintedProgram.ReadPage("README.md"));
         var commands = PrintedProgram.Commands(page);
         var output = Output().Match(page).Groups["line"].Captures.Select(static line => line.Value).ToArray();

@@ -21,7 +21,7 @@ public sealed class TutorialSnippetsTests
     [InlineData(true, "No worker: ")]
     public async Task Tutorial_WorkersAreKilledAndOneReturns_ClientContinues(bool withOptionalStep, string withoutWorkers)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all to run the tutorial");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all to run the tutorial");
         var page = PrintedProgram.WithFreePorts(Read(withOptionalStep));
         Assert.Contains("export DOTNET_ENVIRONMENT=Development", page, StringComparison.Ordinal);
         var commands = PrintedProgram.Commands(page).Select(static command => $"DOTNET_ENVIRONMENT=Development {command}").ToArray();

@@ -20,7 +20,7 @@ public sealed class FaultTests
     [Fact]
     public async Task Partition_WithHostsThatChangeSides_NeverGivesBothSidesTheQuorumAndHeals()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
 
@@ -51,7 +51,7 @@ public sealed class FaultTests
     [Fact]
     public async Task Partition_InOneDirection_SeparatesTheSidesAndHeals()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
         await bed.WaitForCallsAsync(300);
@@ -72,7 +72,7 @@ public sealed class FaultTests
     [InlineData("Tcp")]
     public async Task Host_WhosePacketsAreAllLost_IsRemovedAndComesBack(string engine)
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(4, settings: new Dictionary<string, string> { ["RpcNet__Transport__Engine"] = engine });
         await bed.WaitForCallsAsync(200);
@@ -88,7 +88,7 @@ public sealed class FaultTests
     [Fact]
     public async Task NameServer_DownForAMinute_HarmsNoCallAndANewPodJoinsWhenItIsBack()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         var old = bed.Pods.ToList();
@@ -110,14 +110,14 @@ public sealed class FaultTests
     [Fact]
     public async Task Host_PausedAndContinued_IsBackAndAccusesNobody()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(4);
         var paused = bed.Pods[1];
         var others = bed.Pods.Where(p => p != paused).ToList();
-        await paused.SignalAsync("STOP");
+        paused.Signal(ProcessSignal.Stop);
         await TestBed.WaitForViewAsync(others);
-        await paused.SignalAsync("CONT");
+        paused.Signal(ProcessSignal.Continue);
         await TestBed.WaitForViewAsync(bed.Pods);
         await bed.WaitForCallsAsync(50);
 

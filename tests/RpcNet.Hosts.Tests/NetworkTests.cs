@@ -10,7 +10,7 @@ public sealed class NetworkTests
     [InlineData(IpVersions.Both)]
     internal async Task Cluster_OverOtherVersionsOfIP_AnswersEveryCall(IpVersions versions)
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(versions);
         await bed.StartInOrderAsync(3);
         await bed.WaitForCallsAsync(50);
@@ -23,7 +23,7 @@ public sealed class NetworkTests
     [InlineData(IpVersions.V6)]
     internal async Task Cluster_OnAPathFor1280Bytes_AnswersEveryCall(IpVersions versions)
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(versions);
         await bed.Network.LimitPathAsync(1280);
         await bed.StartInOrderAsync(3);

@@ -8,7 +8,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Start_OfAllPodsAtOnce_FormsOneCluster()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await Task.WhenAll(Enumerable.Range(0, 5).Select(i => bed.StartAsync($"orders-{i}")));
         foreach (var pod in bed.Pods)
@@ -24,7 +24,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Scale_From3To12AndBack_NoCallerSeesAnError()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         await bed.StartInOrderAsync(9, from: 3);
@@ -43,7 +43,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task StatefulSet_RestartedPodByPod_NoCallerSeesAnError()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         foreach (var pod in bed.Pods.Reverse().ToList())
@@ -61,7 +61,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Deployment_ReplacesAllPodsByNewOnes_NoCallerSeesAnError()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         foreach (var name in new[] { "orders-6fd-a", "orders-6fd-b", "orders-6fd-c" })
         {
@@ -88,7 +88,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task MostPods_LostAndReplaced_TheOperatorRemovesThemAndTheClusterHasItsQuorumAgain()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
 
@@ -119,7 +119,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Seed_WhoseAddressChanges_IsLookedUpAgainAndFound()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await TestBed.WaitReadyAsync(await bed.StartAsync("orders-0"));
         await bed.StartAsync("orders-1", settings: Alone("orders-1"));
@@ -135,7 +135,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Address_ReusedByAnotherClusterOfTheSameAuthority_TheClustersStayApart()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         var lost = bed.Pods[2];

@@ -10,7 +10,7 @@ public sealed class TcpTests
     [Fact]
     public async Task Cluster_WhereUdpIsNotForwarded_AnswersEveryCall()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.Network.CutUdpAsync();
         await bed.StartInOrderAsync(3);
@@ -22,7 +22,7 @@ public sealed class TcpTests
     [Fact]
     public async Task Cluster_ThatLosesUdpUnderLoad_GoesOnByTcp()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         await bed.WaitForCallsAsync(100);
@@ -46,7 +46,7 @@ public sealed class TcpTests
     [Fact]
     public async Task Cluster_WhereSomeReachEachOtherOnlyByTcp_HasOneViewAndUsesQuicLater()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
         await bed.Network.CutUdpAsync(bed.Pods.Take(2), bed.Pods.Skip(2));
@@ -55,7 +55,7 @@ public sealed class TcpTests
         AssertNobodyFailed(bed);
 
         await bed.Network.HealAsync();
-        await Wait.UntilAsync(
+        await Eventually.NothingMissing(
             () => Task.FromResult(bed.Pods.FirstOrDefault(static p => !p.Log.Contains("by QUIC again", StringComparison.Ordinal)) is { } pod ? $"{pod.Name} stays with TCP." : null),
             TimeSpan.FromMinutes(3));
         await TestBed.WaitForViewAsync(bed.Pods);
@@ -66,7 +66,7 @@ public sealed class TcpTests
     [Fact]
     public async Task FirstCall_WhereUdpIsNotForwarded_TakesLittleLongerThanElsewhere()
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses);
         await bed.StartInOrderAsync(3, settings: Quiet);
         var (client, quic, tcp) = (bed.Pods[0], bed.Pods[1], bed.Pods[2]);

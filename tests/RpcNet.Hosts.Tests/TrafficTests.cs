@@ -14,7 +14,7 @@ public sealed class TrafficTests
     [InlineData(9, 2_000)]
     public async Task Traffic_OfIdleMembers_IsBelow(int members, double bytesPerSecond)
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         for (var i = 0; i < members; i++)
         {

@@ -20,7 +20,7 @@ public sealed class UpgradeTests
     [InlineData("0.3")]
     public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
-        Requirements.RequireSlowTier();
+        TestRun.RequireSlowTier();
         await UpgradeAndRollBackAsync(release, pods: 4, NewSettings);
     }
 
@@ -34,7 +34,8 @@ public sealed class UpgradeTests
         Needs.Scripts();
         await Requirements.CheckAsync();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
-        var old = Repository.NodeIn((await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration])).Trim());
+        var root = await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration]);
+        var old = Repository.Executable("tests", "RpcNet.Hosts.Node", root.Trim());
         await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
         for (var i = 0; i < pods; i++)
         {
@@ -45,7 +46,7 @@ public sealed class UpgradeTests
         await bed.WaitForCallsAsync(50);
 
         // A StatefulSet replaces the last pod first; each keeps its name and gets a new address.
-        await ReplaceAllAsync(Repository.Node, newSettings);
+        await ReplaceAllAsync(Pod.Program, newSettings);
         await ReplaceAllAsync(old);
         await bed.AssertNoFailuresAsync();
 

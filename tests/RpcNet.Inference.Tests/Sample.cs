@@ -12,14 +12,13 @@ namespace RpcNet.Inference.Tests;
 public sealed class Sample : IAsyncLifetime
 {
     // It starts where it was built: in the same configuration as the tests.
-    private static readonly string s_sample = AppContext.BaseDirectory.Replace("tests/RpcNet.Inference.Tests", "samples/Inference", StringComparison.Ordinal);
+    private static readonly string s_sample = Repository.Binaries("samples", "Inference");
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("rpcnet-inference-");
-    private readonly List<string> _lines = [];
     private readonly HttpClient _http = new();
-    private Process? _director;
+    private ChildProcess? _director;
 
     public string Address => $"{_http.BaseAddress}";
 
@@ -32,15 +31,15 @@ public sealed class Sample : IAsyncLifetime
             $"--Documentation={Path.Combine(s_sample, "docs/write-services")}",
             $"--RpcNet:Certificates:DevelopmentDirectory={_certificates.FullName}",
         ]);
-        _http.BaseAddress = new Uri((await ReadUntilAsync("🌐 Open ")).Split("Open ")[1]);
-        await ReadUntilAsync("The workers have read");
+        _http.BaseAddress = new Uri((await _director.ExpectAsync("🌐 Open ", s_limit)).Split("Open ")[1]);
+        await _director.ExpectAsync("The workers have read", s_limit);
     }
 
-    public static Process Start(string[] arguments)
+    public static ChildProcess Start(string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(s_sample, "Inference.dll"), .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(s_sample, "Inference.dll"), .. arguments]);
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
-        return Process.Start(start)!;
+        return new ChildProcess(start);
     }
 
     /// <summary>Asks a question, and returns the answer as its parts arrive: some text, and the worker that wrote it.</summary>
@@ -72,25 +71,10 @@ public sealed class Sample : IAsyncLifetime
         {
             // The workers end without their director. They share its output, so that it ends with the last of them.
             _director.Kill();
-            await _director.StandardOutput.ReadToEndAsync().WaitAsync(s_limit);
+            await _director.ExitAsync(s_limit);
             _director.Dispose();
         }
 
         _certificates.Delete(recursive: true);
-    }
-
-    private async Task<string> ReadUntilAsync(string text)
-    {
-        using var limit = new CancellationTokenSource(s_limit);
-        while (await _director!.StandardOutput.ReadLineAsync(limit.Token) is { } line)
-        {
-            _lines.Add(line);
-            if (line.Contains(text, StringComparison.Ordinal))
-            {
-                return line;
-            }
-        }
-
-        throw new InvalidOperationException($"The sample ended. Its output was:\n{string.Join('\n', _lines)}\n{await _director.StandardError.ReadToEndAsync(limit.Token)}");
     }
 }

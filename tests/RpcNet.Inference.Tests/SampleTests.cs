@@ -10,7 +10,7 @@ public sealed class SampleTests(Sample sample)
     [Fact(Timeout = 120_000)]
     public async Task Answer_WhoseWorkerIsKilled_IsTheSame()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: the test of the page kills a worker too");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: the test of the page kills a worker too");
         var expected = await sample.AskAsync(Question).ToListAsync();
         List<(string Worker, string Text)> actual = [];
         await foreach (var part in sample.AskAsync(Question))
@@ -35,9 +35,9 @@ public sealed class SampleTests(Sample sample)
     public async Task Start_OnAPortInUse_SaysSo()
     {
         using var second = Sample.Start([$"--Urls={sample.Address}"]);
-        Assert.Contains("the port is in use", await second.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
-        await second.WaitForExitAsync();
-        Assert.Equal(1, second.ExitCode);
+        var code = await second.ExitAsync();
+        Assert.Contains("the port is in use", second.StandardError, StringComparison.Ordinal);
+        Assert.Equal(1, code);
     }
 
     [Fact(Timeout = 120_000)]

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace RpcNet.Interop.Tests;
@@ -14,21 +13,9 @@ internal sealed class PeerProcess : IAsyncDisposable
     private static readonly Lazy<string?> s_quicGoMissing = new(BuildGo);
     private static readonly Lazy<string?> s_quicheMissing = new(CheckQuiche);
 
-    private readonly Process _process;
-    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly ChildProcess _process;
 
-    private PeerProcess(Process process)
-    {
-        _process = process;
-        process.ErrorDataReceived += (_, e) =>
-        {
-            if (e.Data is not null)
-            {
-                _errors.Enqueue(e.Data);
-            }
-        };
-        process.BeginErrorReadLine();
-    }
+    private PeerProcess(ChildProcess process) => _process = process;
 
     /// <summary>Starts an echo peer, or skips the test where its stack is missing.</summary>
     public static PeerProcess StartEcho(string stack, params string[] arguments)
@@ -52,52 +39,39 @@ internal sealed class PeerProcess : IAsyncDisposable
     /// <summary>Reads the port that a server prints first.</summary>
     public async Task<int> ReadPortAsync()
     {
-        var line = await _process.StandardOutput.ReadLineAsync().WaitAsync(Limit);
-        Assert.StartsWith("port ", line ?? string.Join('\n', _errors), StringComparison.Ordinal);
+        var line = await _process.ReadLineAsync(Limit);
+        Assert.StartsWith("port ", line ?? _process.StandardError, StringComparison.Ordinal);
         return int.Parse(line![5..], System.Globalization.CultureInfo.InvariantCulture);
     }
 
     /// <summary>Reads one line, which is to be this one.</summary>
     public async Task ExpectLineAsync(string line) =>
-        Assert.Equal(line, await _process.StandardOutput.ReadLineAsync().WaitAsync(Limit) ?? string.Join('\n', _errors));
+        Assert.Equal(line, await _process.ReadLineAsync(Limit) ?? _process.StandardError);
 
     /// <summary>Gives the process a line of input.</summary>
-    public async Task WriteLineAsync(string line)
-    {
-        await _process.StandardInput.WriteLineAsync(line);
-        await _process.StandardInput.FlushAsync();
-    }
+    public Task WriteLineAsync(string line) => _process.Input.WriteLineAsync(line);
 
     /// <summary>Waits for the end and returns what was printed; where it failed, what it logged follows.</summary>
     public async Task<(int ExitCode, string Output)> ReadToEndAsync()
     {
-        var output = await _process.StandardOutput.ReadToEndAsync().WaitAsync(Limit);
-        await _process.WaitForExitAsync().WaitAsync(Limit);
-        return (_process.ExitCode, _process.ExitCode == 0 ? output : string.Join('\n', [output, .. _errors]));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
+        var code = await _process.ExitAsync(Limit);
+        var unread = "";
+        while (await _process.ReadLineAsync(Limit) is { } line)
         {
-            _process.Kill();
-            await _process.WaitForExitAsync().WaitAsync(Limit);
+            unread += $"{line}\n";
         }
 
-        _process.Dispose();
+        return (code, code == 0 ? unread : $"{unread}\n{_process.StandardError}");
     }
+
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private static string GoBinaries => Path.Combine(Repository.Root, "artifacts", "interop", "bin");
 
     private static string EchoScript => Path.Combine(Repository.Root, "interop", "quiche", "echo.mjs");
 
     private static PeerProcess Start(string program, IEnumerable<string> arguments) =>
-        new(Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!);
+        new(new ChildProcess(new ProcessStartInfo(program, arguments) { RedirectStandardInput = true }));
 
     // What is there is built again, which takes no time unless the sources have changed.
     private static string? BuildGo()
@@ -127,13 +101,6 @@ internal sealed class PeerProcess : IAsyncDisposable
         return code == 0 ? null : $"its native library does not load: {output}";
     }
 
-    private static (int ExitCode, string Output) Run(string program, params string[] arguments)
-    {
-        using var process = Process.Start(
-            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, output + errors.GetAwaiter().GetResult());
-    }
+    private static ProcessResult Run(string program, params string[] arguments) =>
+        Shell.TryAsync(program, arguments).GetAwaiter().GetResult();
 }

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace RpcNet.Samples.Tests;
@@ -10,88 +8,48 @@ internal sealed class SampleProcess : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    private readonly CancellationTokenSource _limit = new(Limit);
-    private readonly StringBuilder _output = new();
-    private readonly Process _process;
+    private readonly Stopwatch _age = Stopwatch.StartNew();
+    private readonly ChildProcess _process;
 
-    private SampleProcess(Process process) => _process = process;
+    private SampleProcess(ChildProcess process) => _process = process;
 
-    public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
+    private TimeSpan TimeLeft => TimeSpan.FromTicks(Math.Max(0, (Limit - _age.Elapsed).Ticks));
 
     /// <param name="sample">The folder below samples/.</param>
     /// <param name="arguments">The settings of this test, such as "--RpcNet:Listen:Address=127.0.0.1:61000".</param>
     public static SampleProcess Start(string sample, params string[] arguments)
     {
-        // "Debug" or "Release", as these tests were built.
-        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var folder = Path.Combine(Root, "samples", sample, "bin", configuration, "net10.0");
-        var start = new ProcessStartInfo(Path.Combine(folder, OperatingSystem.IsWindows() ? $"{sample}.exe" : sample), arguments)
+        var start = new ProcessStartInfo(Repository.Executable("samples", sample), arguments)
         {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
+            WorkingDirectory = Repository.Binaries("samples", sample),
             StandardOutputEncoding = Encoding.UTF8,
         };
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(AppContext.BaseDirectory, "certs");
-        return new SampleProcess(Process.Start(start)!);
-    }
-
-    /// <summary>A port of the loopback address that nobody uses at this moment, neither for UDP nor for TCP.</summary>
-    public static int FreePort()
-    {
-        while (true)
-        {
-            using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-            udp.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                tcp.Bind(udp.LocalEndPoint!);
-                return ((IPEndPoint)udp.LocalEndPoint!).Port;
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-            {
-                // The next port may be free for both.
-            }
-        }
+        return new SampleProcess(new ChildProcess(start));
     }
 
     /// <summary>Reads until a line has the text. Fails the test if the output ends before.</summary>
     public async Task ExpectAsync(string text)
     {
-        while (await _process.StandardOutput.ReadLineAsync(_limit.Token) is { } line)
+        while (await _process.ReadLineAsync(TimeLeft) is { } line)
         {
-            _output.AppendLine(line);
             if (line.Contains(text, StringComparison.Ordinal))
             {
                 return;
             }
         }
 
-        Assert.Fail($"\"{text}\" wasn't printed. The output was:\n{_output}");
+        Assert.Fail($"\"{text}\" wasn't printed. The output was:\n{_process.Output}");
     }
 
     /// <summary>Waits until the process has ended, and checks its exit code. Returns all that it printed.</summary>
     public async Task<string> FinishAsync(int exitCode = 0)
     {
-        _output.Append(await _process.StandardOutput.ReadToEndAsync(_limit.Token));
-        await _process.WaitForExitAsync(_limit.Token);
-        Assert.True(_process.ExitCode == exitCode, $"Exit code {_process.ExitCode}. The output was:\n{_output}");
-        return _output.ToString().ReplaceLineEndings("\n");
+        var code = await _process.ExitAsync(TimeLeft);
+        Assert.True(code == exitCode, $"Exit code {code}. The output was:\n{_process.Output}");
+        return _process.StandardOutput.ReplaceLineEndings("\n");
     }
 
-    public void Dispose()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-        }
-
-        _process.Dispose();
-        _limit.Dispose();
-    }
-
-    private static string FindRoot(string folder) => File.Exists(Path.Combine(folder, "RpcNet.sln"))
-        ? folder
-        : FindRoot(Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("The tests run outside of the repository."));
+    public void Dispose() => _process.Dispose();
 }

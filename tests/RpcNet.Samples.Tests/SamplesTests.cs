@@ -9,7 +9,7 @@ public sealed partial class SamplesTests
     [Fact]
     public async Task Greeting_ClientCallsServer_PrintsTheAnswer()
     {
-        var address = $"--RpcNet:Listen:Address=127.0.0.1:{SampleProcess.FreePort()}";
+        var address = $"--RpcNet:Listen:Address=127.0.0.1:{Ports.Find()}";
         using var server = SampleProcess.Start("Greeting", address);
         await server.ExpectAsync("listens on");
 
@@ -22,7 +22,7 @@ public sealed partial class SamplesTests
     [Fact]
     public async Task Greeting_WithoutServer_Fails()
     {
-        using var client = SampleProcess.Start("Greeting", $"--RpcNet:Listen:Address=127.0.0.1:{SampleProcess.FreePort()}", "--greet", "Ada");
+        using var client = SampleProcess.Start("Greeting", $"--RpcNet:Listen:Address=127.0.0.1:{Ports.Find()}", "--greet", "Ada");
 
         Assert.Empty(await client.FinishAsync(exitCode: 1));
     }
@@ -54,8 +54,8 @@ public sealed partial class SamplesTests
     {
         using var sample = SampleProcess.Start(
             "FileTransfer",
-            $"--Services:files:rpc:0=127.0.0.1:{SampleProcess.FreePort()}",
-            $"--Services:files:rpc:1=127.0.0.1:{SampleProcess.FreePort()}");
+            $"--Services:files:rpc:0=127.0.0.1:{Ports.Find()}",
+            $"--Services:files:rpc:1=127.0.0.1:{Ports.Find()}");
 
         var output = await sample.FinishAsync();
 
@@ -95,7 +95,7 @@ public sealed partial class SamplesTests
     [Fact]
     public void Readme_ListsEverySample()
     {
-        var samples = new DirectoryInfo(Path.Combine(SampleProcess.Root, "samples"));
+        var samples = new DirectoryInfo(Path.Combine(Repository.Root, "samples"));
         var index = File.ReadAllText(Path.Combine(samples.FullName, "README.md"));
 
         Assert.All(samples.GetDirectories(), sample => Assert.Contains($"| [{sample.Name}](", index, StringComparison.Ordinal));
@@ -104,7 +104,7 @@ public sealed partial class SamplesTests
     /// <summary>Runs a sample that ends by itself, at a free port.</summary>
     private static async Task<string> RunAsync(string name)
     {
-        using var sample = SampleProcess.Start(name, $"--RpcNet:Listen:Address=127.0.0.1:{SampleProcess.FreePort()}");
+        using var sample = SampleProcess.Start(name, $"--RpcNet:Listen:Address=127.0.0.1:{Ports.Find()}");
         return await sample.FinishAsync();
     }
 

@@ -20,18 +20,11 @@ public sealed class FuzzTests(ITestOutputHelper output)
     [Fact]
     public async Task Fuzzer_RunShortly_FindsNothing()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it fuzzes for minutes");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it fuzzes for minutes");
         Needs.Scripts();
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root!.FullName, "RpcNet.sln")))
-        {
-            root = root.Parent;
-        }
-
-        using var fuzzer = Process.Start(new ProcessStartInfo(Path.Combine(root.FullName, "eng/fuzz.sh"), ["--seconds", "20"]) { RedirectStandardOutput = true })!;
-        var text = await fuzzer.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await fuzzer.WaitForExitAsync(TestContext.Current.CancellationToken);
+        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "eng/fuzz.sh"), ["--seconds", "20"]);
+        var (code, text) = await Shell.TryAsync(start, cancellationToken: TestContext.Current.CancellationToken);
         output.WriteLine(text);
-        Assert.True(fuzzer.ExitCode == 0, text);
+        Assert.True(code == 0, text);
     }
 }

@@ -11,7 +11,7 @@ public sealed class PageTests(ITestOutputHelper output) : IAsyncLifetime
 
     public ValueTask InitializeAsync()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        TestRun.RequireSlowTier();
         return _browser.InitializeAsync();
     }
 

@@ -34,7 +34,7 @@ public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
     [InlineData("Tcp")]
     public Task EveryWorker_ReplacedTenTimes_LosesNoOrder(string protocol)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        TestRun.RequireSlowTier();
         Assert.SkipUnless(protocol == "Tcp" || Ngtcp2Transport.IsSupported || SystemNetQuicTransport.IsSupported, "No QUIC engine can be loaded on this machine.");
         return RedeployAsync(protocol == "Tcp" ? "Tcp" : Ngtcp2Transport.IsSupported ? "Ngtcp2" : "SystemNetQuic", workersPerRole: 2, rounds: 10);
     }

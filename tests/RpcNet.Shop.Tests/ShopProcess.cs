@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace RpcNet.Shop.Tests;
@@ -8,20 +6,15 @@ namespace RpcNet.Shop.Tests;
 /// <summary>One process of the shop, with the sample's own settings.</summary>
 internal sealed class ShopProcess : IDisposable
 {
-    private const int SigTerm = 15;
-
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
-    private readonly ConcurrentQueue<string> _lines = new();
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
     public ShopProcess(Databases databases, string engine, params string[] arguments)
     {
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Shop"), arguments)
         {
             WorkingDirectory = databases.Folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment =
             {
                 ["DOTNET_ENVIRONMENT"] = "Development",
@@ -31,54 +24,28 @@ internal sealed class ShopProcess : IDisposable
                 ["Serilog__MinimumLevel__Override__RpcNet"] = "Information",
             },
         };
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        _process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new ChildProcess(start);
     }
 
-    public IEnumerable<string> Lines => _lines;
+    public IEnumerable<string> Lines => _process.Lines;
 
     /// <summary>Resident memory, and open handles and threads together.</summary>
     public (double MiB, double Handles) ReadUsage()
     {
-        _process.Refresh();
-        return (_process.WorkingSet64 / (1024.0 * 1024), _process.HandleCount + _process.Threads.Count);
+        using var process = Process.GetProcessById(_process.Id);
+        return (process.WorkingSet64 / (1024.0 * 1024), process.HandleCount + process.Threads.Count);
     }
 
     /// <summary>Waits for a line of the log.</summary>
-    public async Task<Match> ExpectAsync(string pattern)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        while (true)
-        {
-            if (_lines.Select(line => Regex.Match(line, pattern)).FirstOrDefault(static m => m.Success) is { } match)
-            {
-                return match;
-            }
-
-            Assert.False(_process.HasExited || limit.IsCancellationRequested, $"The process {_process.Id} didn't log '{pattern}'.");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
+    public async Task<Match> ExpectAsync(string pattern) =>
+        Regex.Match(await _process.ExpectAsync(line => Regex.IsMatch(line, pattern), $"'{pattern}'", Limit), pattern);
 
     /// <summary>Sends SIGTERM, and waits until the process and those that share its output have ended.</summary>
     public async Task StopAsync()
     {
-        Assert.False(_process.HasExited, $"The process {_process.Id} ended by itself.");
-        Assert.Equal(0, Kill(_process.Id, SigTerm));
-        await _process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Limit);
-        Assert.Equal(0, _process.ExitCode);
+        _process.Signal(ProcessSignal.Terminate);
+        Assert.Equal(0, await _process.ExitAsync(Limit, TestContext.Current.CancellationToken));
     }
 
-    public void Dispose()
-    {
-        _process.Kill(entireProcessTree: true);
-        _process.WaitForExit(Limit);
-        _process.Dispose();
-    }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int process, int signal);
+    public void Dispose() => _process.Dispose();
 }

@@ -25,7 +25,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task AnHourWithRestarts_MemoryHandlesAndLatencyStayFlat()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        TestRun.RequireSlowTier();
         var length = TimeSpan.FromMinutes(int.Parse(Environment.GetEnvironmentVariable("RPCNET_SOAK_MINUTES") ?? "60", CultureInfo.InvariantCulture));
         using var http = await _shop.StartFrontEndAsync("Auto", workers: 0);
         var workers = await Task.WhenAll(Roles.Concat(Roles).Select(role => _shop.StartWorkerAsync("Auto", role)));

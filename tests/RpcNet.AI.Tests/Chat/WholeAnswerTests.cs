@@ -27,7 +27,7 @@ public sealed class WholeAnswerTests
     }
 
     /// <summary>The fast tier has each client once. The slow tier has all combinations.</summary>
-    public static TheoryData<Api, Prefill, bool> Servers => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all"
+    public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsSlowTier
         ? [.. from api in Enum.GetValues<Api>() from prefill in Enum.GetValues<Prefill>() from samples in new[] { true, false } select (api, prefill, samples)]
         : [(Api.OpenAI, Prefill.StartsOver, false), (Api.Anthropic, Prefill.Continues, true), (Api.Ollama, Prefill.Ends, true)];
 
@@ -51,7 +51,7 @@ public sealed class WholeAnswerTests
         }
 
         var results = cases.ConvertAll(c => c.RunAsync(fleet.Chat));
-        await Fleet.UntilAsync(() => doomed.Sum(static d => d.Stopped) == cases.Count && cases.TrueForAll(static c => !c.Streams || c.Count == c.After));
+        await Eventually.True(() => doomed.Sum(static d => d.Stopped) == cases.Count && cases.TrueForAll(static c => !c.Streams || c.Count == c.After));
         await fleet.AddAsync(builder => builder
             .AddChatClient("plain", _ => Clients.Chat(api, server.Address))
             .AddChatClient("agent", _ => WithTool(Clients.Chat(api, server.Address))));
@@ -89,7 +89,7 @@ public sealed class WholeAnswerTests
         await using var fleet = await Fleet.StartAsync();
         var first = await fleet.AddAsync(builder => builder.AddChatClient("agent", _ => WithTool(Clients.Chat(Api.OpenAI, server.Address))));
         var answer = streams ? fleet.Chat.GetStreamingResponseAsync("now").ToChatResponseAsync() : fleet.Chat.GetResponseAsync("now");
-        await Fleet.UntilAsync(() => !server.Requests.IsEmpty);
+        await Eventually.True(() => !server.Requests.IsEmpty);
         await fleet.AddAsync(builder => builder.AddChatClient("agent", _ => WithTool(Clients.Chat(Api.OpenAI, server.Address))));
         first.Network.Isolate(first.Transport);
         gate.SetResult();
@@ -121,7 +121,7 @@ public sealed class WholeAnswerTests
         messages.Add(new(ChatRole.User, [requests[0].CreateResponse(approved: true), requests[1].CreateResponse(approved: false)]));
 
         var answer = fleet.Chat.GetResponseAsync(messages);
-        await Fleet.UntilAsync(() => runs == 1);
+        await Eventually.True(() => runs == 1);
         await fleet.AddAsync(builder => builder.AddChatClient("agent", _ => Agent()));
         fleet.KillFirst();
         gate.SetResult();
@@ -137,7 +137,7 @@ public sealed class WholeAnswerTests
         await using var server = new ModelServer();
         await using var fleet = await Fleet.StartAsync(Clients.Chat(Api.OpenAI, stuck.Address));
         var answer = fleet.Chat.GetResponseAsync("Hello");
-        await Fleet.UntilAsync(() => !stuck.Requests.IsEmpty);
+        await Eventually.True(() => !stuck.Requests.IsEmpty);
         await fleet.AddAsync(builder => builder.AddChatClient("tiny", _ => Clients.Chat(Api.OpenAI, server.Address)));
         fleet.KillFirst();
 

@@ -37,7 +37,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
             await cluster._caller.StartAsync();
             for (var i = 0; i < workers; i++)
             {
-                cluster._workers.Add(cluster.Start(WorkerProcess.FreeAddress()));
+                cluster._workers.Add(cluster.Start(Ports.FindAddress()));
             }
 
             await cluster.ConnectAsync().WaitAsync(TimeSpan.FromMinutes(2));

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RpcNet.AI.Tests.Support;
 using RpcNet.AI.Worker;
 
@@ -14,7 +13,7 @@ public sealed class ReleaseTests
     {
         await using var cluster = await ProcessCluster.StartAsync(2, $"{WorkerProcess.ProgramSetting}={await BuildAsync(release)}");
         var answers = Enumerable.Range(100, 12).Select(i => Answer.Read(cluster.Client, $"{i}", TimeProvider.System)).ToList();
-        await Fleet.UntilAsync(() => answers.TrueForAll(static a => a.Count > 3));
+        await Eventually.True(() => answers.TrueForAll(static a => a.Count > 3));
         await cluster.ReplaceAsync(0);
 
         await Task.WhenAll(answers.Select(static a => a.Reading));
@@ -28,21 +27,19 @@ public sealed class ReleaseTests
     {
         var program = await BuildAsync(release);
         await using var cluster = await ProcessCluster.StartAsync(2);
-        await using var caller = cluster.Start(WorkerProcess.FreeAddress(), $"{WorkerProcess.ProgramSetting}={program}", "Ask=12");
-        await Fleet.UntilAsync(() => caller.Output.Split("begun").Length > 12);
+        await using var caller = cluster.Start(Ports.FindAddress(), $"{WorkerProcess.ProgramSetting}={program}", "Ask=12");
+        await Eventually.True(() => caller.Output.Split("begun").Length > 12);
         await cluster.ReplaceAsync(0);
 
-        await Fleet.UntilAsync(() => caller.Output.Contains("answers:") || caller.Output.Contains("Exception"));
+        await Eventually.True(() => caller.Output.Contains("answers:") || caller.Output.Contains("Exception"));
         Assert.Contains("answers: 12 whole", caller.Output);
     }
 
     private static async Task<string> BuildAsync(string release)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs with ./run-tests.sh --all.");
-        using var build = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "eng", "build-release.sh"), release, "RpcNet.AI.Worker"]) { RedirectStandardOutput = true })!;
-        var folder = await build.StandardOutput.ReadLineAsync();
-        await build.WaitForExitAsync();
-        Assert.Equal(0, build.ExitCode);
-        return Path.Combine(folder!, "tests", "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");
+        TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
+        var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
+        var folder = await Shell.RunAsync("bash", [script, release, "RpcNet.AI.Worker"]);
+        return Path.Combine(folder.Trim(), "tests", "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");
     }
 }

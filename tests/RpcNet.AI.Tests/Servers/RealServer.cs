@@ -7,9 +7,9 @@ namespace RpcNet.AI.Tests.Servers;
 internal sealed class RealServer : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet-model-");
-    private Process? _process;
+    private ChildProcess? _process;
 
-    public Uri Address { get; } = new($"http://{WorkerProcess.FreeAddress()}");
+    public Uri Address { get; } = new($"http://{Ports.FindAddress()}");
 
     public static Task<RealServer> StartLlamaCppAsync(params string[] arguments) => StartAsync("llama.cpp", "llama-server", async (server, program) =>
     {
@@ -27,15 +27,10 @@ internal sealed class RealServer : IAsyncDisposable
         server._process = server.Run(program, "serve");
         await server.WaitAsync("");
         using var creation = server.Run(program, "create", "tiny");
-        await creation.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(0, creation.ExitCode);
+        Assert.True(await creation.ExitAsync(TimeSpan.FromMinutes(1)) == 0, creation.Output);
     });
 
-    public async Task KillAsync()
-    {
-        _process?.Kill(entireProcessTree: true);
-        await (_process?.WaitForExitAsync() ?? Task.CompletedTask);
-    }
+    public Task KillAsync() => _process?.KillAsync(entireProcessTree: true) ?? Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -47,7 +42,7 @@ internal sealed class RealServer : IAsyncDisposable
     private static async Task<RealServer> StartAsync(string package, string name, Func<RealServer, string, Task> start)
     {
         var program = Path.Combine(Repository.Root, "artifacts", "model-servers", package, "bin", name);
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs with ./run-tests.sh --all.");
+        TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
         Assert.SkipUnless(File.Exists(program), $"{package} is missing. Run eng/model-prerequisites.sh.");
         var server = new RealServer();
         try
@@ -63,18 +58,13 @@ internal sealed class RealServer : IAsyncDisposable
         }
     }
 
-    private Process Run(string program, params string[] arguments)
+    private ChildProcess Run(string program, params string[] arguments)
     {
-        var process = Process.Start(new ProcessStartInfo(program, arguments)
+        return new ChildProcess(new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = _folder.FullName,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment = { ["HOME"] = _folder.FullName, ["OLLAMA_HOST"] = Address.Authority, ["OLLAMA_NO_CLOUD"] = "1" },
-        })!;
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        return process;
+        });
     }
 
     private async Task WaitAsync(string path)

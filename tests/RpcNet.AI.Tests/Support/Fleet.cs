@@ -31,15 +31,6 @@ internal sealed class Fleet(RpcTestHost caller) : IAsyncDisposable
         return fleet;
     }
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!condition())
-        {
-            await Task.Delay(5, limit.Token);
-        }
-    }
-
     public async Task<RpcTestHost> AddAsync(Action<IRpcNetBuilder> configure)
     {
         var label = $"w{_workers.Count}";
@@ -47,7 +38,7 @@ internal sealed class Fleet(RpcTestHost caller) : IAsyncDisposable
             builder => configure(builder.Services.AddRpcNet().AddCluster(o => (o.Tags["role"], o.Tags["label"]) = ("worker", label))), new RpcTestHostOptions { Join = caller });
         _workers.Add(worker);
         var members = caller.Services.GetRequiredService<IClusterMembership>();
-        await UntilAsync(() => members.Members.Any(m => m.GetTag("label") == label && m.GetTag("starting") is null));
+        await Eventually.True(() => members.Members.Any(m => m.GetTag("label") == label && m.GetTag("starting") is null));
         return worker;
     }
 

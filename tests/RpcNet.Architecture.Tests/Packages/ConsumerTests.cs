@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace RpcNet.Architecture.Tests.Packages;
@@ -37,8 +36,7 @@ public sealed class ConsumerTests(PackagesTests.PackagesFixture packages) : ICla
     /// <summary>Returns the warnings and errors.</summary>
     private static async Task<string[]> BuildAsync(string project)
     {
-        using var build = Process.Start(new ProcessStartInfo("dotnet", ["build", project, "-v:quiet", "-m:1"]) { RedirectStandardOutput = true })!;
-        var output = await build.StandardOutput.ReadToEndAsync();
+        var (_, output) = await Shell.TryAsync("dotnet", ["build", project, "-v:quiet", "-m:1"]);
         Assert.Contains("Time Elapsed", output);
         return [.. Regex.Matches(output, @"\b(warning|error) \w*:.*").Select(static match => match.Value).Distinct()];
     }

@@ -138,7 +138,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             get
             {
                 Assert.SkipUnless(
-                    Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
+                    TestRun.IsSlowTier || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
                     "Packing takes minutes: RPCNET_TESTS=all, or RPCNET_PACKAGES=folder after eng/pack.sh.");
                 return Packed.Value;
             }
@@ -156,9 +156,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
 
             var folder = Path.Combine(AppContext.BaseDirectory, "packages");
             Needs.Scripts();
-            using var pack = Process.Start("bash", [Path.Combine(Repository.Root, "eng", "pack.sh"), folder])!;
-            pack.WaitForExit();
-            Assert.Equal(0, pack.ExitCode);
+            Shell.RunAsync("bash", [Path.Combine(Repository.Root, "eng", "pack.sh"), folder]).GetAwaiter().GetResult();
             return folder;
         }
     }

@@ -18,7 +18,7 @@ public sealed class PublicApiTests
     {
         var api = string.Concat(PublicApiWriter.Describe(Assembly.Load(assembly).GetExportedTypes()).Select(static line => line + "\n"));
         var path = Path.Combine(Folder, $"{assembly}.txt");
-        if (Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1")
+        if (TestRun.UpdatesFiles)
         {
             File.WriteAllText(path, api);
             return;

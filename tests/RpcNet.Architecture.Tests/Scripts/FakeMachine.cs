@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 
 namespace RpcNet.Architecture.Tests.Scripts;
 
@@ -61,27 +60,23 @@ internal sealed class FakeMachine : IDisposable
 
     private async Task<(int Code, string Output)> RunAsync(string program, string[] arguments, string answer)
     {
-        var start = new ProcessStartInfo(Find(program)!, arguments) { WorkingDirectory = _root.FullName, RedirectStandardInput = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(Find(program)!, arguments) { WorkingDirectory = _root.FullName, RedirectStandardInput = true };
         start.Environment.Clear();
         start.Environment["HOME"] = start.Environment["TMPDIR"] = _root.FullName;
         start.Environment["PATH"] = Path.Combine(_root.FullName, "bin");
         start.Environment["SHELL"] = Find("bash");
-        using var process = Process.Start(start)!;
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        await using var killing = limit.Token.Register(() => process.Kill(entireProcessTree: true));
-        var output = new StringBuilder();
-        var buffer = new char[4096];
-        while (await process.StandardOutput.ReadAsync(buffer) is > 0 and var count)
+        await using var process = new ChildProcess(start);
+        var limit = TimeSpan.FromMinutes(2);
+        var answered = 0;
+        while (await process.WaitForOutputAsync(IsAsking, "a question or its last line", limit))
         {
-            if (output.Append(buffer, 0, count).ToString().EndsWith(Prompt, StringComparison.Ordinal))
-            {
-                await process.StandardInput.WriteLineAsync(answer);
-            }
+            answered = process.StandardOutput.Length;
+            await process.Input.WriteLineAsync(answer);
         }
 
-        await process.WaitForExitAsync();
-        Assert.False(limit.IsCancellationRequested, $"The command didn't end:\n{output}");
-        return (process.ExitCode, output.ToString().ReplaceLineEndings("\n"));
+        return (await process.ExitAsync(limit), process.StandardOutput.ReplaceLineEndings("\n"));
+
+        bool IsAsking() => process.StandardOutput[answered..].EndsWith(Prompt, StringComparison.Ordinal);
     }
 
     private void Write(string name, string body)

@@ -87,13 +87,10 @@ public sealed class FetchNgtcp2Tests : IDisposable
 
     private async Task<(int Code, string Output)> RunAsync(string script, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("bash", ["-c", $"exec 2>&1\n{script}", "bash", .. arguments])
+        var (code, output) = await Shell.TryAsync(new ProcessStartInfo("bash", ["-c", $"exec 2>&1\n{script}", "bash", .. arguments])
         {
             WorkingDirectory = _root,
-            RedirectStandardOutput = true,
-        })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, output);
+        });
+        return (code, output);
     }
 }

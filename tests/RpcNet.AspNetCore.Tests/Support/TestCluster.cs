@@ -24,7 +24,7 @@ internal sealed class TestCluster : IAsyncDisposable
         await cluster.StartAsync("director", "eu-1");
         await cluster.StartAsync("worker-a", "eu-1");
         await cluster.StartAsync("worker-b", "eu-2");
-        await Eventually.TrueAsync(() => cluster.Registry.WorkersWithTags("role=worker").Length == 2, "the director knows the workers");
+        await Eventually.True(() => cluster.Registry.WorkersWithTags("role=worker").Length == 2, "the director knows the workers");
         return cluster;
     }
 

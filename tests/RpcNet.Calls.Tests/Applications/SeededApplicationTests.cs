@@ -5,10 +5,9 @@ namespace RpcNet.Calls.Tests.Applications;
 public sealed class SeededApplicationTests
 {
     /// <summary>One seed, such as "17", whose story then includes the hosts' logs, or a range such as "100-199".</summary>
-    private static readonly int[] Range = Array.ConvertAll(
-        (Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? "1-2000" : "1-8")).Split('-'), int.Parse);
+    private static readonly int[] Range = TestRun.Seeds(fast: 8, slow: 2000);
 
-    public static TheoryData<int> Seeds => new(Enumerable.Range(Range[0], Range[^1] - Range[0] + 1));
+    public static TheoryData<int> Seeds => new(Range);
 
     [Theory]
     [MemberData(nameof(Seeds))]

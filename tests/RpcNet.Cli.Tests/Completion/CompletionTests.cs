@@ -39,13 +39,11 @@ public sealed class CompletionTests(OrdersServer server) : IClassFixture<OrdersS
             _rpcnet
             printf '%s\n' "${COMPREPLY[@]}"
             """;
-        var start = new ProcessStartInfo("/bin/bash", ["-c", Script]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("/bin/bash", ["-c", Script]);
         start.Environment["TOOL"] = Path.Combine(AppContext.BaseDirectory, "rpcnet.dll");
         start.Environment["TARGET"] = server.Address;
-        using var bash = Process.Start(start)!;
-        var output = await bash.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await bash.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("shop.v1.Orders/Watch\nshop.v1.Orders/Who\n", output);
+        var bash = await Shell.TryAsync(start, cancellationToken: TestContext.Current.CancellationToken);
+        Assert.Equal("shop.v1.Orders/Watch\nshop.v1.Orders/Who\n", bash.StandardOutput);
     }
 
     [Theory]

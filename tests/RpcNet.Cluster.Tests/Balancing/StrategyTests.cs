@@ -117,7 +117,7 @@ public sealed class StrategyTests : RegistryFixture
         Assert.All(before.Values.GroupBy(static o => o), static g => Assert.InRange(g.Count(), 400, 600));
 
         Membership.Leave(FakeMembership.Member("w0004", 10_004, "role=worker"));
-        await Eventually.HoldsAsync(() => registry.Count == 9);
+        await Eventually.True(() => registry.Count == 9);
         var after = Owners(registry);
 
         Assert.All(before, pair => Assert.True(pair.Value == "w0004" ? after[pair.Key] != "w0004" : after[pair.Key] == pair.Value));
@@ -315,7 +315,7 @@ public sealed class StrategyTests : RegistryFixture
         Membership.JoinMany(4);
         var registry = await StartAsync(o => o.Strategy = LoadBalancingStrategy.LeastConnections);
         Membership.Join("new", 9);
-        await Eventually.HoldsAsync(() => registry.Count == 5);
+        await Eventually.True(() => registry.Count == 5);
 
         Assert.InRange((Count(registry, 5000)).GetValueOrDefault("new"), 50, 160);
         Time.Advance(TimeSpan.FromSeconds(10));

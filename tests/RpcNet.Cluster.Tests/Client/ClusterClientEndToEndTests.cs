@@ -69,7 +69,7 @@ public sealed class ClusterClientEndToEndTests : IAsyncDisposable
         Assert.All(executions.Values, static count => Assert.Equal(1, count));
         Assert.All(Enumerable.Range(0, 2000).Select(static i => (i * 2) + 1), i => Assert.True(executions.ContainsKey(i) || unknown.Contains(i)));
         Assert.Equal(3, _registry.Count);
-        await Eventually.HoldsAsync(() => _registry.Workers.All(w => w.LocalInFlight == 0), "all local counts at zero");
+        await Eventually.True(() => _registry.Workers.All(w => w.LocalInFlight == 0), "all local counts at zero");
     }
 
     [Fact]
@@ -122,11 +122,11 @@ public sealed class ClusterClientEndToEndTests : IAsyncDisposable
         await _registry.StartAsync(Token);
         var work = Channel(_caller, _registry).CreateClient<IWork>();
         using var other = _registry.Select(exclude: _registry.Workers[0]);
-        await Eventually.HoldsAsync(() => other.Worker.HasReported, "the connection");
+        await Eventually.True(() => other.Worker.HasReported, "the connection");
         _registry.ReportFailure(other.Worker, "so that both calls go to the first");
-        await Eventually.HoldsAsync(() => _registry.Workers[0].HasReported, "the connection");
+        await Eventually.True(() => _registry.Workers[0].HasReported, "the connection");
         var (read, write) = (work.ReadAsync(1, Token).AsTask(), work.WriteAsync(2, Token).AsTask());
-        await Eventually.HoldsAsync(() => nodes[0].Executed.Count == 2, "the calls");
+        await Eventually.True(() => nodes[0].Executed.Count == 2, "the calls");
 
         _membership.Fail(nodes[0].Member());
 
@@ -155,11 +155,11 @@ public sealed class ClusterClientEndToEndTests : IAsyncDisposable
         for (var i = 0; i < nodes.Count; i++)
         {
             var before = Volatile.Read(ref calls);
-            await Eventually.HoldsAsync(() => Volatile.Read(ref calls) > before + 50 || load.Any(t => t.IsFaulted), "progress");
+            await Eventually.True(() => Volatile.Read(ref calls) > before + 50 || load.Any(t => t.IsFaulted), "progress");
             Assert.True(await nodes[i].Server.DrainAsync("restart", TimeSpan.FromSeconds(20), Token));
             _membership.Leave(nodes[i].Member());
             _membership.Join((await StartNodeAsync($"again{i}")).Member());
-            await Eventually.HoldsAsync(() => _registry.Workers.Any(w => w.Id.Value == $"again{i}"), "the replacement");
+            await Eventually.True(() => _registry.Workers.Any(w => w.Id.Value == $"again{i}"), "the replacement");
         }
 
         await stop.CancelAsync();
@@ -190,9 +190,9 @@ public sealed class ClusterClientEndToEndTests : IAsyncDisposable
 
         await nodes[0].Server.DrainAsync("leaving", TimeSpan.FromSeconds(5), Token);
         _membership.Leave(nodes[0].Member());
-        await Eventually.HoldsAsync(() => _registry.Count == 1, "the leave");
+        await Eventually.True(() => _registry.Count == 1, "the leave");
         (_, listener) = await StartDirectorAsync(transport, address.Port);
-        await Eventually.HoldsAsync(() => client.Endpoints.Length == 1, "the return to the director");
+        await Eventually.True(() => client.Endpoints.Length == 1, "the return to the director");
         Assert.Equal("n1", await work.WriteAsync(3, Token));
         await listener.DisposeAsync();
     }

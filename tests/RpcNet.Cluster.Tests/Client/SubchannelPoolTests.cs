@@ -23,18 +23,18 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     {
         await StartAsync();
         var a = _membership.Join("a", 1);
-        await Eventually.HoldsAsync(() => _registry!.Count == 1);
+        await Eventually.True(() => _registry!.Count == 1);
         var worker = _registry!.Workers[0];
         var use = _pool!.Use(worker);
 
         _membership.Leave(a);
-        await Eventually.HoldsAsync(() => _pool.Count == 0, "the retirement");
+        await Eventually.True(() => _pool.Count == 0, "the retirement");
         var refused = Assert.Throws<RpcFaultException>(() => _pool.Use(worker));
         Assert.False(refused.MayHaveExecuted);
         Assert.False(_made.Single().IsClosed);
 
         use.Dispose();
-        await Eventually.HoldsAsync(() => _made.Single().IsClosed, "the close after the last call");
+        await Eventually.True(() => _made.Single().IsClosed, "the close after the last call");
     }
 
     [Fact]
@@ -42,10 +42,10 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     {
         await StartAsync();
         var a = _membership.Join("a", 1);
-        await Eventually.HoldsAsync(() => _registry!.Count == 1);
+        await Eventually.True(() => _registry!.Count == 1);
         using var use = _pool!.Use(_registry!.Workers[0]);
         _membership.Leave(a);
-        await Eventually.HoldsAsync(() => _pool.Count == 0, "the retirement");
+        await Eventually.True(() => _pool.Count == 0, "the retirement");
 
         _time.Advance(TimeSpan.FromHours(1));
         Assert.False(_made.Single().IsClosed);
@@ -58,12 +58,12 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     {
         await StartAsync();
         var a = _membership.Join("a", 1);
-        await Eventually.HoldsAsync(() => _registry!.Count == 1);
+        await Eventually.True(() => _registry!.Count == 1);
         using var use = _pool!.Use(_registry!.Workers[0]);
 
         _membership.Fail(a);
 
-        await Eventually.HoldsAsync(() => _made.Single().RecallReason is not null, "the recall");
+        await Eventually.True(() => _made.Single().RecallReason is not null, "the recall");
         Assert.False(_made.Single().IsClosed);
         Assert.Equal("a was removed because it failed", _made.Single().RecallReason);
     }
@@ -74,7 +74,7 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
         await StartAsync();
         _membership.Join("a", 1);
         _membership.Join("b", 2);
-        await Eventually.HoldsAsync(() => _registry!.Count == 2);
+        await Eventually.True(() => _registry!.Count == 2);
         var (a, b) = (_registry!.Workers[0], _registry.Workers[1]);
         _pool!.Use(a).Dispose();
         using var busy = _pool.Use(b);
@@ -83,7 +83,7 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
         Assert.Equal(2, _pool.Count);
         _time.Advance(TimeSpan.FromMinutes(2.5));
         Assert.Equal(1, _pool.Count);
-        await Eventually.HoldsAsync(() => _made.Count(c => c.IsClosed) == 1, "the close of the idle one");
+        await Eventually.True(() => _made.Count(c => c.IsClosed) == 1, "the close of the idle one");
 
         _pool.Use(a).Dispose();
         Assert.Equal(3, _made.Count);
@@ -94,7 +94,7 @@ public sealed class SubchannelPoolTests : IAsyncDisposable
     {
         await StartAsync();
         _membership.JoinMany(3);
-        await Eventually.HoldsAsync(() => _registry!.Count == 3);
+        await Eventually.True(() => _registry!.Count == 3);
         foreach (var worker in _registry!.Workers)
         {
             _pool!.Use(worker).Dispose();

@@ -24,7 +24,7 @@ internal sealed class FakeTransport : ITransport
 
     public async Task<FakeConnection> DialledAsync(int index)
     {
-        await Eventually.HoldsAsync(() => Count > index, "the dial");
+        await Eventually.True(() => Count > index, "the dial");
         lock (_dialled)
         {
             return _dialled[index];

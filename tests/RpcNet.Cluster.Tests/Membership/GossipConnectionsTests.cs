@@ -28,15 +28,15 @@ public class GossipConnectionsTests
         var first = await _transport.DialledAsync(0);
         connections.Heard(first, dialled, Peer, advertised, Local);
         connections.Send(advertised, Message);
-        await Eventually.HoldsAsync(() => first.Opened == 2);
+        await Eventually.True(() => first.Opened == 2);
 
         first.End(TransportError.ConnectionAborted);
-        await Eventually.HoldsAsync(() => Losses().Contains(advertised));
+        await Eventually.True(() => Losses().Contains(advertised));
         connections.Send(advertised, Message);
 
         var second = await _transport.DialledAsync(1);
         Assert.Equal(advertised, second.RemoteEndPoint);
-        await Eventually.HoldsAsync(() => second.Opened == 1);
+        await Eventually.True(() => second.Opened == 1);
         Assert.Equal(0, connections.Dropped);
         await connections.CloseAsync();
     }
@@ -48,7 +48,7 @@ public class GossipConnectionsTests
         var peer = Address(1);
         connections.Send(peer, Message);
         var own = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => own.Opened == 1);
+        await Eventually.True(() => own.Opened == 1);
         var theirs = new FakeConnection(peer);
         connections.Heard(theirs, peer, Peer, peer, Local);
 
@@ -56,7 +56,7 @@ public class GossipConnectionsTests
         connections.Heard(own, peer, Peer, peer, Local);
         connections.Send(peer, Message);
 
-        await Eventually.HoldsAsync(() => theirs.Opened + own.Opened == 2);
+        await Eventually.True(() => theirs.Opened + own.Opened == 2);
         Assert.Equal(1, theirs.Opened);
         await connections.CloseAsync();
     }
@@ -70,13 +70,13 @@ public class GossipConnectionsTests
         var peer = Address(host);
         connections.Send(peer, Message);
         var own = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => own.Opened == 1);
+        await Eventually.True(() => own.Opened == 1);
         var theirs = new FakeConnection(peer);
 
         connections.Heard(theirs, peer, Peer, peer, Local);
         connections.Send(peer, Message);
 
-        await Eventually.HoldsAsync(() => own.Opened + theirs.Opened == 2);
+        await Eventually.True(() => own.Opened + theirs.Opened == 2);
         Assert.Equal((overOwn, overTheirs), (own.Opened, theirs.Opened));
         await connections.CloseAsync();
     }
@@ -89,14 +89,14 @@ public class GossipConnectionsTests
         var peer = Address(9);
         connections.Send(peer, Message);
         var own = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => own.Opened == 1);
+        await Eventually.True(() => own.Opened == 1);
         _time.Advance(TimeSpan.FromSeconds(3));
         var theirs = new FakeConnection(peer);
 
         connections.Heard(theirs, peer, Peer, peer, Local);
         connections.Send(peer, Message);
 
-        await Eventually.HoldsAsync(() => own.Opened + theirs.Opened == 2);
+        await Eventually.True(() => own.Opened + theirs.Opened == 2);
         Assert.Equal(1, theirs.Opened);
         await connections.CloseAsync();
     }
@@ -109,9 +109,9 @@ public class GossipConnectionsTests
             Interlocked.Increment(ref reads) == 1 ? Task.FromException(new InvalidOperationException("a defect")) : connection.Closed);
         connections.Send(Address(1), Message);
         var first = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => first.Closed.IsCompleted);
+        await Eventually.True(() => first.Closed.IsCompleted);
 
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() =>
         {
             _time.Advance(TimeSpan.FromMilliseconds(1));
             connections.Send(Address(1), Message);
@@ -131,7 +131,7 @@ public class GossipConnectionsTests
         connections.Heard(honest, Address(2), Peer, Address(2), Local);
         connections.Send(Address(2), Message);
 
-        await Eventually.HoldsAsync(() => hostile.Opened + honest.Opened == 1);
+        await Eventually.True(() => hostile.Opened + honest.Opened == 1);
         Assert.Equal(1, honest.Opened);
         await connections.CloseAsync();
     }
@@ -160,12 +160,12 @@ public class GossipConnectionsTests
         var connections = Create(static (connection, _) => connection.Closed);
         connections.Send(Address(1), Message);
         var first = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => first.Opened == 1);
+        await Eventually.True(() => first.Opened == 1);
         _time.Advance(QuicAndTcpTransport.Memory + TimeSpan.FromSeconds(1));
 
         connections.Send(Address(1), Message);
-        await Eventually.HoldsAsync(() => first.Opened == 2);
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() => first.Opened == 2);
+        await Eventually.True(() =>
         {
             connections.CloseIdle(members: 2);
             return first.Closed.IsCompleted == expected > 1;
@@ -185,16 +185,16 @@ public class GossipConnectionsTests
         var connections = Create(static (connection, _) => connection.Closed);
         connections.Send(Address(1), Message);
         var first = await _transport.DialledAsync(0);
-        await Eventually.HoldsAsync(() => first.Opened == 1);
+        await Eventually.True(() => first.Opened == 1);
 
         connections.Doubt(Address(1));
         var second = await _transport.DialledAsync(1);
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() =>
         {
             connections.Send(Address(1), Message);
             return second.Opened > 0;
         });
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() =>
         {
             connections.CloseIdle(members: 2);
             return first.Closed.IsCompleted;
@@ -214,14 +214,14 @@ public class GossipConnectionsTests
         var first = await _transport.DialledAsync(0);
         _transport.IsStalled = false;
 
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() =>
         {
             _time.Advance(TimeSpan.FromSeconds(1));
             connections.CloseIdle(members: 2);
             return connections.Dropped == 1;
         });
         await first.Closed;
-        await Eventually.HoldsAsync(() =>
+        await Eventually.True(() =>
         {
             connections.Send(Address(1), Message);
             return connections.Sent > 0;

@@ -41,7 +41,7 @@ public class GossipSenderTests
         var (refused, other) = (Connect(null, "a"), Connect(null, "b"));
         var serving = node.HandleConnectionAsync(refused, Token);
         var others = node.HandleConnectionAsync(other, Token);
-        await Registry.Eventually.HoldsAsync(() => node.ReceivedMessages == 2, "both are open");
+        await Eventually.True(() => node.ReceivedMessages == 2, "both are open");
 
         await node.CloseConnectionsAsync(c => c == refused);
 

@@ -27,16 +27,16 @@ public sealed class WorkerLoadTests : IAsyncDisposable
         node.Handler = async (_, token) => await release.Task.WaitAsync(token);
         await StartRegistryAsync();
         var worker = _registry.Workers.Single();
-        await Eventually.HoldsAsync(() => worker.Report is not null, "a first report");
+        await Eventually.True(() => worker.Report is not null, "a first report");
         Assert.Equal(0, worker.ActiveConnections);
 
         var client = Own(new RpcChannel(_network.CreateTransport("client"), WorkerNode.ChannelOptions(node.EndPoint))).CreateClient<IWork>();
         var call = client.ReadAsync(1, TestContext.Current.CancellationToken);
-        await Eventually.HoldsAsync(() => worker.ActiveConnections == 1, "the call in the count");
+        await Eventually.True(() => worker.ActiveConnections == 1, "the call in the count");
 
         release.SetResult();
         await call;
-        await Eventually.HoldsAsync(() => worker.ActiveConnections == 0, "the end of the call in the count");
+        await Eventually.True(() => worker.ActiveConnections == 0, "the end of the call in the count");
         Assert.Equal(2, worker.Report!.Connections);
         Assert.Equal(1, node.Reporter.Watchers);
     }
@@ -67,19 +67,19 @@ public sealed class WorkerLoadTests : IAsyncDisposable
         node.Handler = static async (_, token) => await Task.Delay(Timeout.Infinite, token);
         await StartRegistryAsync();
         var worker = _registry.Workers.Single();
-        await Eventually.HoldsAsync(() => worker.Report is not null, "a first report");
+        await Eventually.True(() => worker.Report is not null, "a first report");
 
         _registry.Select("role=worker").HandOver();
         Assert.Equal(1, worker.InFlight);
         using var cancellation = new CancellationTokenSource();
         var client = Own(new RpcChannel(_network.CreateTransport("client"), WorkerNode.ChannelOptions(node.EndPoint))).CreateClient<IWork>();
         var call = client.ReadAsync(1, cancellation.Token);
-        await Eventually.HoldsAsync(() => worker.Report!.InFlight == 1, "the call in a report");
+        await Eventually.True(() => worker.Report!.InFlight == 1, "the call in a report");
 
         Assert.Equal(1, worker.InFlight);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await call);
-        await Eventually.HoldsAsync(() => worker.InFlight == 0, "the end of the call in the count");
+        await Eventually.True(() => worker.InFlight == 0, "the end of the call in the count");
     }
 
     [Fact]
@@ -88,12 +88,12 @@ public sealed class WorkerLoadTests : IAsyncDisposable
         var node = await StartNodeAsync("a", "role=worker,label=a");
         await StartNodeAsync("b");
         await StartRegistryAsync();
-        await Eventually.HoldsAsync(() => _registry.Workers.All(w => w.Report is not null), "the first reports");
+        await Eventually.True(() => _registry.Workers.All(w => w.Report is not null), "the first reports");
 
         var drained = await node.Server.DrainAsync("restart", TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
         Assert.True(drained);
-        await Eventually.HoldsAsync(() => _registry.Workers[0].State == RpcEndpointState.Draining && !GetsCalls("label=a"), "the draining state");
+        await Eventually.True(() => _registry.Workers[0].State == RpcEndpointState.Draining && !GetsCalls("label=a"), "the draining state");
         using var lease = _registry.Select();
         Assert.Equal("b", lease.Worker.Label);
     }
@@ -105,10 +105,10 @@ public sealed class WorkerLoadTests : IAsyncDisposable
         node.Reporter.Phase = WorkerPhase.Starting;
         await StartRegistryAsync();
         var worker = _registry.Workers.Single();
-        await Eventually.HoldsAsync(() => worker.State == RpcEndpointState.Starting && !GetsCalls(), "the starting state");
+        await Eventually.True(() => worker.State == RpcEndpointState.Starting && !GetsCalls(), "the starting state");
 
         node.Reporter.Phase = WorkerPhase.Ready;
-        await Eventually.HoldsAsync(() => worker.State == RpcEndpointState.Ready && GetsCalls(), "the ready state");
+        await Eventually.True(() => worker.State == RpcEndpointState.Ready && GetsCalls(), "the ready state");
     }
 
     [Fact]
@@ -116,11 +116,11 @@ public sealed class WorkerLoadTests : IAsyncDisposable
     {
         var node = await StartNodeAsync("a");
         await StartRegistryAsync();
-        await Eventually.HoldsAsync(() => node.Reporter.Watchers == 1 && node.Server.Connections == 1, "the watch");
+        await Eventually.True(() => node.Reporter.Watchers == 1 && node.Server.Connections == 1, "the watch");
 
         _membership.Fail(node.Member());
 
-        await Eventually.HoldsAsync(() => node.Server.Connections == 0, "the closed connection");
+        await Eventually.True(() => node.Server.Connections == 0, "the closed connection");
         Assert.Equal(0, node.Reporter.Watchers);
     }
 
@@ -131,7 +131,7 @@ public sealed class WorkerLoadTests : IAsyncDisposable
         await StartRegistryAsync();
         using var lease = _registry.Select("gpu=true");
 
-        await Eventually.HoldsAsync(() => lease.Worker.Report is not null, "a first report");
+        await Eventually.True(() => lease.Worker.Report is not null, "a first report");
     }
 
     public async ValueTask DisposeAsync()

@@ -55,7 +55,7 @@ public sealed class WorkerRegistryTests : RegistryFixture
         Forget(registry);
         Assert.Equal(3, worker.InFlight);
 
-        await Eventually.HoldsAsync(
+        await Eventually.True(
             () =>
             {
                 GC.Collect();
@@ -118,13 +118,13 @@ public sealed class WorkerRegistryTests : RegistryFixture
             Assert.Throws<RpcFaultException>(() => registry.Select("gpu=true")).Message);
 
         var a = Membership.Join("a", 1, "role=worker,label=worker-a,zone=x");
-        await Eventually.HoldsAsync(() => registry.Count == 1);
+        await Eventually.True(() => registry.Count == 1);
         Assert.Equal(
             "No server matches cluster:gpu=true. There are local (no tags), worker-a (role=worker, zone=x).",
             Assert.Throws<RpcFaultException>(() => registry.Select("gpu=true")).Message);
 
         Membership.ChangeTags(a, "role=worker,label=worker-a,draining=true");
-        await Eventually.HoldsAsync(() => !registry.TrySelect("role=worker", out _));
+        await Eventually.True(() => !registry.TrySelect("role=worker", out _));
         Assert.Equal(
             "No server of cluster:role=worker takes calls: worker-a (Draining).",
             Assert.Throws<RpcFaultException>(() => registry.Select("role=worker")).Message);
@@ -150,7 +150,7 @@ public sealed class WorkerRegistryTests : RegistryFixture
         Membership.Join("a", 1, generation: 2);
         Membership.Join("a", 1, generation: 3);
         Membership.Leave(b);
-        await Eventually.HoldsAsync(() => Read().Count == 11, "11 events");
+        await Eventually.True(() => Read().Count == 11, "11 events");
 
         Assert.Equal(["+a#1", "+b#1", "a Suspect", "a Ready", "+c#1", "-c#1", "-a#1", "+a#2", "-a#2", "+a#3", "-b#1"], Read());
         Assert.Equal(["a"], registry.Workers.Select(w => w.Id.Value));
@@ -181,10 +181,10 @@ public sealed class WorkerRegistryTests : RegistryFixture
 
         Membership.Suspect(members[0]);
         Membership.Suspect(members[1]);
-        await Eventually.HoldsAsync(() => selector.Candidates.Count == 2);
+        await Eventually.True(() => selector.Candidates.Count == 2);
 
         Membership.Suspect(members[2]);
-        await Eventually.HoldsAsync(() => selector.Candidates.Count == 4);
+        await Eventually.True(() => selector.Candidates.Count == 4);
     }
 
     [Fact]
@@ -212,15 +212,15 @@ public sealed class WorkerRegistryTests : RegistryFixture
         var lease = registry.Select();
         var worker = lease.Worker;
         Membership.Leave(a);
-        await Eventually.HoldsAsync(() => registry.Count == 0);
+        await Eventually.True(() => registry.Count == 0);
 
         for (var i = 0; i < 10; i++)
         {
             var b = Membership.Join($"b{i}", 2);
-            await Eventually.HoldsAsync(() => registry.Count == 1);
+            await Eventually.True(() => registry.Count == 1);
             Assert.Equal(0, registry.Workers[0].InFlight);
             Membership.Leave(b);
-            await Eventually.HoldsAsync(() => registry.Count == 0);
+            await Eventually.True(() => registry.Count == 0);
         }
 
         Assert.Equal(1, worker.InFlight);

@@ -26,7 +26,7 @@ public sealed class UnreachableWorkerTests
     [Fact]
     public async Task Workers_AllSlowToConnect_OneGetsTheCall()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all: it simulates each packet of 12 minutes");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it simulates each packet of 12 minutes");
         await using var cluster = await RoutingCluster.StartAsync(
             ["a", "b"], RoutingCluster.Member, links: new LinkConditions { Latency = TimeSpan.FromMilliseconds(150) });
         cluster.Nodes[RoutingCluster.Member].Services.GetRequiredService<WorkerRegistry>().MaxWatches = 0;

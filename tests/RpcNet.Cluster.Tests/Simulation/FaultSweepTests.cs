@@ -10,7 +10,7 @@ public class FaultSweepTests
     [Fact]
     public void Sweep_AllSeeds_BreaksNoInvariant()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the full sweep");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the full sweep");
         Sweep(seeds: 4096, ticks: 5000);
     }
 

@@ -14,7 +14,7 @@ public class HealingTests
     [InlineData(false, 3)]
     public void Partition_OfTheLastFourOfManyMembers_HealsInSeconds(bool othersLeft, int seed)
     {
-        Assert.SkipUnless(seed == 1 || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for more seeds");
+        Assert.SkipUnless(seed == 1 || TestRun.IsSlowTier, "set RPCNET_TESTS=all for more seeds");
         var simulation = new ClusterSimulation(new SimulationOptions { Nodes = 204, Seed = seed, ConvergedStart = true, CheckInvariants = false });
         simulation.Run(TimeSpan.FromSeconds(5));
         foreach (var node in simulation.Nodes.Take(200))

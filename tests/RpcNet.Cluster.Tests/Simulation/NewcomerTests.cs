@@ -8,8 +8,6 @@ public class NewcomerTests
     /// <summary>How long a side may take to notice that it has lost the quorum.</summary>
     private const int Notice = 10;
 
-    private static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     [Fact]
     public void Split_WhenANewcomerIsDue_AnotherOneDoesNotMakeUpForIt() =>
         Assert.Null(FindFault(new Split(3, CutOff: [0], Early: [0, 1], Seconds: 9) { Late = [1, 0], Delay = 15 }));
@@ -29,7 +27,7 @@ public class NewcomerTests
     [Fact]
     public void Split_WithNewcomersOnEitherSideAtAnyMoment_TwoSidesNeverHaveTheQuorum()
     {
-        var seeds = Enumerable.Range(1, IsSlowTier ? 2100 : 7);
+        var seeds = Enumerable.Range(1, TestRun.IsSlowTier ? 2100 : 7);
 
         var faults = seeds.Select(seed => FindFault(Split.Pick(seed))).OfType<string>().ToList();
 
@@ -40,7 +38,7 @@ public class NewcomerTests
     [Fact]
     public void Newcomers_ThatComeBackToAMemberAsItIsCutOff_AreNotAccepted()
     {
-        for (var lead = 0; lead < (IsSlowTier ? 10 : 1); lead++)
+        for (var lead = 0; lead < (TestRun.IsSlowTier ? 10 : 1); lead++)
         {
             var simulation = Clusters.Form(3);
             var member = simulation.Nodes[0];

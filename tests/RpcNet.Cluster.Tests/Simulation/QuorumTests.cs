@@ -146,7 +146,7 @@ public class QuorumTests
     [Fact]
     public void HostsChangeSidesWhileNodesComeAndGo_ThousandsOfSeeds_TwoSidesNeverHaveTheQuorumAtOnce()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the full sweep");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the full sweep");
         Sweep(16, 1, 4096);
     }
 

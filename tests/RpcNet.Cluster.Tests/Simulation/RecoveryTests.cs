@@ -19,7 +19,7 @@ public class RecoveryTests
         var parameters = new ScenarioParameters(nodes, minutes, 0);
         var samples = new Samples();
 
-        for (var seed = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? 700 : 7; seed > 0; seed--)
+        for (var seed = TestRun.IsSlowTier ? 700 : 7; seed > 0; seed--)
         {
             scenario.Run(seed, parameters, samples);
         }

@@ -24,7 +24,8 @@ public sealed class Installation(string sources, string binaries, DirectoryInfo 
 
     /// <summary>Runs a probe to its end. Settings are "Key=value" below the section RpcNet.</summary>
     public async Task<ILookup<string, string>> RunAsync(string probe, string folder, params string[] settings) =>
-        (await Shell.RunAsync(Prepare(probe, folder, settings))).Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries).Distinct()
+        (await Shell.RunAsync(Prepare(probe, folder, settings), TestDefaults.ProgramLimit))
+            .Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries).Distinct()
             .Select(static line => line.Split(": ", 2)).ToLookup(static fact => fact[0], static fact => fact[1]);
 
     /// <summary>Describes a probe's process, in a folder that's also its user's home.</summary>

@@ -1,14 +1,10 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using RpcNet.Coordination.Tests.Support;
-
 namespace RpcNet.Compatibility.Tests.Support;
 
 /// <summary>A process that runs the probe "member", which has the list of commands.</summary>
 internal sealed class Member : IDisposable
 {
-    private readonly Process _process;
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly ChildProcess _process;
+    private readonly string _binaries;
 
     /// <param name="installation">The program and its libraries.</param>
     /// <param name="folder">The home folder. Members that share it trust each other.</param>
@@ -18,23 +14,19 @@ internal sealed class Member : IDisposable
     {
         var start = installation.Prepare("member", folder, settings);
         start.RedirectStandardInput = true;
-        start.RedirectStandardOutput = true;
-        start.RedirectStandardError = true;
         foreach (var (name, value) in variables ?? [])
         {
             start.Environment[name] = value;
         }
 
-        _log.Enqueue($"The log of the member in {installation.Binaries}:");
-        _process = Process.Start(start)!;
-        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data ?? "");
-        _process.BeginErrorReadLine();
+        _binaries = installation.Binaries;
+        _process = new ChildProcess(start);
     }
 
     public async Task<string> AskAsync(string command)
     {
-        await _process.StandardInput.WriteLineAsync(command);
-        var answer = await _process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        await _process.Input.WriteLineAsync(command);
+        var answer = await _process.ReadLineAsync(TimeSpan.FromMinutes(2));
         Assert.True(answer is not null, $"The member ended instead of answering '{command}'.");
         return answer["answer: ".Length..];
     }
@@ -43,7 +35,7 @@ internal sealed class Member : IDisposable
     public async Task<string> WaitAsync(string command, Func<string, bool> accepts)
     {
         var answer = "";
-        await Child.WaitAsync(TryAsync, () => $"The answer to '{command}' is still '{answer}'.");
+        await Eventually.True(TryAsync, () => $"The answer to '{command}' is still '{answer}'.");
         return answer;
 
         async Task<bool> TryAsync()
@@ -57,9 +49,8 @@ internal sealed class Member : IDisposable
 
     public void Dispose()
     {
-        _process.Kill();
-        _process.WaitForExit();
+        _process.KillAsync().GetAwaiter().GetResult();
         _process.Dispose();
-        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', _log));
+        TestContext.Current.TestOutputHelper?.WriteLine($"The log of the member in {_binaries}:\n{_process.StandardError}");
     }
 }

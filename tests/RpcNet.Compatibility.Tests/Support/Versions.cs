@@ -15,8 +15,6 @@ public sealed class Versions : IAsyncLifetime
     /// <summary>For a test that runs once for each release.</summary>
     public static TheoryData<string> Releases => [.. Names];
 
-    public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-
     /// <summary>Unlike in <see cref="Release.Upgraded"/>, the program's generated code is the working tree's too.</summary>
     public Installation Rebuilt { get => Require(field); private set; } = null!;
 
@@ -29,7 +27,7 @@ public sealed class Versions : IAsyncLifetime
             return;
         }
 
-        var root = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
+        var root = Repository.Root;
         Rebuilt = new Installation(root, GetBinaries(root), _scratch);
         foreach (var name in Names)
         {
@@ -50,16 +48,17 @@ public sealed class Versions : IAsyncLifetime
         return value;
     }
 
-    private static string GetBinaries(string root) => Path.Combine(root, "tests", Installation.App, "bin", Configuration, "net10.0");
+    private static string GetBinaries(string root) => Repository.Binaries("tests", Installation.App, root);
 
     private async Task<Release> InstallAsync(string name, string root)
     {
         var script = Path.Combine(root, "eng", "build-release.sh");
-        var release = (await Shell.RunAsync(new("bash", [script, name, Installation.App, Configuration]), limitMinutes: 12)).Trim();
+        string[] arguments = [script, name, Installation.App, Repository.Configuration];
+        var release = (await Shell.RunAsync(new("bash", arguments), TimeSpan.FromMinutes(12))).Trim();
         var released = new Installation(release, GetBinaries(release), _scratch);
 
         var upgraded = _scratch.CreateSubdirectory($"upgraded-{name}").FullName;
-        await Shell.RunAsync(new("cp", ["-R", $"{GetBinaries(root)}/.", upgraded]));
+        await Shell.RunAsync(new("cp", ["-R", $"{GetBinaries(root)}/.", upgraded]), TestDefaults.ProgramLimit);
         foreach (var file in (string[])[$"{Installation.App}.dll", $"{Installation.App}.pdb"])
         {
             File.Copy(Path.Combine(released.Binaries, file), Path.Combine(upgraded, file), overwrite: true);

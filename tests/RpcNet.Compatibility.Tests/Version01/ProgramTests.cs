@@ -6,13 +6,11 @@ namespace RpcNet.Compatibility.Tests.Version01;
 /// <summary>The templates, the sample and the tutorial of 0.1 build and run as they are. Only their ports are different.</summary>
 public sealed class ProgramTests
 {
-    private static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     [Fact]
     public async Task ServiceTemplate_Greets()
     {
         using var application = new Application(await Sources.ReadAllAsync("templates/content/rpcnet-service"));
-        var listen = $"--RpcNet:Listen:Address {Application.FindFreeAddress()}";
+        var listen = $"--RpcNet:Listen:Address {Ports.FindAddress()}";
         application.Start(listen);
         await application.ExpectAsync("Application started");
         application.Start($"--call you {listen}");
@@ -23,7 +21,7 @@ public sealed class ProgramTests
     public async Task ClusterTemplate_CallsAWorkerThroughTheDirector()
     {
         using var application = new Application(await Sources.ReadAllAsync("templates/content/rpcnet-cluster"));
-        var director = Application.FindFreeAddress();
+        var director = Ports.FindAddress();
         application.Start($"--role director --RpcNet:Listen:Address {director}");
         application.Start($"--role worker --RpcNet:Cluster:Seeds:0 {director} --RpcNet:Cluster:Tags:label ada");
         application.Start($"--role client --RpcNet:Director {director}");
@@ -38,13 +36,13 @@ public sealed class ProgramTests
         using var application = new Application(source.EndsWith(".md", StringComparison.Ordinal)
             ? [.. (await Sources.ReadCodeAsync(source)).Select(static (code, i) => ($"{i}.cs", code))]
             : await Sources.ReadAllAsync(source));
-        if (!IsSlowTier)
+        if (!TestRun.IsSlowTier)
         {
             // It has compiled, and TestingGuide_Passes plays the story in memory.
             return;
         }
 
-        var director = $"DIRECTOR_ADDR={Application.FindFreeAddress()}";
+        var director = $"DIRECTOR_ADDR={Ports.FindAddress()}";
         application.Start($"--role director {director}");
         var first = application.Start($"--role worker {director} WORKER_LABEL=a WORKER_ADDR=127.0.0.1:0");
         await application.ExpectAsync("Node a joined");

@@ -20,7 +20,7 @@ public sealed partial class SettingsTests
     public async Task EveryKey_HasAnEffectOrOneWarning()
     {
         var keys = ListKeys(JsonNode.Parse(await Sources.ReadAsync("appsettings.schema.json"))!["properties"]!["RpcNet"]!, "").ToList();
-        var current = ListKeys(JsonNode.Parse(File.ReadAllText(Path.Combine(Sources.Root, "appsettings.schema.json")))!["properties"]!["RpcNet"]!, "");
+        var current = ListKeys(JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "appsettings.schema.json")))!["properties"]!["RpcNet"]!, "");
         var former = keys.ExceptBy(current.Select(static k => k.Key), static k => k.Key).ToList();
         Assert.True(former.Count > 150, $"Only {former.Count} keys were found.");
         var wrong = new List<string>();

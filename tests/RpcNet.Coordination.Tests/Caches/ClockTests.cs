@@ -39,15 +39,15 @@ public sealed class ClockTests
     [Fact]
     public async Task TestsThatMoveTheClock_InAProcessWithLibfaketime_Pass()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "It runs in the slow tier: ./run-tests.sh --all");
+        TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
         var library = Directory.EnumerateDirectories("/usr/lib").Select(static d => $"{d}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
         Assert.SkipWhen(library is null, "libfaketime is missing.");
         string[] settings = ["FAKETIME=+0", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"];
         string[] tests = [typeof(ClockTests).Assembly.Location, "-noColor", "-method", $"*{nameof(Change_WhenClocksJumpOrDisagree_ReachesAll)}"];
 
-        using var child = new Child("env", [$"LD_PRELOAD={library}", .. settings, "dotnet", .. tests]);
+        using var child = Child.Start("env", [$"LD_PRELOAD={library}", .. settings, "dotnet", .. tests]);
 
-        Assert.True(await child.ExitAsync(minutes: 15) == 0, string.Join('\n', child.Lines));
+        Assert.True(await child.ExitAsync(TimeSpan.FromMinutes(15)) == 0, child.Output);
         Assert.Contains(child.Lines, static line => line.Contains("Failed: 0, Skipped: 0"));
     }
 

@@ -5,10 +5,7 @@ namespace RpcNet.Coordination.Tests.Singletons;
 /// <summary>Accidents that follow each other before the cluster has recovered.</summary>
 public sealed class SeededLeaseTests
 {
-    private static readonly int[] Range = Array.ConvertAll(
-        (Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? "1-300" : "1-4")).Split('-'), int.Parse);
-
-    public static TheoryData<int> Seeds => new(Enumerable.Range(Range[0], Range[^1] - Range[0] + 1));
+    public static TheoryData<int> Seeds => new(TestRun.Seeds(fast: 4, slow: 300));
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -11,16 +11,16 @@ public sealed class KubernetesServer : IDisposable
     private static readonly string Programs = $"{Child.Stores}/kubernetes/bin";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet-kubernetes-");
-    private readonly List<Func<Child>> _commands = [];
-    private readonly List<Child> _servers = [];
-    private readonly int _port = Child.FindPort();
+    private readonly List<Func<ChildProcess>> _commands = [];
+    private readonly List<ChildProcess> _servers = [];
+    private readonly int _port = Ports.FindLow();
     private Task? _starting;
 
     public IPEndPoint Address => new(IPAddress.Loopback, _port);
 
     public async Task<IKubernetes> ConnectAsync(string user)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Kubernetes starts only in the slow tier: ./run-tests.sh --all");
+        TestRun.RequireSlowTier("Kubernetes starts only in the slow tier: ./run-tests.sh --all");
         Assert.SkipUnless(File.Exists($"{Programs}/kube-apiserver"), "kube-apiserver is missing; eng/stores-prerequisites.sh gets it.");
         await (_starting ??= StartAsync());
         return Connect(user);
@@ -46,11 +46,11 @@ public sealed class KubernetesServer : IDisposable
 
     private async Task StartAsync()
     {
-        var (folder, clients, peers) = (_folder.FullName, $"http://127.0.0.1:{Child.FindPort()}", $"http://127.0.0.1:{Child.FindPort()}");
+        var (folder, clients, peers) = (_folder.FullName, $"http://127.0.0.1:{Ports.FindLow()}", $"http://127.0.0.1:{Ports.FindLow()}");
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync($"{folder}/accounts.key", key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync($"{folder}/tokens.csv", "admin-token,admin,1,system:masters\napp-token,app,2\n");
-        _commands.Add(() => new Child(
+        _commands.Add(() => Child.Start(
             $"{Programs}/etcd",
             $"--data-dir={folder}/etcd",
             $"--listen-client-urls={clients}",
@@ -58,7 +58,7 @@ public sealed class KubernetesServer : IDisposable
             $"--listen-peer-urls={peers}",
             $"--initial-advertise-peer-urls={peers}",
             $"--initial-cluster=default={peers}"));
-        _commands.Add(() => new Child(
+        _commands.Add(() => Child.Start(
             $"{Programs}/kube-apiserver",
             $"--etcd-servers={clients}",
             $"--cert-dir={folder}",
@@ -79,7 +79,7 @@ public sealed class KubernetesServer : IDisposable
     private async Task WaitUntilReadyAsync()
     {
         using var admin = Connect("admin");
-        await Child.WaitAsync(
+        await Eventually.True(
             async () => await Record.ExceptionAsync(() => admin.CoreV1.ReadNamespaceAsync("default")) is null, () => string.Join('\n', _servers));
     }
 }

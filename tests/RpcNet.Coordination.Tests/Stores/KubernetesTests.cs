@@ -44,7 +44,7 @@ public sealed class KubernetesTests(KubernetesServer server) : LeaseStoreConform
 
         await admin.CoreV1.DeleteNamespaceAsync(_space, cancellationToken: Token);
 
-        await Child.WaitAsync(async () => await CreateAsync() is not null, static () => "The namespace still works.");
+        await Eventually.True(async () => await CreateAsync() is not null, static () => "The namespace still works.");
         Assert.EndsWith("the namespace is being deleted", await CreateAsync());
     }
 
@@ -91,7 +91,7 @@ public sealed class KubernetesTests(KubernetesServer server) : LeaseStoreConform
         await admin.RbacAuthorizationV1.CreateNamespacedRoleBindingAsync(
             new V1RoleBinding { Metadata = named, RoleRef = new() { Kind = "Role", Name = "leases" }, Subjects = [new() { Kind = "User", Name = "app" }] }, _space);
         void Configure(IRpcNetBuilder rpc) => rpc.AddKubernetesLeases(_space).Services.AddSingleton(app);
-        await Child.WaitAsync(async () => await Record.ExceptionAsync(() => Open(Configure).ReadAsync("job", Token).AsTask()) is null, static () => "The role has no effect.");
+        await Eventually.True(async () => await Record.ExceptionAsync(() => Open(Configure).ReadAsync("job", Token).AsTask()) is null, static () => "The role has no effect.");
         return Configure;
     }
 

@@ -79,11 +79,11 @@ public abstract class LeaseStoreConformance : StoreTestBase
         var (configure, fences) = (await PrepareAsync(), new List<long>());
         void Configure(HostApplicationBuilder builder) => configure(builder.Services.AddSingleton(fences).AddRpcNet().AddClusterSingleton<Job>());
         await using var first = await RpcTestHost.StartAsync(Configure, cancellationToken: Token);
-        await Child.WaitAsync(() => Task.FromResult(fences.Count == 1), static () => "The job didn't start.");
+        await Eventually.True(() => fences.Count == 1, "The job didn't start.");
         await using var second = await RpcTestHost.StartAsync(Configure, new() { Join = first }, Token);
 
         await first.StopAsync(Token);
-        await Child.WaitAsync(() => Task.FromResult(fences.Count == 2), static () => "The job didn't move.");
+        await Eventually.True(() => fences.Count == 2, "The job didn't move.");
 
         Assert.True(fences[0] < fences[1]);
     }

@@ -308,7 +308,7 @@ public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     private Task<long> CountBackendsAsync(string value, string condition) => server.QueryAsync<long>(
         "postgres", $"SELECT count({value}) FROM pg_stat_activity WHERE datname = '{_database}' AND {condition}");
 
-    private Task WaitForBackendsAsync(string condition, int count) => Child.WaitAsync(
+    private Task WaitForBackendsAsync(string condition, int count) => Eventually.True(
         async () => await CountBackendsAsync("*", condition) == count, () => $"Expected {count} with {condition}.");
 
     private async Task<NpgsqlConnection> BeginAsync(string sql)

@@ -12,10 +12,10 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"rpcnet-postgresql-{Guid.NewGuid():N}");
     private Task? _starting;
-    private Child? _server;
+    private ChildProcess? _server;
     private string _programs = "";
 
-    public IPEndPoint Address { get; } = new(IPAddress.Loopback, Child.FindPort());
+    public IPEndPoint Address { get; } = new(IPAddress.Loopback, Ports.FindLow());
 
     public static string ConnectTo(IPEndPoint address, string database, string user = "postgres") => $"Host={address.Address};Port={address.Port};Username={user};Database={database}";
 
@@ -72,7 +72,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
         _server = Start(
             $"{_programs}/postgres",
             ["-D", $"{_folder}/data", "-h", "127.0.0.1", "-k", "", .. all.Select(static s => $"--{s}")]);
-        await Child.WaitAsync(
+        await Eventually.True(
             () => Task.FromResult(_server.Lines.Any(static l => l.Contains("ready to accept", StringComparison.Ordinal))),
             _server.ToString);
     }
@@ -90,7 +90,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     {
         // PostgreSQL refuses to run as root, and another user may not be able to read the clone.
         var programs = $"{Installed}/bin";
-        using (var copy = new Child("sh", "-c", """mkdir -m 777 "$1" && { [ ! "$2" ] || cp -r "$2/usr" "$1"; }""", "sh", _folder, programs.StartsWith("/usr", StringComparison.Ordinal) ? "" : Child.Stores))
+        using (var copy = Child.Start("sh", "-c", """mkdir -m 777 "$1" && { [ ! "$2" ] || cp -r "$2/usr" "$1"; }""", "sh", _folder, programs.StartsWith("/usr", StringComparison.Ordinal) ? "" : Child.Stores))
         {
             Assert.True(await copy.ExitAsync() == 0, copy.ToString());
             programs = programs.Replace(Child.Stores, _folder, StringComparison.Ordinal);
@@ -106,14 +106,14 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     {
         if (_server is { HasExited: false })
         {
-            _server.Signal(Child.Quit);
+            _server.Signal(ProcessSignal.Quit);
             await _server.ExitAsync();
         }
 
         _server?.Dispose();
     }
 
-    private static Child Start(string program, params string[] arguments) => Environment.IsPrivilegedProcess
-        ? new Child("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", program, .. arguments])
-        : new Child(program, arguments);
+    private static ChildProcess Start(string program, params string[] arguments) => Environment.IsPrivilegedProcess
+        ? Child.Start("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", program, .. arguments])
+        : Child.Start(program, arguments);
 }

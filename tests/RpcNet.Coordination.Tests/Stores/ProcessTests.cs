@@ -15,13 +15,13 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
     [InlineData("quorum", "SystemNetQuic")]
     public async Task Job_UnderKillsPausesAndPartitions_HasOneWriterAtATime(string store, string engine)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "It runs in the slow tier: ./run-tests.sh --all");
+        TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
         Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");
         var database = await server.CreateDatabaseAsync();
         await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");
         var certificates = Directory.CreateTempSubdirectory("rpcnet-certs-");
         var proxies = Enumerable.Range(0, 3).Select(_ => new TcpFaultProxy(server.Address)).ToArray();
-        var ports = Array.ConvertAll(proxies, static _ => Child.FindPort());
+        var ports = Array.ConvertAll(proxies, static _ => Ports.FindLow());
         var members = Enumerable.Range(0, 3).Select(Start).ToArray();
         try
         {
@@ -39,7 +39,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
                 }
                 else
                 {
-                    members[victim].Signal(accident switch { "kill" => Child.Kill, "pause" => Child.Stop, _ => Child.Term });
+                    members[victim].Signal(accident switch { "kill" => ProcessSignal.Kill, "pause" => ProcessSignal.Stop, _ => ProcessSignal.Terminate });
                 }
 
                 (holder, fence) = await WaitForWriterAsync(fence);
@@ -60,9 +60,9 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
             certificates.Delete(recursive: true);
         }
 
-        static bool HasStarted(Child member) => member.Lines.Contains("listening");
+        static bool HasStarted(ChildProcess member) => member.Lines.Contains("listening");
 
-        Child Start(int i) => new(
+        ChildProcess Start(int i) => Child.Start(
             Path.Combine(AppContext.BaseDirectory, "RpcNet.Coordination.Node"),
             [
                 "--environment=Development",
@@ -75,7 +75,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
                 .. store == "quorum" ? [] : new[] { $"--Leases={PostgreSqlServer.ConnectTo(proxies[i].EndPoint, database)}" },
             ]);
 
-        Task WaitAsync(Func<Task<bool>> condition) => Child.WaitAsync(condition, () => string.Join("\n\n", members.AsEnumerable()));
+        Task WaitAsync(Func<Task<bool>> condition) => Eventually.True(condition, () => string.Join("\n\n", members.AsEnumerable()));
 
         Task<long> CountAsync(string condition) => server.QueryAsync<long>(database, $"SELECT count(*) FROM writes w WHERE {condition}");
 
@@ -95,7 +95,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
             }
             else if (accident == "pause")
             {
-                members[victim].Signal(Child.Continue);
+                members[victim].Signal(ProcessSignal.Continue);
                 await WaitAsync(() => Task.FromResult(members[victim].Lines.Count(static l => l.Contains("couldn't renew the lease", StringComparison.Ordinal)) > losses));
             }
             else

@@ -26,9 +26,7 @@ public abstract class StoreTestBase : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected static void NeedSlowTier() => Assert.SkipUnless(
-        Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all",
-        "It runs in the slow tier: ./run-tests.sh --all");
+    protected static void NeedSlowTier() => TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
 
     /// <summary>Returns the first answer. Attempts get more and more time, and nothing waits for a late one.</summary>
     protected static async Task<LeaseRecord> ReadWithRetriesAsync(ILeaseStore store)
@@ -55,13 +53,13 @@ public abstract class StoreTestBase : IDisposable
             configure(builder.Services.AddSingleton(leases).AddRpcNet().AddClusterSingleton<Holder>());
         await using var first = await RpcTestHost.StartAsync(Configure, cancellationToken: Token);
         await using var second = await RpcTestHost.StartAsync(Configure, new() { Join = first }, Token);
-        await Child.WaitAsync(() => Task.FromResult(!leases.IsEmpty), static () => "The job didn't start.");
+        await Eventually.True(() => !leases.IsEmpty, "The job didn't start.");
 
         await accident();
 
         var watch = Stopwatch.StartNew();
         var heldSince = TimeSpan.Zero;
-        await Child.WaitAsync(IsSteadyAsync, static () => "No member keeps the lease.");
+        await Eventually.True(IsSteadyAsync, static () => "No member keeps the lease.");
         TestContext.Current.TestOutputHelper!.WriteLine($"Held from {heldSince.TotalSeconds:0.0} s, run {leases.Count}");
 
         Task<bool> IsSteadyAsync()

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Reflection;
 using Doors.Tests.Http;
 using Grpc.Core;
 
@@ -13,8 +12,8 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     /// <summary>What each script prints: the four kinds of call, then a status with its message and a trailer.</summary>
     private const string Expected = "a b cd e f\nNOT_FOUND no ☺ 2\n";
 
-    private static readonly string Project = typeof(RealClientTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(static a => a.Key == "ProjectFolder").Value!;
-    private static readonly string Clients = Path.GetFullPath(Path.Combine(Project, "../../artifacts/clients"));
+    private static readonly string Project = Path.Combine(Repository.Root, "tests", "RpcNet.Doors.Tests");
+    private static readonly string Clients = Path.Combine(Repository.Root, "artifacts", "clients");
 
     private readonly Deployment _deployment = new() { Environment = "Production" };
     private string _folder = null!;
@@ -23,7 +22,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
 
     public async ValueTask InitializeAsync()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
+        TestRun.RequireSlowTier();
         Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "conda")) && Directory.Exists(Path.Combine(Clients, "node_modules")), "Run eng/clients-prerequisites.sh.");
 
         // Below the folder with node_modules, so that scripts find them.
@@ -93,12 +92,9 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
 
     private async Task<string> RunAsync(string program, params string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = _folder };
         start.Environment["no_proxy"] = start.Environment["NO_PROXY"] = "127.0.0.1";
-        using var process = Process.Start(start)!;
-        using var stop = TestContext.Current.CancellationToken.Register(process.Kill);
-        var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0 ? texts[0] : throw new InvalidOperationException($"{program} failed: {string.Concat(texts)}");
+        var result = await Shell.TryAsync(start, cancellationToken: TestContext.Current.CancellationToken);
+        return result.ExitCode == 0 ? result.StandardOutput : throw new InvalidOperationException($"{program} failed: {result.Output}");
     }
 }

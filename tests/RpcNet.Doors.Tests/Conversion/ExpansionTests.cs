@@ -28,7 +28,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "values":[[#{}#]] """,
     ];
 
-    public static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+    public static bool IsSlowTier => TestRun.IsSlowTier;
 
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
     [Theory(Timeout = 300_000)]

@@ -21,7 +21,7 @@ public sealed class CatalogTests
             MapWorker = static _ => { },
         }.StartAsync();
 
-        await Deployment.UntilAsync(() => deployment.Front.Log.Has(6103));
+        await Eventually.True(() => deployment.Front.Log.Has(6103));
         await FailsAsync(StatusCode.Unimplemented, new Shelf.ShelfClient(deployment.Front.Grpc).GetAsync(new Note()).ResponseAsync);
 
         Assert.StartsWith("doors.v1.Shelf has", Assert.Single(deployment.Front.Log.Entries, static e => e.Id.Id == 6103).Text);

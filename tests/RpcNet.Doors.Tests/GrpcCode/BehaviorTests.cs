@@ -41,9 +41,9 @@ public sealed class BehaviorTests
 
             Assert.All(received, headers => Assert.Equal(sent.GetValue("part"), headers.GetValue("part")));
             Assert.Throws<InvalidOperationException>(() => unary.GetStatus());
-            await Deployment.UntilAsync(() => deployment.Script.Running == 4);
+            await Eventually.True(() => deployment.Script.Running == 4);
             Array.ForEach<IDisposable>([unary, download, upload, duplex], static call => call.Dispose());
-            await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+            await Eventually.True(() => deployment.Script.Running == 0);
         }
     }
 
@@ -156,7 +156,7 @@ public sealed class BehaviorTests
         await client.NotOverriddenAsync(new Note()).ResponseHeadersAsync;
         using var call = client.Download(new Note(), deadline: DateTime.UtcNow.AddSeconds(1));
 
-        await Deployment.UntilAsync(() => deployment.Script is { Started: 1, Running: 0 });
+        await Eventually.True(() => deployment.Script is { Started: 1, Running: 0 });
 
         Assert.InRange(written, 0, 100);
     }
@@ -227,7 +227,7 @@ public sealed class BehaviorTests
         foreach (var call in DoorMatrixTests.CallsOf(Door.Grpc))
         {
             Assert.Equal("yes", (await client.CallAsync(call)).Headers["late"]);
-            await Deployment.UntilAsync(() => steps.Count == (int)call.Kind + 1);
+            await Eventually.True(() => steps.Count == (int)call.Kind + 1);
         }
 
         Assert.Equal(["Ask method disposed", "Download class disposed", "Upload class disposed", "Converse class disposed"], steps);

@@ -50,7 +50,7 @@ public sealed class EndingTests
         script.Converse = static (_, output, context) => WriteAndWaitAsync(new Note(), output, context);
 
         var calls = DoorMatrixTests.CallsOf(Door.Grpc).Select(client.CallAsync).ToList();
-        await Deployment.UntilAsync(() => script.Started >= before + 4 || calls.TrueForAll(static c => c.IsCompleted));
+        await Eventually.True(() => script.Started >= before + 4 || calls.TrueForAll(static c => c.IsCompleted));
         switch (cause)
         {
             case "drain":
@@ -108,7 +108,7 @@ public sealed class EndingTests
         using var cancellation = new CancellationTokenSource();
         using var call = deployment.ClientOf(way).Upload(cancellationToken: cancellation.Token);
         await call.RequestStream.WriteAsync(new Note());
-        await Deployment.UntilAsync(() => reader.Messages == 1);
+        await Eventually.True(() => reader.Messages == 1);
         switch (cause)
         {
             case "dispose":
@@ -129,7 +129,7 @@ public sealed class EndingTests
         }
 
         await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
-        await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+        await Eventually.True(() => deployment.Script.Running == 0);
         Assert.False(reader.HasSeenTheEnd);
     }
 
@@ -152,7 +152,7 @@ public sealed class EndingTests
         using var response = await http.SendAsync(request);
 
         Assert.Equal(["13"], response.Headers.Concat(response.TrailingHeaders).Single(static h => h.Key == "grpc-status").Value);
-        await Deployment.UntilAsync(() => deployment.Script.Running == 0);
+        await Eventually.True(() => deployment.Script.Running == 0);
         Assert.False(reader.HasSeenTheEnd);
     }
 

@@ -127,7 +127,7 @@ public sealed class InteropTests
         {
             (script.OnGrpcCall, script.Ask, script.Download, script.Upload, script.Converse) = (defaults.OnGrpcCall, defaults.Ask, defaults.Download, defaults.Upload, defaults.Converse);
             await interop.Value(script, channel, new Probe.ProbeClient(channel));
-            await Deployment.UntilAsync(() => script.Running == 0);
+            await Eventually.True(() => script.Running == 0);
         });
     }
 

@@ -74,7 +74,7 @@ public sealed class EndpointTests(StoreFixture store) : IClassFixture<StoreFixtu
                 Assert.Equal("\"19999\"", (await SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync().ElementAtAsync(19_999)).Data);
             }
 
-            await Deployment.UntilAsync(() => store.Deployment.Worker.Services.GetRequiredService<RpcNet.Server.RpcServer>().CallsInFlight == 0);
+            await Eventually.True(() => store.Deployment.Worker.Services.GetRequiredService<RpcNet.Server.RpcServer>().CallsInFlight == 0);
         }
     }
 

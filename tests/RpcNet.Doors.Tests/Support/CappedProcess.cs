@@ -22,13 +22,8 @@ internal static class CappedProcess
         var start = new ProcessStartInfo("dotnet", [typeof(CappedProcess).Assembly.Location, "-noColor", "-method", method])
         {
             Environment = { [Case] = context.Test!.TestDisplayName, ["DOTNET_GCHeapHardLimit"] = $"{(long)mebibytes << 20:x}" },
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
         };
-        using var process = Process.Start(start)!;
-        using var onTimeout = context.CancellationToken.Register(process.Kill);
-        var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0 && output.Contains("Failed: 0") && !output.Contains("Total: 0"), output);
+        var (code, output) = await Shell.TryAsync(start, cancellationToken: context.CancellationToken);
+        Assert.True(code == 0 && output.Contains("Failed: 0") && !output.Contains("Total: 0"), output);
     }
 }

@@ -39,16 +39,6 @@ internal sealed class Deployment : IAsyncDisposable
 
     public Site Front { get; private set; } = null!;
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(40));
-        while (!condition())
-        {
-            Assert.False(limit.IsCancellationRequested, "The condition didn't come true.");
-            await Task.Delay(5, TestContext.Current.CancellationToken);
-        }
-    }
-
     public async Task<Deployment> StartAsync()
     {
         _owned.Push(_seed = await RpcTestHost.StartAsync(static builder => builder.Services.AddRpcNet().AddCluster()));

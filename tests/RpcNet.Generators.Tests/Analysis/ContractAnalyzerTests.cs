@@ -255,7 +255,7 @@ public sealed class ContractAnalyzerTests
     [Fact]
     public void Rules_All_HaveAHelpPageAndAreReleased()
     {
-        var repository = GeneratorHarness.Metadata("Repository");
+        var repository = Repository.Root;
         var released = File.ReadAllText(
             Path.Combine(repository, "src", "RpcNet.Generators", "AnalyzerReleases.Unshipped.md"));
         foreach (var rule in new ContractAnalyzer().SupportedDiagnostics)

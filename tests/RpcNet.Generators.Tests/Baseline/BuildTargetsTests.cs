@@ -16,7 +16,7 @@ public sealed class BuildTargetsTests : IDisposable
     [InlineData("other.json", "ROOT/orders.json", "orders.json")]
     public async Task File_Named_IsWrittenAndCompared(string inProject, string onCommandLine, string path)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Runs four builds: RPCNET_TESTS=all.");
+        TestRun.RequireSlowTier("Runs four builds: RPCNET_TESTS=all.");
         string[] named = onCommandLine.Length == 0 ? [] : ["-p:RpcNetContractFile=" + onCommandLine.Replace("ROOT", _root, StringComparison.Ordinal)];
         WriteProject("Contracts", $"<PropertyGroup><RpcNetContractFile>{inProject}</RpcNetContractFile></PropertyGroup>");
         WriteProject("App", "<ItemGroup><ProjectReference Include=\"../Contracts/Contracts.csproj\" /></ItemGroup>");
@@ -38,7 +38,7 @@ public sealed class BuildTargetsTests : IDisposable
 
     private void WriteProject(string name, string content)
     {
-        var (targets, binaries) = (Path.Combine(GeneratorHarness.Metadata("Repository"), "src/RpcNet.Abstractions/buildTransitive"), AppContext.BaseDirectory);
+        var (targets, binaries) = (Path.Combine(Repository.Root, "src/RpcNet.Abstractions/buildTransitive"), AppContext.BaseDirectory);
         File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_root, name)).FullName, name + ".csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <Import Project="{targets}/*.props" />
@@ -56,13 +56,10 @@ public sealed class BuildTargetsTests : IDisposable
     /// <summary>Returns the warnings and errors.</summary>
     private async Task<string> BuildAsync(string[] arguments)
     {
-        using var build = Process.Start(new ProcessStartInfo("dotnet", ["build", "App", "-v:q", "-m:1", "-tl:off", .. arguments])
+        var (_, output, _) = await Shell.TryAsync(new ProcessStartInfo("dotnet", ["build", "App", "-v:q", "-m:1", "-tl:off", .. arguments])
         {
             WorkingDirectory = _root,
-            RedirectStandardOutput = true,
-        })!;
-        var output = await build.StandardOutput.ReadToEndAsync();
-        await build.WaitForExitAsync();
+        });
         return string.Join('\n', output.Split('\n', StringSplitOptions.TrimEntries).Where(static l => l.Contains(": ", StringComparison.Ordinal)).Distinct());
     }
 }

@@ -33,7 +33,7 @@ public sealed class VerdictTests
     [Fact]
     public void Value_SentBetweenVersions_ArrivesExactlyIfTheChangeIsAccepted()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Compiles every change twice: RPCNET_TESTS=all.");
+        TestRun.RequireSlowTier("Compiles every change twice: RPCNET_TESTS=all.");
         Assembly[] versions = [Load(isNew: false), Load(isNew: true)];
         var sparse = new MessagePackRpcSerializer(new MessagePackSerializer { SerializeDefaultValues = SerializeDefaultValuesPolicy.Required });
         Assert.All(Changes.All.Index().Where(static c => c.Item.Value is not null), change =>

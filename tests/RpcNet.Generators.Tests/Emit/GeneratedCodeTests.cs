@@ -23,7 +23,7 @@ public sealed class GeneratedCodeTests
 
         actual.Replace($"\"{Generators.Emit.Names.Version}\"", "\"VERSION\"");
         var path = Path.Combine(
-            GeneratorHarness.Metadata("Repository"), "tests", "RpcNet.Generators.Tests", "Snapshots", name + ".txt");
+            Repository.Root, "tests", "RpcNet.Generators.Tests", "Snapshots", name + ".txt");
         if (Environment.GetEnvironmentVariable("RPCNET_ACCEPT_SNAPSHOTS") == "1")
         {
             File.WriteAllText(path, actual.ToString());

@@ -11,7 +11,6 @@ public sealed class AddedRuleTests
 {
     private const string Methods = "RpcNet:Authorization:Methods:";
 
-    private static readonly bool RunsAll = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
     private static readonly string?[] Values = [null, "Anonymous", "Authenticated", "Admins", "Anything", "Keys"];
     private static readonly string?[] Callers = [null, "user", "user:Key", "admin", "admin:Key"];
 
@@ -25,7 +24,7 @@ public sealed class AddedRuleTests
         [Places.NeedsRole("user")] static (text, _) => new(text),
     ];
 
-    public static TheoryData<string, string?, string?> Hosts => RunsAll
+    public static TheoryData<string, string?, string?> Hosts => TestRun.IsSlowTier
         ? new(
             from environment in (string[])["Development", "Production"]
             from fallback in (string?[])[null, "Admins", "Anything", "Keys"]
@@ -38,7 +37,7 @@ public sealed class AddedRuleTests
     [MemberData(nameof(Hosts))]
     public async Task Rule_Added_AdmitsNobodyNew(string environment, string? fallback, string? standard)
     {
-        string[] keys = RunsAll ? ["/M", "/*", "*"] : ["/M", "/*"];
+        string[] keys = TestRun.IsSlowTier ? ["/M", "/*", "*"] : ["/M", "/*"];
         var services = Enumerable.Range(0, Handlers.Length * Weight(keys.Length)).ToList();
         var rules = services.SelectMany(_ => keys.Index(), (s, key) => (Service: s, key.Index, Key: $"s{s:0000}{key.Item}", Digit: s / Weight(key.Index) % Values.Length))
             .Where(static r => r.Digit > 0).ToList();
@@ -90,7 +89,7 @@ public sealed class AddedRuleTests
         var configuration = (IConfigurationRoot)host.Host.Services.GetRequiredService<IConfiguration>();
         configuration[Methods + "s/*"] = "Authenticated";
         configuration.Reload();
-        await Eventually.TrueAsync(() => host.Log.Entries.Any(static e => e.Id.Name == "RestartNeeded"), "the reload");
+        await Eventually.True(() => host.Log.Entries.Any(static e => e.Id.Name == "RestartNeeded"), "the reload");
 
         var channel = host.Connect(name: null);
         Assert.Equal(["admin:Key"], await FindAdmittedAsync(channel, "s", "M"));

@@ -26,7 +26,7 @@ public sealed class ExpirationTests
         await using var host = await StartAsync(closes, rpc => rpc.AddService<Places.IWork>(service));
         var expiring = CallAsync(host, _time.GetUtcNow() + Lifetime);
         var lasting = CallAsync(host, DateTimeOffset.MaxValue);
-        await Eventually.TrueAsync(() => service.Started == 8, "the handlers run");
+        await Eventually.True(() => service.Started == 8, "the handlers run");
         _time.Advance(Lifetime);
         if (closes && observesCancellation)
         {

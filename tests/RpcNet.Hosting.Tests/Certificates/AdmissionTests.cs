@@ -204,7 +204,7 @@ public sealed class AdmissionTests : IAsyncDisposable
     private static PeerCertificateContext Context(TlsIdentity peer, bool isServer) => new(peer.Certificate, peer.Intermediates, isServer ? "10.0.0.1" : null, null);
 
     /// <summary>Lets the files be looked at until the condition holds; the reload runs on the pool.</summary>
-    private Task AdvanceUntilAsync(Func<bool> condition, string what) => Eventually.TrueAsync(
+    private Task AdvanceUntilAsync(Func<bool> condition, string what) => Eventually.True(
         () =>
         {
             _time.Advance(RpcCertificates.ReloadInterval);

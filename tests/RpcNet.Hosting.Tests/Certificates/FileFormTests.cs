@@ -130,7 +130,7 @@ public sealed class FileFormTests : IDisposable
         Renew("2");
         _time.Advance(RpcCertificates.ReloadInterval);
 
-        await Eventually.TrueAsync(() => certificates.GetServerIdentity(null)!.Certificate.Thumbprint != before, "the renewed certificate is used");
+        await Eventually.True(() => certificates.GetServerIdentity(null)!.Certificate.Thumbprint != before, "the renewed certificate is used");
 
         void Renew(string version)
         {

@@ -89,7 +89,7 @@ public sealed class FormerCertificatesTests : IAsyncDisposable
 
         await CertifiedCluster.DrainAsync(_cluster.Call(() => CertificateShape.Issue("CN=c orders", _cluster.Root)), "b");
         var registry = _cluster.First.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.WorkersWithTags("id=b").Single().State == Balancing.RpcEndpointState.Draining, "b is drained");
+        await Eventually.True(() => registry.WorkersWithTags("id=b").Single().State == Balancing.RpcEndpointState.Draining, "b is drained");
     }
 
     [Fact]

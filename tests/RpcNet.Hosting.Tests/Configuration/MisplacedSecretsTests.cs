@@ -20,9 +20,7 @@ public sealed class MisplacedSecretsTests
 
     public static TheoryData<string> Forms => [.. PastedSecret.All.Keys];
 
-    public static TheoryData<string> FormsOfTier => IsSlowTier ? Forms : ["PEM", "Base64, PFX", "URL"];
-
-    private static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+    public static TheoryData<string> FormsOfTier => TestRun.IsSlowTier ? Forms : ["PEM", "Base64, PFX", "URL"];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -44,7 +42,7 @@ public sealed class MisplacedSecretsTests
     public async Task Secret_InEachSettingAlone_IsRefusedAtTheStart(string form)
     {
         var secret = PastedSecret.All[form];
-        foreach (var key in IsSlowTier ? Refused : ["RpcNet:Certificates:Directory"])
+        foreach (var key in TestRun.IsSlowTier ? Refused : ["RpcNet:Certificates:Directory"])
         {
             _log.Clear();
             var output = await FailAsync(builder => builder.Configuration[key] = secret.Text);
@@ -62,11 +60,11 @@ public sealed class MisplacedSecretsTests
         var configuration = (IConfigurationRoot)host.Services.GetRequiredService<IConfiguration>();
         configuration["RpcNet:Cluster:Tags:pasted"] = secret.Text;
         configuration.Reload();
-        await Eventually.TrueAsync(() => _log.Has(2023) || _log.Has(2024), "the tag is published, or refused for its size");
+        await Eventually.True(() => _log.Has(2023) || _log.Has(2024), "the tag is published, or refused for its size");
 
         Array.ForEach(Keys, key => configuration[key] = secret.Text);
         configuration.Reload();
-        await Eventually.TrueAsync(() => Logged is var log && Refused.All(key => log.Contains($"{key} = '", StringComparison.Ordinal)), "each setting is refused");
+        await Eventually.True(() => Logged is var log && Refused.All(key => log.Contains($"{key} = '", StringComparison.Ordinal)), "each setting is refused");
         secret.AssertAbsent(Logged);
     }
 

@@ -112,7 +112,7 @@ public sealed class TypedSettingsTests : IAsyncDisposable
         var seed = (await StartAsync("Cluster:ClusterName=orders")).Services.GetRequiredService<IClusterMembership>().Local.Address;
         await StartAsync("Cluster:ClusterName=billing", $"Cluster:Seeds={seed}");
 
-        await Eventually.TrueAsync(() => _log.Entries.Any(e => e.Id.Id == 3011 && e.Text.StartsWith($"{seed} ", StringComparison.Ordinal)), "the joiner is refused");
+        await Eventually.True(() => _log.Entries.Any(e => e.Id.Id == 3011 && e.Text.StartsWith($"{seed} ", StringComparison.Ordinal)), "the joiner is refused");
         Assert.All(_log.Entries.Where(static e => e.Id.Id == 3011), static e => Assert.Matches("'orders'.*'billing'|'billing'.*'orders'", e.Text));
     }
 
@@ -127,7 +127,7 @@ public sealed class TypedSettingsTests : IAsyncDisposable
             .ToArray();
         new Random(1).Shuffle(pairs);
         var crashes = new List<string>();
-        foreach (var pair in Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? pairs : pairs[..20])
+        foreach (var pair in TestRun.IsSlowTier ? pairs : pairs[..20])
         {
             var e = await Record.ExceptionAsync(() => StartAsync(pair));
             if (e is not null && !(e is RpcNetStartupException && e.Message.Contains("RpcNet:", StringComparison.Ordinal)))

@@ -9,15 +9,15 @@ public sealed partial class EmbeddedFilesTests
     public void Blocks_EqualTheirFiles()
     {
         var count = 0;
-        foreach (var page in Directory.GetFiles(Path.Combine(GeneratedFiles.Repository, "docs"), "*.md", SearchOption.AllDirectories))
+        foreach (var page in Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories))
         {
             var text = File.ReadAllText(page);
             var expected = Block().Replace(text, block =>
             {
                 count++;
-                return $"{block.Groups["start"]}{File.ReadAllText(Path.Combine(GeneratedFiles.Repository, block.Groups["file"].Value))}```";
+                return $"{block.Groups["start"]}{File.ReadAllText(Path.Combine(Repository.Root, block.Groups["file"].Value))}```";
             });
-            GeneratedFiles.Check(Path.GetRelativePath(GeneratedFiles.Repository, page), expected);
+            GeneratedFiles.Check(Path.GetRelativePath(Repository.Root, page), expected);
         }
 
         Assert.NotEqual(0, count);

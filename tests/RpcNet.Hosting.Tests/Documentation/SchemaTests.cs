@@ -12,8 +12,8 @@ public sealed class SchemaTests
     public static TheoryData<string> Files =>
     [
         .. new[] { "samples", "templates" }
-            .SelectMany(static folder => Directory.GetFiles(Path.Combine(GeneratedFiles.Repository, folder), "appsettings*.json", SearchOption.AllDirectories))
-            .Select(static path => Path.GetRelativePath(GeneratedFiles.Repository, path).Replace('\\', '/'))
+            .SelectMany(static folder => Directory.GetFiles(Path.Combine(Repository.Root, folder), "appsettings*.json", SearchOption.AllDirectories))
+            .Select(static path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
             .Where(static path => !path.Split('/', '\\').Any(static folder => folder is "bin" or "obj")),
     ];
 
@@ -22,7 +22,7 @@ public sealed class SchemaTests
     public void SettingsFile_OfASampleOrTemplate_IsValid(string file)
     {
         var settings = JsonNode.Parse(
-            File.ReadAllText(Path.Combine(GeneratedFiles.Repository, file)),
+            File.ReadAllText(Path.Combine(Repository.Root, file)),
             documentOptions: new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
         Assert.Empty(Complaints(Schema, settings, "$"));
     }

@@ -24,7 +24,7 @@ public sealed class CallerCertificateTests : IAsyncDisposable
         Assert.Equal(3, await channel.CreateClient<IGreeter>().MeasureAsync("you", TestContext.Current.CancellationToken));
 
         var gossip = await _cluster.JoinAsync(identity);
-        await Eventually.TrueAsync(() => gossip.Closed.IsCompleted || _cluster.Log.Has(2030), "the member decides");
+        await Eventually.True(() => gossip.Closed.IsCompleted || _cluster.Log.Has(2030), "the member decides");
         var drain = await Record.ExceptionAsync(() => CertifiedCluster.DrainAsync(channel, "a"));
 
         Assert.Equal((true, RpcStatusCode.PermissionDenied), (_cluster.Log.Has(2021), (drain as RpcFaultException)?.Status));
@@ -47,7 +47,7 @@ public sealed class CallerCertificateTests : IAsyncDisposable
         await _cluster.StartAsync("web", Issue("CN=web *.company.example", _cluster.Root), "Cluster:TrustedCaPath=ca.crt");
         await _cluster.StartAsync("a", Issue("CN=a orders.company.example", _cluster.Root), "Cluster:TargetHost=orders.company.example");
 
-        await Eventually.TrueAsync(() => _cluster.Log.Has(3030) || _cluster.Log.Has(2022), "the member decides");
+        await Eventually.True(() => _cluster.Log.Has(3030) || _cluster.Log.Has(2022), "the member decides");
         Assert.Contains(_cluster.Log.Entries, static e => e.Id.Id == 3030 && e.Text.Contains("only by a wildcard", StringComparison.Ordinal));
     }
 
@@ -83,7 +83,7 @@ public sealed class CallerCertificateTests : IAsyncDisposable
         await _cluster.StartAsync("a", Issue("CN=a a.company.example orders", _cluster.Root));
         await _cluster.JoinAsync(Issue("CN=b b.company.example orders", _cluster.Root));
 
-        await Eventually.TrueAsync(() => _cluster.Log.Has(2030), "it's admitted");
+        await Eventually.True(() => _cluster.Log.Has(2030), "it's admitted");
         Assert.Contains(_cluster.Log.Entries, static e => e.Id.Id == 2031 && e.Text.Contains("Cluster:TargetHost", StringComparison.Ordinal));
     }
 }

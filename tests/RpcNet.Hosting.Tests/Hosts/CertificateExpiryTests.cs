@@ -51,7 +51,7 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         var updates = 0;
         var watch = _cluster.Call(() => alice).CreateClient<IAdminService>().WatchAsync(new WatchRequest { Follow = true }, Token)
             .CountAsync(_ => Interlocked.Increment(ref updates) > 0, Token).AsTask();
-        await Eventually.TrueAsync(() => _cluster.Greeter.Entered.Task.IsCompleted && Volatile.Read(ref updates) > 0 && _cluster.Log.Has(2030), "all are served");
+        await Eventually.True(() => _cluster.Greeter.Entered.Task.IsCompleted && Volatile.Read(ref updates) > 0 && _cluster.Log.Has(2030), "all are served");
 
         if (isIntermediateRevoked)
         {
@@ -109,7 +109,7 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         await _cluster.ReloadAsync();
 
         await Assert.ThrowsAsync<RpcFaultException>(() => CertifiedCluster.DrainAsync(channel, "a"));
-        await Eventually.TrueAsync(() => gossip.Closed.IsCompleted && _cluster.Log.Has(1002), "both have to reconnect");
+        await Eventually.True(() => gossip.Closed.IsCompleted && _cluster.Log.Has(1002), "both have to reconnect");
         _cluster.Greeter.Gate.SetResult();
         Assert.Equal("Hello you, at last", await call);
     }

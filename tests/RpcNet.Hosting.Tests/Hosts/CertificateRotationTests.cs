@@ -67,10 +67,10 @@ public sealed class CertificateRotationTests : IDisposable
 
         var replacing = System.Diagnostics.Stopwatch.StartNew();
         Use(TestCertificates.Shared.Server);
-        await Eventually.TrueAsync(() => _log.Has(2011), "the certificate is read again");
+        await Eventually.True(() => _log.Has(2011), "the certificate is read again");
         Assert.InRange(replacing.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(5));
         var atReload = Volatile.Read(ref greetings);
-        await Eventually.TrueAsync(() => running.IsCompleted || Volatile.Read(ref greetings) > atReload + 10, "calls go on on the old connection");
+        await Eventually.True(() => running.IsCompleted || Volatile.Read(ref greetings) > atReload + 10, "calls go on on the old connection");
         var seenAfter = new List<string>();
         await using (var after = Connect(transport, endPoint, seenAfter))
         {

@@ -28,7 +28,7 @@ public sealed class ClusterTests
         // A worker that knows nobody yet has nobody to say good-bye to.
         await worker.Services.GetRequiredService<IClusterMembership>().WaitForAsync(members => members.Length == 2, TestContext.Current.CancellationToken);
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ Label: "worker", State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ Label: "worker", State: RpcEndpointState.Ready }], "the worker is in the registry");
         var health = director.Services.GetRequiredService<HealthCheckService>();
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(TestContext.Current.CancellationToken)).Status);
 
@@ -45,7 +45,7 @@ public sealed class ClusterTests
         }
 
         Assert.Equal("worker", Assert.IsType<NodeLeft>(Assert.Single(ends)).Member.Name);
-        await Eventually.TrueAsync(() => registry.Workers.IsEmpty, "the worker is out of the registry");
+        await Eventually.True(() => registry.Workers.IsEmpty, "the worker is out of the registry");
         Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync(TestContext.Current.CancellationToken)).Status);
     }
 
@@ -60,7 +60,7 @@ public sealed class ClusterTests
 
         await using var director = await StartAsync("director", ("RpcNet:Listen:Address", "127.0.0.1:7100"));
         await worker.Services.GetRequiredService<IClusterMembership>().WaitForAsync(members => members.Length == 2, TestContext.Current.CancellationToken);
-        await Eventually.TrueAsync(() => _log.Has(2022), "the join is logged");
+        await Eventually.True(() => _log.Has(2022), "the join is logged");
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(TestContext.Current.CancellationToken)).Entries["rpcnet-cluster"].Status);
     }
 
@@ -146,7 +146,7 @@ public sealed class ClusterTests
             TestContext.Current.CancellationToken);
         await using var worker = await StartWorkerAsync(director);
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
         Assert.Equal("Hello you", await director.Services.GetRequiredService<IGreeter>().GreetAsync("you", TestContext.Current.CancellationToken));
     }
 
@@ -171,14 +171,14 @@ public sealed class ClusterTests
             TestContext.Current.CancellationToken);
         await using var worker = await StartWorkerAsync(director);
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
         var server = worker.Services.GetRequiredService<RpcNet.Server.RpcServer>();
         await director.Services.GetRequiredKeyedService<IGreeter>("plain").GreetAsync("you", TestContext.Current.CancellationToken);
         Assert.Empty(seen);
-        await Eventually.TrueAsync(() => server.Connections == 1, "the director's registry is connected, the worker's own is not");
+        await Eventually.True(() => server.Connections == 1, "the director's registry is connected, the worker's own is not");
 
         var own = director.Services.GetRequiredKeyedService<IGreeter>("own");
-        await Eventually.TrueAsync(
+        await Eventually.True(
             () =>
             {
                 Assert.Equal("Hello you", own.GreetAsync("you", TestContext.Current.CancellationToken).AsTask().GetAwaiter().GetResult());
@@ -188,7 +188,7 @@ public sealed class ClusterTests
         Assert.Equal(["test.v1.Greeter/Greet"], seen.Distinct());
 
         await worker.StopAsync(TestContext.Current.CancellationToken);
-        await Eventually.TrueAsync(() => registry.Workers.IsEmpty, "the worker is out of the registry");
+        await Eventually.True(() => registry.Workers.IsEmpty, "the worker is out of the registry");
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => own.GreetAsync("you", TestContext.Current.CancellationToken).AsTask());
         Assert.Equal(RpcStatusCode.Unavailable, e.Status);
     }
@@ -210,7 +210,7 @@ public sealed class ClusterTests
             TestContext.Current.CancellationToken);
         await using var worker = await StartWorkerAsync(director);
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
         var e = await Assert.ThrowsAsync<RpcFaultException>(
             () => director.Services.GetRequiredService<IGreeter>().GreetAsync("you", TestContext.Current.CancellationToken).AsTask());
         Assert.Contains("another.test", e.Message);
@@ -294,7 +294,7 @@ public sealed class ClusterTests
             TestContext.Current.CancellationToken);
         worker.Services.GetRequiredService<WorkerLoadReporter>().Capacity = 7;
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ InFlight: 0, Capacity: 7 }], "the worker's load report has come");
+        await Eventually.True(() => registry.Workers is [{ InFlight: 0, Capacity: 7 }], "the worker's load report has come");
 
         await using var client = await RpcTestHost.StartAsync(
             builder => builder.Services.AddRpcClient<IGreeter>($"director:{director.EndPoint}?role=worker"),
@@ -331,7 +331,7 @@ public sealed class ClusterTests
             TestContext.Current.CancellationToken);
         await using var worker = await StartAsync("worker", ("RpcNet:Cluster:Seeds:0", director.EndPoint!.ToString()));
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
 
         registry.Select("role=worker").Dispose();
 

@@ -70,7 +70,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
         authority.Issue(_folder.File("b"), "b.company.test");
         var first = await StartAsync(engine, "caller", "pem", seed: null, Files("a"));
         await StartAsync(engine, "worker", "pem", AddressOf(first), Files("b"));
-        await Eventually.TrueAsync(() => _log.Has(3030), "the refusal is logged");
+        await Eventually.True(() => _log.Has(3030), "the refusal is logged");
         var reason = _log.Entries.First(static e => e.Id.Id == 3030).Text;
         Assert.Contains("the certificate 'CN=a.company.test' has no DNS name in common with this node's (b.company.test)", reason);
         Assert.Contains("set RpcNet:Certificates:Cluster:TargetHost", reason);
@@ -118,7 +118,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
         var first = await StartAsync(engine, "caller", "pem", seed: null, Files("running"));
 
         authority.WithIntermediate("CN=Company Issuing CA 2").Issue(_folder.File("running"), "orders");
-        await Eventually.TrueAsync(() => _log.Has(2011), "the certificate is read again");
+        await Eventually.True(() => _log.Has(2011), "the certificate is read again");
         authority.WithIntermediate("CN=Company Issuing CA 3").Issue(_folder.File("new"), "orders");
         await StartAsync(engine, "worker", "pem", AddressOf(first), Files("new"));
         await GreetAsync(first);
@@ -143,7 +143,7 @@ public sealed class CompanyCertificateTests : IAsyncDisposable
     {
         if (host.Services.GetService<WorkerRegistry>() is { } registry)
         {
-            await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+            await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
         }
 
         var greeter = host.Services.GetRequiredService<IGreeter>().WithCallOptions(new RpcCallOptions { WaitForReady = true, Timeout = TimeSpan.FromSeconds(20) });

@@ -35,7 +35,7 @@ public sealed class DevelopmentClusterTests : IAsyncDisposable
         var web = await StartAsync(_web, seed: null);
         await StartAsync(_worker, AddressOf(web));
         var members = web.Services.GetRequiredService<IClusterMembership>();
-        await Eventually.TrueAsync(() => members.Members.Length == 2, "the two see each other");
+        await Eventually.True(() => members.Members.Length == 2, "the two see each other");
         Assert.Empty(Directory.GetFileSystemEntries(_web.Path));
     }
 
@@ -44,7 +44,7 @@ public sealed class DevelopmentClusterTests : IAsyncDisposable
     {
         var web = await StartAsync(_web, seed: null, ("RpcNet:Certificates:DevelopmentDirectory", "certs"));
         await StartAsync(_worker, AddressOf(web), ("RpcNet:Certificates:DevelopmentDirectory", "certs"));
-        await Eventually.TrueAsync(() => _log.Has(3030) && _log.Has(3008), "both the reason and the silent seed are warned of");
+        await Eventually.True(() => _log.Has(3030) && _log.Has(3008), "both the reason and the silent seed are warned of");
         var reason = _log.Entries.First(static e => e.Id.Id == 3030);
         Assert.Equal(LogLevel.Warning, reason.Level);
         Assert.Contains("set RpcNet:Certificates:DevelopmentDirectory to one folder for both", reason.Text);

@@ -44,7 +44,7 @@ public sealed class ImpostorTests : IAsyncDisposable
 
         await StartAsync("thief", AddressOf(first), claims: "payments");
 
-        await Eventually.TrueAsync(() => _log.Has(3040), "the claim is refused");
+        await Eventually.True(() => _log.Has(3040), "the claim is refused");
         Assert.Contains("it claims to be node 'payments', but its certificate is that of node 'thief'", _log.Entries.First(static e => e.Id.Id == 3040).Text);
         await MembersAsync(first, "first", "payments");
         Assert.DoesNotContain(_log.Entries, static e => e.Id.Id is 3003 or 3007);
@@ -56,7 +56,7 @@ public sealed class ImpostorTests : IAsyncDisposable
         var first = await StartAsync("first");
         await StartAsync("web", AddressOf(first), claims: "web", isClient: true);
 
-        await Eventually.TrueAsync(() => _log.Has(2021), "the client is refused");
+        await Eventually.True(() => _log.Has(2021), "the client is refused");
         var refusal = _log.Entries.First(static e => e.Id.Id == 2021).Text;
         Assert.StartsWith("Refused CN=web at 127.0.0.1:", refusal);
         Assert.Contains("names no node", refusal);
@@ -74,7 +74,7 @@ public sealed class ImpostorTests : IAsyncDisposable
         Assert.Equal(1, _authority.Revoke("stolen"));
         File.Copy(_folder.File("authority/ca.crl"), _folder.File("first/certs/ca.crl"), overwrite: true);
 
-        await Eventually.TrueAsync(() => _log.Entries.Any(static e => e.Id.Id == 2021 && e.Text.Contains("has been revoked", StringComparison.Ordinal)), "its connection is closed");
+        await Eventually.True(() => _log.Entries.Any(static e => e.Id.Id == 2021 && e.Text.Contains("has been revoked", StringComparison.Ordinal)), "its connection is closed");
         await MembersAsync(first, "first");
     }
 
@@ -95,7 +95,7 @@ public sealed class ImpostorTests : IAsyncDisposable
         _authority.Revoke("web");
         File.Copy(_folder.File("authority/ca.crl"), _folder.File("first/certs/ca.crl"), overwrite: true);
 
-        await Eventually.TrueAsync(() => _log.Has(2105), "its connection is closed");
+        await Eventually.True(() => _log.Has(2105), "its connection is closed");
         Assert.Contains("'CN=web'", _log.Entries.First(static e => e.Id.Id == 2105).Text);
         await Assert.ThrowsAsync<RpcFaultException>(() => greeter.GreetAsync("you", Token).AsTask());
     }
@@ -105,7 +105,7 @@ public sealed class ImpostorTests : IAsyncDisposable
     private static Task MembersAsync(IHost host, params string[] ids)
     {
         var membership = host.Services.GetRequiredService<IClusterMembership>();
-        return Eventually.TrueAsync(
+        return Eventually.True(
             () => membership.Members.Where(static m => m.State == MemberState.Alive).Select(static m => m.Id.Value).SequenceEqual(ids),
             $"the members are {string.Join(", ", ids)}");
     }

@@ -51,7 +51,7 @@ public sealed class LifecycleTests
             },
             ("RpcNet:Cluster:Seeds:0", director.EndPoint!.ToString()));
         // 2000 engine, 2001 listening, 2022 joined, 3xxx the node; 91 and 92 are the application's own service.
-        await Eventually.TrueAsync(() => _log.Has(2022), "the node has joined");
+        await Eventually.True(() => _log.Has(2022), "the node has joined");
         Assert.Equal(["2000", "2001", "2001 7600", "91 listening, member"], Order(2000, 2001, 91));
         _log.Clear();
         await host.StopAsync(TestContext.Current.CancellationToken);
@@ -117,7 +117,7 @@ public sealed class LifecycleTests
     {
         try
         {
-            await Eventually.TrueAsync(() => stopping.IsCancellationRequested, "the host stops");
+            await Eventually.True(() => stopping.IsCancellationRequested, "the host stops");
             var entry = _log.Entries.Single(e => e.Id.Id == eventId);
             Assert.Equal(LogLevel.Critical, entry.Level);
             Assert.Contains("so the host stops", entry.Text);

@@ -19,7 +19,7 @@ public sealed class ReadinessTests
     {
         // The peers of an ordered StatefulSet have no address before the first is ready.
         await using var first = await StartAsync("127.0.0.1:7400", "127.0.0.1:7400", "127.0.0.1:7401", "orders-2.invalid:7402");
-        await Eventually.TrueAsync(() => IsReady(first), "the first replica is ready without the others");
+        await Eventually.True(() => IsReady(first), "the first replica is ready without the others");
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class ReadinessTests
         await using var first = await StartAsync(seeds[0], seeds);
         await using var second = await StartAsync(seeds[1], seeds);
         await using var third = await StartAsync(seeds[2], seeds);
-        await Eventually.TrueAsync(() => IsReady(first) && IsReady(second) && IsReady(third), "all are ready");
+        await Eventually.True(() => IsReady(first) && IsReady(second) && IsReady(third), "all are ready");
     }
 
     [Fact]
@@ -37,15 +37,15 @@ public sealed class ReadinessTests
     {
         await using var first = await StartAsync("127.0.0.1:7420", "127.0.0.1:7429");
         await using var second = await StartAsync("127.0.0.1:7421", "127.0.0.1:7420");
-        await Eventually.TrueAsync(() => IsReady(second), "the one that joined is ready");
-        await Eventually.TrueAsync(() => IsReady(first), "the one that was joined is ready");
+        await Eventually.True(() => IsReady(second), "the one that joined is ready");
+        await Eventually.True(() => IsReady(first), "the one that was joined is ready");
     }
 
     [Fact]
     public async Task Node_ThatIsNoSeed_IsNotReadyBeforeASeedAnswers()
     {
         await using var node = await StartAsync("127.0.0.1:7430", "127.0.0.1:7431");
-        await Eventually.TrueAsync(() => _log.Has(3008), "the silent seeds are warned of");
+        await Eventually.True(() => _log.Has(3008), "the silent seeds are warned of");
         Assert.False(IsReady(node));
     }
 

@@ -30,10 +30,10 @@ public sealed class ReloadTests : IDisposable
 
         Change(("RpcNet:Cluster:Tags:zone", "b"), ("RpcNet:Cluster:Tags:gone", null), ("RpcNet:Server:DrainTimeout", "00:00:03"));
 
-        await Eventually.TrueAsync(() => membership.Local.GetTag("zone") == "b", "the tag is published");
-        await Eventually.TrueAsync(() => membership.Local.GetTag("gone") is null, "the tag is withdrawn");
+        await Eventually.True(() => membership.Local.GetTag("zone") == "b", "the tag is published");
+        await Eventually.True(() => membership.Local.GetTag("gone") is null, "the tag is withdrawn");
         Assert.Equal("kept", membership.Local.GetTag("own"));
-        await Eventually.TrueAsync(() => _log.Has(2026), "what needs a restart is refused");
+        await Eventually.True(() => _log.Has(2026), "what needs a restart is refused");
         var refusal = _log.Entries.Single(e => e.Id.Id == 2026);
         Assert.Equal(LogLevel.Error, refusal.Level);
         Assert.Contains("Server:DrainTimeout", refusal.Text);
@@ -47,7 +47,7 @@ public sealed class ReloadTests : IDisposable
         Assert.Equal(100_000, await EchoAsync(host.Channel, 100_000));
 
         Change(("RpcNet:Server:MaxMessageBytes", "50000"), ("RpcNet:Transport:IoThreads", "3"));
-        await Eventually.TrueAsync(() => _log.Has(2025) && _log.Has(2026), "the change is logged");
+        await Eventually.True(() => _log.Has(2025) && _log.Has(2026), "the change is logged");
         Assert.Contains("Server:MaxMessageBytes", _log.Entries.Single(e => e.Id.Id == 2025).Text);
         Assert.Contains("Transport:IoThreads", _log.Entries.Single(e => e.Id.Id == 2026).Text);
 
@@ -63,7 +63,7 @@ public sealed class ReloadTests : IDisposable
     {
         await using var host = await StartAsync(builder => builder.Services.AddRpcNet().Map("a/echo", static (bytes, _) => new(bytes.ToArray())));
         Change(("RpcNet:Server:Limits:MessageBytes", "50000"), ("RpcNet:Listen:Backlog", "9"));
-        await Eventually.TrueAsync(() => _log.Has(2025), "the change is logged");
+        await Eventually.True(() => _log.Has(2025), "the change is logged");
         await using var later = Connect(host);
         await Assert.ThrowsAsync<RpcFaultException>(() => EchoAsync(later, 100_000).AsTask());
         Assert.False(_log.Has(2026));
@@ -77,7 +77,7 @@ public sealed class ReloadTests : IDisposable
         var running = host.CreateClient<IGreeter>().GreetAsync("you", TestContext.Current.CancellationToken).AsTask();
         await greeter.Entered.Task;
         Change(("RpcNet:Server:MaxConcurrentCalls", "1"));
-        await Eventually.TrueAsync(() => _log.Has(2025), "the change is logged");
+        await Eventually.True(() => _log.Has(2025), "the change is logged");
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => host.CreateClient<IGreeter>().GreetAsync("me", TestContext.Current.CancellationToken).AsTask());
         Assert.Equal(RpcStatusCode.ResourceExhausted, e.Status);
         greeter.Gate.SetResult();
@@ -90,12 +90,12 @@ public sealed class ReloadTests : IDisposable
         await using var host = await StartAsync(builder => builder.Services.AddRpcNet().AddCluster(), ("RpcNet:Cluster:Tags:zone", "a"));
         var membership = host.Services.GetRequiredService<IClusterMembership>();
         Change(("RpcNet:Cluster:Tags:zone", "b"), ("RpcNet:Server:MaxConcurrentCalls", "0"), ("RpcNet:Transport:IoThreads", "many"));
-        await Eventually.TrueAsync(() => _log.Entries.Count(e => e.Id.Id == 2024) == 2, "both mistakes are logged");
+        await Eventually.True(() => _log.Entries.Count(e => e.Id.Id == 2024) == 2, "both mistakes are logged");
         Assert.All(_log.Entries.Where(e => e.Id.Id == 2024), e => Assert.Equal(LogLevel.Error, e.Level));
         Assert.Equal("a", membership.Local.GetTag("zone"));
 
         Change(("RpcNet:Server:MaxConcurrentCalls", null), ("RpcNet:Transport:IoThreads", null));
-        await Eventually.TrueAsync(() => membership.Local.GetTag("zone") == "b", "what was right all along is applied");
+        await Eventually.True(() => membership.Local.GetTag("zone") == "b", "what was right all along is applied");
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class ReloadTests : IDisposable
         var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("RpcNet.Hosting");
         Assert.False(logger.IsEnabled(LogLevel.Debug));
         Change(("Logging:LogLevel:RpcNet", "Debug"));
-        await Eventually.TrueAsync(() => logger.IsEnabled(LogLevel.Debug), "the level is in force");
+        await Eventually.True(() => logger.IsEnabled(LogLevel.Debug), "the level is in force");
     }
 
     [Fact(Timeout = 60_000)]
@@ -137,9 +137,9 @@ public sealed class ReloadTests : IDisposable
         var certificates = host.Services.GetRequiredService<IRpcCertificates>();
         Assert.Equal("CN=both", certificates.GetServerIdentity(null)!.Certificate.Subject);
         Change(("RpcNet:Certificates:Path", _folder.File("b.pem")), ("RpcNet:Certificates:KeyPath", _folder.File("b.key")));
-        await Eventually.TrueAsync(() => certificates.GetServerIdentity(null)!.Certificate.Subject == "CN=localhost", "the other file is used");
+        await Eventually.True(() => certificates.GetServerIdentity(null)!.Certificate.Subject == "CN=localhost", "the other file is used");
         Change(("RpcNet:Certificates:Path", _folder.File("none.pem")));
-        await Eventually.TrueAsync(() => _log.Has(2012), "the missing file is logged");
+        await Eventually.True(() => _log.Has(2012), "the missing file is logged");
         Assert.Equal("CN=localhost", certificates.GetServerIdentity(null)!.Certificate.Subject);
     }
 
@@ -158,7 +158,7 @@ public sealed class ReloadTests : IDisposable
         var membership = host.Services.GetRequiredService<IClusterMembership>();
         Assert.Equal("a", membership.Local.GetTag("zone"));
         Write("b");
-        await Eventually.TrueAsync(() => membership.Local.GetTag("zone") == "b", "the tag of the changed file is published");
+        await Eventually.True(() => membership.Local.GetTag("zone") == "b", "the tag of the changed file is published");
 
         void Write(string zone) => File.WriteAllText(
             file, JsonSerializer.Serialize(new { RpcNet = new { Cluster = new { Tags = new { zone } } } }));

@@ -24,7 +24,7 @@ public sealed class ServingTests
         var before = CallScope.Disposed;
         Assert.Equal("Hello you [marked]", await client.GreetAsync("you", TestContext.Current.CancellationToken));
         Assert.Equal("Hello you [marked]", await client.GreetAsync("you", TestContext.Current.CancellationToken));
-        await Eventually.TrueAsync(() => CallScope.Disposed >= before + 2, "a scope is disposed with each call");
+        await Eventually.True(() => CallScope.Disposed >= before + 2, "a scope is disposed with each call");
         Assert.Equal([1, 2, 3], await client.CountAsync(3, TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken));
     }
 

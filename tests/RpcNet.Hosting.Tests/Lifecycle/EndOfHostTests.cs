@@ -114,7 +114,7 @@ public sealed class EndOfHostTests
         app.MapGet("/", async (IAnswers answers) =>
         {
             app.Lifetime.StopApplication();
-            await Eventually.TrueAsync(() => log.Has(2003), "the server has drained");
+            await Eventually.True(() => log.Has(2003), "the server has drained");
             return await answers.AskAsync();
         });
         await app.StartAsync(Token);

@@ -132,7 +132,7 @@ public sealed class IncomingCallTests
         await using var other = await StartAsync("other", "one", Phase.Start, servesEarly: false);
         await using var one = await starting;
 
-        await Eventually.TrueAsync(() => answers.Count == 2, "both calls are answered");
+        await Eventually.True(() => answers.Count == 2, "both calls are answered");
         Assert.Equal(["one", "other"], answers);
 
         Task<RpcTestHost> StartAsync(string name, string callee, Phase calling, bool servesEarly) => RpcTestHost.StartAsync(

@@ -42,7 +42,7 @@ internal sealed class CalendarClock : TimeProvider
     public Task PassAsync(double day, Func<bool> condition, string what)
     {
         SetDay(day);
-        return Eventually.TrueAsync(
+        return Eventually.True(
             () =>
             {
                 foreach (var (timer, period) in _timers)

@@ -65,13 +65,13 @@ public sealed class AttemptSpanTests : IAsyncDisposable
         }
 
         var registry = _hosts[0].Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers.Count(static w => w.State == RpcEndpointState.Ready) == 2, "both workers are ready");
+        await Eventually.True(() => registry.Workers.Count(static w => w.State == RpcEndpointState.Ready) == 2, "both workers are ready");
         await using var channel = _hosts[0].Services.GetRequiredService<IRpcChannelFactory>()
             .Create("cluster:role=worker", o => o.Retries.HedgingDelay = isHedged ? TimeSpan.FromMilliseconds(20) : null);
         Baggage.SetBaggage("tenant", "north");
         Assert.Equal("north", await Traced.CallAsync(channel.CreateClient<ITraced>(), kind));
 
-        await Eventually.TrueAsync(() => _spans.Of(ActivityKind.Server).Count == 2, "both servers' spans have ended");
+        await Eventually.True(() => _spans.Of(ActivityKind.Server).Count == 2, "both servers' spans have ended");
         var client = Assert.Single(_spans.Of(ActivityKind.Client));
         Assert.All(_spans.Of(ActivityKind.Server), s => Assert.Equal(client.SpanId, s.ParentSpanId));
         Assert.Equal((ActivityStatusCode.Unset, "OK", null), (client.Status, client.GetTagItem("rpc.response.status_code"), client.GetTagItem("error.type")));

@@ -13,7 +13,7 @@ public sealed partial class DashboardTests
         var known = Instruments.All.SelectMany(static i => i.PrometheusNames.Select(name => (name, i))).ToDictionary();
         var shown = new HashSet<InstrumentSpec>();
         var wrong = new List<string>();
-        foreach (var expression in Expressions(JsonNode.Parse(File.ReadAllText(Path.Combine(GeneratedFiles.Repository, "docs/operate/grafana/rpcnet.json")))!))
+        foreach (var expression in Expressions(JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs/operate/grafana/rpcnet.json")))!))
         {
             var attributes = new HashSet<string>(["le", "job", "instance"]);
             foreach (var name in MetricName().Matches(expression).Select(static m => m.Value))
@@ -39,7 +39,7 @@ public sealed partial class DashboardTests
     [Fact]
     public void Page_NamesTheMetricsAndTheirUnits()
     {
-        var page = File.ReadAllText(Path.Combine(GeneratedFiles.Repository, "docs/reference/metrics.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs/reference/metrics.md"));
         var named = Row().Matches(page).SelectMany(static row => row.Groups["names"].Value.Split(", ").Select(name => $"{name} {row.Groups["unit"].Value}"));
         Assert.Equal(Instruments.All.Select(static i => $"`{i.Name}` {i.Unit}").Order(), named.Order());
     }

@@ -109,7 +109,7 @@ public sealed class TelemetryTests
         }
 
         Activity[] mine = [];
-        await Eventually.TrueAsync(
+        await Eventually.True(
             () =>
             {
                 lock (spans)
@@ -183,7 +183,7 @@ public sealed class TelemetryTests
     private static async Task<IGreeter> ReadyGreeterAsync(RpcTestHost director)
     {
         var registry = director.Services.GetRequiredService<WorkerRegistry>();
-        await Eventually.TrueAsync(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
+        await Eventually.True(() => registry.Workers is [{ State: RpcEndpointState.Ready }], "the worker is in the registry");
         return director.Services.GetRequiredService<IGreeter>();
     }
 }

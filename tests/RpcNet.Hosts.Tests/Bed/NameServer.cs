@@ -8,11 +8,11 @@ internal sealed class NameServer : IAsyncDisposable
 {
     public const string Domain = "default.svc.cluster.local";
 
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly string _file;
     private readonly HashSet<(IPAddress Address, string Name)> _records = [];
 
-    private NameServer(Process process, string file)
+    private NameServer(ChildProcess process, string file)
     {
         _process = process;
         _file = file;
@@ -23,7 +23,7 @@ internal sealed class NameServer : IAsyncDisposable
         var file = Path.Combine(folder, "records");
         var log = Path.Combine(folder, "dnsmasq.log");
         await File.WriteAllTextAsync(file, "");
-        var process = Process.Start(new ProcessStartInfo("nsenter", network.Router.Enter([
+        var process = new ChildProcess(new ProcessStartInfo("nsenter", network.Router.Enter([
             "dnsmasq",
             "--keep-in-foreground",
             "--conf-file=/dev/null",
@@ -37,17 +37,19 @@ internal sealed class NameServer : IAsyncDisposable
             "--local-ttl=5",
             "--bind-interfaces",
             .. network.RouterAddresses.Select(static a => $"--listen-address={a}"),
-        ])))!;
+        ])));
 
         // Until it has started, the signal to read the records would end it.
-        await Wait.UntilAsync(
-            async () => File.Exists(log) && (await File.ReadAllTextAsync(log)).Contains("started", StringComparison.Ordinal) ? null : "dnsmasq hasn't started",
+        await Eventually.NothingMissing(
+            async () => File.Exists(log) && (await File.ReadAllTextAsync(log)).Contains("started", StringComparison.Ordinal)
+                ? null
+                : $"dnsmasq hasn't started: {process.Output}",
             TimeSpan.FromMinutes(1));
         return new NameServer(process, file);
     }
 
     /// <summary>Adds a pod's addresses to its service's, and gives it a name of its own.</summary>
-    public Task AddAsync(string service, NetworkHost pod) => PublishAsync(() =>
+    public void Add(string service, NetworkHost pod) => Publish(() =>
     {
         foreach (var address in pod.Addresses)
         {
@@ -57,16 +59,11 @@ internal sealed class NameServer : IAsyncDisposable
     });
 
     /// <summary>Removes a pod's records.</summary>
-    public Task RemoveAsync(NetworkHost pod) => PublishAsync(() => _records.RemoveWhere(r => pod.Addresses.Contains(r.Address)));
+    public void Remove(NetworkHost pod) => Publish(() => _records.RemoveWhere(r => pod.Addresses.Contains(r.Address)));
 
-    public async ValueTask DisposeAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private async Task PublishAsync(Action change)
+    private void Publish(Action change)
     {
         // Pods start at the same time, and dnsmasq may still be reading the file after an earlier change.
         lock (_records)
@@ -77,6 +74,6 @@ internal sealed class NameServer : IAsyncDisposable
         }
 
         // It reads the file again.
-        await Shell.RunAsync("kill", ["-HUP", $"{_process.Id}"]);
+        _process.Signal(ProcessSignal.Hangup);
     }
 }

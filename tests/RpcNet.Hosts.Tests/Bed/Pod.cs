@@ -23,12 +23,11 @@ internal sealed class Pod : IAsyncDisposable
     private const string LastWords = "calls ";
     private static readonly TimeSpan ExitLimit = TimeSpan.FromSeconds(45);
 
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly string _log;
     private readonly HttpClient _http;
-    private bool _disposed;
 
-    private Pod(NetworkHost host, Process process, string log)
+    private Pod(NetworkHost host, ChildProcess process, string log)
     {
         Host = host;
         _process = process;
@@ -39,6 +38,9 @@ internal sealed class Pod : IAsyncDisposable
             Timeout = TimeSpan.FromSeconds(10),
         };
     }
+
+    /// <summary>The program, built from the working tree.</summary>
+    public static string Program { get; } = Repository.Executable("tests", "RpcNet.Hosts.Node");
 
     public NetworkHost Host { get; }
 
@@ -71,13 +73,13 @@ internal sealed class Pod : IAsyncDisposable
 
         var log = Path.Combine(folder, "log");
         File.AppendAllText(log, "");
-        return new Pod(host, Process.Start(start)!, log);
+        return new Pod(host, new ChildProcess(start), log);
     }
 
     /// <summary>What the readiness probe says: null when it's ready.</summary>
     public async Task<string?> FindUnreadyAsync()
     {
-        Assert.False(_process.HasExited, $"{Name} has ended:\n{Log}");
+        Assert.False(_process.HasExited, $"{Name} has ended:\n{_process.StandardError}{Log}");
         try
         {
             using var response = await _http.GetAsync("/healthz/ready");
@@ -103,49 +105,35 @@ internal sealed class Pod : IAsyncDisposable
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    public Task SignalAsync(string signal) => Shell.RunAsync("kill", [$"-{signal}", $"{_process.Id}"]);
+    public void Signal(ProcessSignal signal) => _process.Signal(signal);
 
     /// <summary>SIGTERM, as Kubernetes ends a pod.</summary>
     /// <returns>All calls that it made, those that were in flight included.</returns>
     public async Task<Calls> StopAsync()
     {
-        await SignalAsync("TERM");
+        Signal(ProcessSignal.Terminate);
         using var limit = new CancellationTokenSource(ExitLimit);
+        var code = 0;
         try
         {
-            await _process.WaitForExitAsync(limit.Token);
+            code = await _process.ExitAsync(cancellationToken: limit.Token);
         }
         catch (OperationCanceledException)
         {
             Assert.Fail($"{Name} still runs {ExitLimit.TotalSeconds} s after SIGTERM:\n{Log}");
         }
 
-        Assert.True(_process.ExitCode == 0, $"{Name} ended with {_process.ExitCode}:\n{Log}");
+        Assert.True(code == 0, $"{Name} ended with {code}:\n{Log}");
         var line = Log.Split('\n').Last(static l => l.StartsWith(LastWords, StringComparison.Ordinal));
         return JsonSerializer.Deserialize<Calls>(line[LastWords.Length..], JsonSerializerOptions.Web)!;
     }
 
     /// <summary>SIGKILL.</summary>
-    public async Task KillAsync()
-    {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-    }
+    public Task KillAsync() => _process.KillAsync();
 
     public async ValueTask DisposeAsync()
     {
-        if (_disposed)
-        {
-            return;
-        }
-
-        _disposed = true;
-        if (!_process.HasExited)
-        {
-            await KillAsync();
-        }
-
-        _process.Dispose();
+        await _process.DisposeAsync();
         _http.Dispose();
     }
 

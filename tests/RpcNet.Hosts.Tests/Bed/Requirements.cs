@@ -21,10 +21,6 @@ internal static class Requirements
         }
     }
 
-    /// <summary>Skips tests that take minutes in the fast tier.</summary>
-    public static void RequireSlowTier() =>
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for the slow tier");
-
     /// <summary>Removes what crashed runs left, and says what is missing.</summary>
     private static async Task<string?> PrepareAsync()
     {
@@ -42,7 +38,7 @@ internal static class Requirements
         Environment.SetEnvironmentVariable("PATH", $"{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/sbin");
         foreach (var program in new[] { "ip", "nft", "dnsmasq", "nsenter" })
         {
-            if ((await Shell.TryAsync(program, ["--version"])).Code == 127)
+            if ((await Shell.TryAsync(program, ["--version"])).ExitCode == 127)
             {
                 return $"'{program}' is not installed (eng/hosts-prerequisites.sh installs it).";
             }

@@ -107,13 +107,13 @@ internal sealed class TestBed : IAsyncDisposable
             environment[key] = value;
         }
 
-        var pod = Pod.Start(host, program ?? Repository.Node, folder, environment);
+        var pod = Pod.Start(host, program ?? Pod.Program, folder, environment);
         lock (_pods)
         {
             _pods.Add(pod);
         }
 
-        await _names!.AddAsync(service, host);
+        _names!.Add(service, host);
         return pod;
     }
 
@@ -129,7 +129,7 @@ internal sealed class TestBed : IAsyncDisposable
     }
 
     /// <summary>Waits for a pod's readiness probe.</summary>
-    public static Task WaitReadyAsync(Pod pod) => Wait.UntilAsync(pod.FindUnreadyAsync, Limit);
+    public static Task WaitReadyAsync(Pod pod) => Eventually.NothingMissing(pod.FindUnreadyAsync, Limit);
 
     /// <summary>Ends a pod as Kubernetes does: SIGTERM first; its address goes with it.</summary>
     public async Task DeleteAsync(Pod pod)
@@ -140,7 +140,7 @@ internal sealed class TestBed : IAsyncDisposable
             _ended.Add((pod, await pod.StopAsync()));
         }
 
-        await _names!.RemoveAsync(pod.Host);
+        _names!.Remove(pod.Host);
         await Network.RemoveAsync(pod.Host);
     }
 
@@ -150,14 +150,14 @@ internal sealed class TestBed : IAsyncDisposable
         _pods.Remove(pod);
         await Network.RemoveAsync(pod.Host);
         await pod.DisposeAsync();
-        await _names!.RemoveAsync(pod.Host);
+        _names!.Remove(pod.Host);
     }
 
     /// <summary>Waits until each of these pods sees exactly these, and has the quorum or not; null accepts both.</summary>
     public static Task<TimeSpan> WaitForViewAsync(IReadOnlyCollection<Pod> pods, bool? hasQuorum = true)
     {
         var expected = string.Join(' ', pods.Select(static p => p.Name).Order(StringComparer.Ordinal));
-        return Wait.UntilAsync(
+        return Eventually.NothingMissing(
             async () =>
             {
                 foreach (var pod in pods)
@@ -189,7 +189,7 @@ internal sealed class TestBed : IAsyncDisposable
 
         foreach (var (pod, before) in answered)
         {
-            await Wait.UntilAsync(
+            await Eventually.NothingMissing(
                 async () => (await pod.GetCallsAsync()).Answered - before is var more && more >= count ? null : $"{pod.Name} had {more} of {count} answers.", Limit);
         }
     }
@@ -199,7 +199,7 @@ internal sealed class TestBed : IAsyncDisposable
     {
         foreach (var pod in _pods)
         {
-            await Wait.UntilAsync(
+            await Eventually.NothingMissing(
                 async () => _pods.Select(static p => p.Name).Except((await pod.GetCallsAsync()).AnsweredBy.Keys).FirstOrDefault() is { } silent
                     ? $"{pod.Name} had no answer from {silent}."
                     : null,

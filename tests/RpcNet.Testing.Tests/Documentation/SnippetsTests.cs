@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
 namespace RpcNet.Testing.Tests.Documentation;
@@ -9,13 +8,13 @@ public sealed partial class SnippetsTests
     [Fact]
     public void Pages_ShowTheTestsOwnCode()
     {
-        var tests = Path.GetDirectoryName(Path.GetDirectoryName(ThisFile()))!;
+        var tests = Path.Combine(Repository.Root, "tests", "RpcNet.Testing.Tests");
         var snippets = Directory.EnumerateFiles(tests, "*.cs", SearchOption.AllDirectories)
             .Where(static f => !f.Split('/', '\\').Any(static folder => folder is "bin" or "obj"))
             .SelectMany(static f => Source().Matches(File.ReadAllText(f)))
             .ToDictionary(static m => m.Groups["name"].Value, static m => Outdent(m.Groups["code"].Value));
         var shown = new List<string>();
-        foreach (var path in Directory.EnumerateFiles(Path.Combine(tests, "..", "..", "docs", "test"), "*.md"))
+        foreach (var path in Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs", "test"), "*.md"))
         {
             var page = File.ReadAllText(path);
             var fresh = Shown().Replace(page, m =>
@@ -23,7 +22,7 @@ public sealed partial class SnippetsTests
                 shown.Add(m.Groups["name"].Value);
                 return $"<!-- snippet: {m.Groups["name"].Value} -->\n```csharp\n{snippets[m.Groups["name"].Value]}```";
             });
-            if (Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1")
+            if (TestRun.UpdatesFiles)
             {
                 File.WriteAllText(path, fresh);
             }
@@ -42,8 +41,6 @@ public sealed partial class SnippetsTests
         var indent = lines.Where(static l => l.Trim().Length > 0).Min(static l => l.Length - l.TrimStart().Length);
         return string.Concat(lines.Select(l => (l.Length > indent ? l[indent..] : "") + "\n"));
     }
-
-    private static string ThisFile([CallerFilePath] string path = "") => path;
 
     [GeneratedRegex(@"^ *// snippet: (?<name>\w+)\n(?<code>.*?)\n *// end snippet$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Source();

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Xml.Linq;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,8 +10,6 @@ namespace RpcNet.Testing.Tests.Templates;
 /// <summary>The templates' code, in memory, and what their files say.</summary>
 public sealed class TemplatesTests
 {
-    private static readonly string Root = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", "..", ".."));
-
     public static TheoryData<string> Names => ["rpcnet-service", "rpcnet-cluster"];
 
     [Fact]
@@ -55,7 +51,7 @@ public sealed class TemplatesTests
     [MemberData(nameof(Names))]
     public void Template_ItsFiles_FitTheRepository(string name)
     {
-        var folder = Path.Combine(Root, "templates", "content", name);
+        var folder = Path.Combine(Repository.Root, "templates", "content", name);
         using var template = JsonDocument.Parse(File.ReadAllText(Path.Combine(folder, ".template.config", "template.json")));
         Assert.Equal(name, template.RootElement.GetProperty("shortName").GetString());
         var source = template.RootElement.GetProperty("sourceName").GetString();
@@ -66,7 +62,7 @@ public sealed class TemplatesTests
             "PACKAGE_VERSION",
             template.RootElement.GetProperty("symbols").GetProperty("RpcNetVersion").GetProperty("defaultValue").GetString());
         Assert.Equal(
-            XDocument.Load(Path.Combine(Root, "Directory.Packages.props")).Descendants("PackageVersion")
+            XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
                 .Single(static e => e.Attribute("Include")!.Value == "Microsoft.Extensions.Hosting").Attribute("Version")!.Value,
             packages["Microsoft.Extensions.Hosting"]);
     }
@@ -75,17 +71,9 @@ public sealed class TemplatesTests
     [Fact]
     public async Task Templates_Generated_BuildAndRun()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "Packs and builds for minutes: RPCNET_TESTS=all.");
+        TestRun.RequireSlowTier("Packs and builds for minutes: RPCNET_TESTS=all.");
         Needs.Scripts();
-        using var check = Process.Start(new ProcessStartInfo("bash", [Path.Combine(Root, "eng", "check-templates.sh")])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        var output = check.StandardOutput.ReadToEndAsync();
-        var errors = check.StandardError.ReadToEndAsync();
-        await check.WaitForExitAsync();
-        Assert.True(check.ExitCode == 0, await output + await errors);
+        await Shell.RunAsync("bash", [Path.Combine(Repository.Root, "eng", "check-templates.sh")]);
     }
 
     private static Action<HostApplicationBuilder> Role(string role, LogLines log) => builder =>
@@ -95,6 +83,4 @@ public sealed class TemplatesTests
         builder.Logging.AddProvider(log);
         RpcNetCluster1.Roles.Configure(builder);
     };
-
-    private static string ThisFile([CallerFilePath] string path = "") => path;
 }

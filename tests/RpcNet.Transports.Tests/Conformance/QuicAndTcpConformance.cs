@@ -15,7 +15,7 @@ public sealed class QuicAndTcpConformance : TransportConformance
     {
         var test = TestContext.Current.TestMethod!.MethodName;
         Assert.SkipWhen(
-            Environment.GetEnvironmentVariable("RPCNET_TESTS") != "all"
+            !TestRun.IsSlowTier
                 && (test.StartsWith("Load_", StringComparison.Ordinal) || test.StartsWith("Calls_", StringComparison.Ordinal))
                 && test != nameof(Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn),
             "set RPCNET_TESTS=all: the fast tier puts this load on each of the two engines alone");

@@ -10,7 +10,7 @@ public sealed class Tls12Conformance : TcpConformance
     protected override string Engine => "Tcp with TLS 1.2";
 
     protected override string? UnsupportedReason =>
-        !SystemTls.Current.HasTls13 || Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all"
+        !SystemTls.Current.HasTls13 || TestRun.IsSlowTier
             ? null
             : "Tls12Tests has the handshakes; the rest needs RPCNET_TESTS=all.";
 

@@ -14,7 +14,10 @@ public abstract partial class TransportConformance
     {
         Assert.SkipWhen(ProcessEngine is null, "this engine does not leave the process");
         var idle = TimeSpan.FromSeconds(2);
-        using var process = StartPeer(out var target);
+        using var process = StartPeer();
+        var port = await process.ReadLineAsync(Timeout.InfiniteTimeSpan);
+        Assert.True(port is not null, $"the peer process did not start: {process.Output}");
+        var target = new IPEndPoint(IPAddress.Loopback, int.Parse(port, CultureInfo.InvariantCulture));
         var settings = new Settings
         {
             IdleTimeout = idle,
@@ -225,17 +228,12 @@ public abstract partial class TransportConformance
         }
     }
 
-    private Process StartPeer(out IPEndPoint target)
+    private ChildProcess StartPeer()
     {
         var program = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
-        var process = Process.Start(new ProcessStartInfo("dotnet", [program, ProcessEngine!, Alpn.ToString()])
+        return new ChildProcess(new ProcessStartInfo("dotnet", [program, ProcessEngine!, Alpn.ToString()])
         {
             RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
-        var port = process.StandardOutput.ReadLine();
-        Assert.True(port is not null, "the peer process did not start");
-        target = new IPEndPoint(IPAddress.Loopback, int.Parse(port!, CultureInfo.InvariantCulture));
-        return process;
+        });
     }
 }

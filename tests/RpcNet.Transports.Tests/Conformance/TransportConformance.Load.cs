@@ -2,8 +2,6 @@ namespace RpcNet.Transports.Tests.Conformance;
 
 public abstract partial class TransportConformance
 {
-    private static bool AllTests => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
-
     [Fact]
     public async Task Load_ThousandStreamsOneAfterAnother()
     {
@@ -34,8 +32,8 @@ public abstract partial class TransportConformance
     [Fact]
     public async Task Load_ConnectionsComeAndGo_MemoryStaysFlat()
     {
-        var count = AllTests ? 10_000 : 300;
-        if (AllTests)
+        var count = TestRun.IsSlowTier ? 10_000 : 300;
+        if (TestRun.IsSlowTier)
         {
             _limit.CancelAfter(TimeSpan.FromMinutes(10));
         }
@@ -70,8 +68,8 @@ public abstract partial class TransportConformance
     [Fact]
     public async Task Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn()
     {
-        var count = AllTests ? 1000 : 60;
-        if (AllTests)
+        var count = TestRun.IsSlowTier ? 1000 : 60;
+        if (TestRun.IsSlowTier)
         {
             _limit.CancelAfter(TimeSpan.FromMinutes(10));
         }

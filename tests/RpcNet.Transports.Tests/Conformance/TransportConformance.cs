@@ -173,14 +173,7 @@ public abstract partial class TransportConformance : IAsyncLifetime
         }
     }
 
-    protected async Task WaitForAsync(Func<bool> condition, string what)
-    {
-        while (!condition())
-        {
-            Assert.False(Limit.IsCancellationRequested, $"waited in vain for: {what}");
-            await Task.Delay(5, CancellationToken.None);
-        }
-    }
+    protected Task WaitForAsync(Func<bool> condition, string what) => Eventually.True(condition, Limit, what);
 
     /// <summary>Waits until <paramref name="counter"/> has stood still for a while.</summary>
     protected async Task<long> WaitForStandstillAsync(Func<long> counter)

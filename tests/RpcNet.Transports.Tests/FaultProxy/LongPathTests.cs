@@ -17,7 +17,7 @@ public sealed class LongPathTests
     [Fact]
     public async Task Stream_OverARoundTripOf50Milliseconds_CarriesSeveralTimesItsFirstWindow()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all to measure a rate");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all to measure a rate");
         Assert.SkipWhen(Ngtcp2Transport.UnsupportedReason is not null, Ngtcp2Transport.UnsupportedReason ?? "");
         var transport = new Ngtcp2Transport(new Ngtcp2TransportOptions());
         await using var listener = await transport.ListenAsync(new TransportListenerOptions

@@ -50,7 +50,7 @@ public sealed class LossyTransferTests
 
     private static async Task<TimeSpan> TransferAsync(string subject, double loss, int mebibytes)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all", "set RPCNET_TESTS=all for transfers of minutes");
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all for transfers of minutes");
         var transport = Create(subject);
         await using var listener = await transport.ListenAsync(new TransportListenerOptions
         {

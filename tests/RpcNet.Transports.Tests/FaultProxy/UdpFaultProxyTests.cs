@@ -409,16 +409,14 @@ public sealed class UdpFaultProxyTests : IAsyncLifetime
 
     private async Task<UdpFaultStatistics> WaitAsync(Func<UdpFaultStatistics> statistics, Func<UdpFaultStatistics, bool> condition)
     {
-        while (true)
-        {
-            var now = statistics();
-            if (condition(now))
-            {
-                return now;
-            }
+        var last = statistics();
+        await Eventually.True(Check, _limit.Token, () => $"{last}", TimeSpan.FromMilliseconds(2));
+        return last;
 
-            Assert.False(_limit.IsCancellationRequested, $"waited in vain; last: {now}");
-            await Task.Delay(2, CancellationToken.None);
+        bool Check()
+        {
+            last = statistics();
+            return condition(last);
         }
     }
 }

@@ -37,7 +37,7 @@ public sealed class FalsePauseTests : IConnectionHandler
         await using var listener = await ListenAsync(Create(server));
         await using var proxy = new UdpFaultProxy(listener.LocalEndPoint);
         await using var channel = await ConnectAsync(Create(client), proxy.EndPoint);
-        await WaitUntilAsync(() => PeerWatch.Of(_accepted)!.Probe!.GetResult(TimeSpan.Zero) != ProbeResult.Gone);
+        await Eventually.True(() => PeerWatch.Of(_accepted)!.Probe!.GetResult(TimeSpan.Zero) != ProbeResult.Gone, Limit);
         proxy.ToClient = proxy.ToTarget = new UdpFaults { LossRate = 1 };
         await AssertBothEndAsync(channel);
     }
@@ -53,7 +53,7 @@ public sealed class FalsePauseTests : IConnectionHandler
         using var balancer = new TcpListener(proxy.EndPoint);
         Assert.SkipWhen(Record.Exception(balancer.Start) is SocketException, "The TCP port of the proxy's number is in use.");
         await using var channel = await ConnectAsync(Create(client), proxy.EndPoint);
-        await WaitUntilAsync(() => PeerWatch.Of(_accepted)!.IdleTimeout < s_long);
+        await Eventually.True(() => PeerWatch.Of(_accepted)!.IdleTimeout < s_long, Limit);
         proxy.ToClient = proxy.ToTarget = new UdpFaults { LossRate = 1 };
         await AssertBothEndAsync(channel);
     }
@@ -130,19 +130,11 @@ public sealed class FalsePauseTests : IConnectionHandler
         return channel;
     }
 
-    private static async Task WaitUntilAsync(Func<bool> condition)
-    {
-        while (!condition())
-        {
-            await Task.Delay(10, Limit);
-        }
-    }
-
     private Task<RpcListener> ListenAsync(ITransport transport) => RpcListener.StartAsync(transport, s_anyPort, s_tls, [this], static _ => CreateOptions());
 
     private async Task AssertBothEndAsync(RpcChannel channel)
     {
         Assert.Equal(TransportError.ConnectionIdle, (await _accepted.Closed.WaitAsync(Limit)).Error);
-        await WaitUntilAsync(() => _isClientLost && !channel.IsReady);
+        await Eventually.True(() => _isClientLost && !channel.IsReady, Limit);
     }
 }

@@ -158,17 +158,11 @@ public sealed class LibraryLoadingTests : IDisposable
 
     private async Task<List<string>> RunAsync(string action, string preload = "")
     {
-        using var process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(_application, $"{Peer}.dll"), "library", action])
+        var output = await Shell.RunAsync(new ProcessStartInfo("dotnet", [Path.Combine(_application, $"{Peer}.dll"), "library", action])
         {
             WorkingDirectory = _root.FullName,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment = { ["LD_LIBRARY_PATH"] = _system, ["LD_PRELOAD"] = preload },
-        })!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, output + await errors);
+        });
         return [.. output.Split('\n', StringSplitOptions.RemoveEmptyEntries)];
     }
 }

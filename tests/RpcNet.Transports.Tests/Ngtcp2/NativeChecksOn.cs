@@ -34,15 +34,12 @@ public sealed class NativeChecksOn
     {
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll"), "violate", kind])
         {
-            RedirectStandardError = true,
             Environment = { [Switch] = "1", ["DOTNET_DbgEnableMiniDump"] = "0" },
         };
-        using var process = Process.Start(start)!;
 
-        var said = await process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
+        var (code, _, said) = await Shell.TryAsync(start);
 
-        Assert.NotEqual(0, process.ExitCode);
+        Assert.NotEqual(0, code);
         Assert.Contains("native check", said, StringComparison.Ordinal);
         Assert.Contains(kind, said, StringComparison.Ordinal);
     }

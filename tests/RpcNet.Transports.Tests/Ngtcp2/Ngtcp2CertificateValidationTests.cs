@@ -47,10 +47,7 @@ public sealed class Ngtcp2CertificateValidationTests : IDisposable
 
         Assert.Equal(TransportError.ConnectionRefused, failure.Error);
         using var limit = new CancellationTokenSource(s_limit);
-        while (listener.HalfOpen > 0)
-        {
-            await Task.Delay(5, limit.Token);
-        }
+        await Eventually.True(() => listener.HalfOpen <= 0, limit.Token);
 
         // A result that comes later has no effect.
         var accepting = pair.Listener.AcceptAsync(limit.Token).AsTask();

@@ -129,10 +129,7 @@ public sealed class Ngtcp2EngineTests
         }
 
         using var limit = new CancellationTokenSource(s_limit);
-        while (transport.HasClientThread)
-        {
-            await Task.Delay(5, limit.Token);
-        }
+        await Eventually.True(() => !transport.HasClientThread, limit.Token);
     }
 
     [Fact]

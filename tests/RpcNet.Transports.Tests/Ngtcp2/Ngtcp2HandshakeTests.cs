@@ -38,10 +38,7 @@ public sealed class Ngtcp2HandshakeTests
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connect);
         }
 
-        while (listener.HalfOpen > 0)
-        {
-            await Task.Delay(5, limit.Token);
-        }
+        await Eventually.True(() => listener.HalfOpen <= 0, limit.Token);
 
         var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
         await Ngtcp2PacketTests.EchoAsync(client, server);

@@ -178,7 +178,7 @@ public sealed class Ngtcp2ThreadsConformance : Conformance.TransportConformance
 
     protected override string? UnsupportedReason =>
         Ngtcp2Transport.UnsupportedReason
-        ?? (Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all" ? null : "part of the slow tier (RPCNET_TESTS=all)");
+        ?? (TestRun.IsSlowTier ? null : "part of the slow tier (RPCNET_TESTS=all)");
 
     protected override ITransport CreateTransport() => new Ngtcp2Transport(new Ngtcp2TransportOptions { IoThreads = 4 });
 }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Paths;
@@ -66,7 +64,7 @@ public sealed class PathChangeTests
     // The fast tier has each change once for each engine, with varying kinds of call.
     private static IEnumerable<(string, string, string)> CreateCases()
     {
-        var isSlowTier = Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+        var isSlowTier = TestRun.IsSlowTier;
         string[] engines = ["Ngtcp2+Tcp", "SystemNetQuic+Tcp", "Tcp"];
         return
             from engine in engines
@@ -85,17 +83,8 @@ public sealed class PathChangeTests
     {
         const string Script = "export PATH=$PATH:/usr/sbin:/sbin; ip link set lo mtu 1500 up && exec timeout 120 \"$@\"";
         string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
-        try
-        {
-            using var process = Process.Start(
-                new ProcessStartInfo("unshare", [.. user, "--net", "sh", "-c", Script, "sh", .. command]) { RedirectStandardOutput = true })!;
-            var output = await process.StandardOutput.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            return process.ExitCode == 0 ? output : null;
-        }
-        catch (Win32Exception)
-        {
-            return null;
-        }
+        var (code, output, errors) = await Shell.TryAsync("unshare", [.. user, "--net", "sh", "-c", Script, "sh", .. command]);
+        Console.Error.Write(errors);
+        return code == 0 ? output : null;
     }
 }

@@ -1,7 +1,4 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.CodeAnalysis;
 
 namespace RpcNet.Compatibility.Tests.Version01.Support;
@@ -10,8 +7,7 @@ namespace RpcNet.Compatibility.Tests.Version01.Support;
 internal sealed class Application : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet-compatibility-");
-    private readonly ConcurrentQueue<string> _output = new();
-    private readonly List<Process> _processes = [];
+    private readonly List<ChildProcess> _processes = [];
 
     public Application(IReadOnlyCollection<(string Path, string Text)> files)
     {
@@ -33,22 +29,13 @@ internal sealed class Application : IDisposable
         }
     }
 
-    public static string FindFreeAddress()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket.LocalEndPoint!.ToString()!;
-    }
-
     /// <param name="command">Arguments, and variables such as "WORKER_LABEL=a".</param>
-    public Process Start(string command)
+    public ChildProcess Start(string command)
     {
         var words = command.Split(' ').ToLookup(static word => word.Contains('=', StringComparison.Ordinal));
         var start = new ProcessStartInfo("dotnet", ["App.dll", .. words[false]])
         {
             WorkingDirectory = _folder.FullName,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment = { ["DOTNET_ENVIRONMENT"] = "Development", ["HOME"] = _folder.FullName, ["XDG_DATA_HOME"] = _folder.FullName },
         };
         foreach (var variable in words[true].Select(static word => word.Split('=')))
@@ -56,39 +43,25 @@ internal sealed class Application : IDisposable
             start.Environment[variable[0]] = variable[1];
         }
 
-        var process = Process.Start(start)!;
+        var process = new ChildProcess(start);
         _processes.Add(process);
-        process.OutputDataReceived += (_, e) => _output.Enqueue(e.Data ?? "");
-        process.ErrorDataReceived += (_, e) => _output.Enqueue(e.Data ?? "");
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
         return process;
     }
 
     /// <summary>Waits until one of the processes has printed a text.</summary>
     public async Task ExpectAsync(string text)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var ticks = 0; !_output.Any(line => line.Contains(text, StringComparison.Ordinal)); ticks++)
-        {
-            if (ticks == 2400 || _processes.TrueForAll(static p => p.HasExited))
-            {
-                Assert.Fail($"Nobody printed '{text}':\n{string.Join('\n', _output)}");
-            }
+        await Eventually.True(() => Task.FromResult(IsPrinted() || _processes.TrueForAll(static p => p.HasExited)), Describe);
+        Assert.True(IsPrinted(), Describe());
 
-            await timer.WaitForNextTickAsync();
-        }
+        bool IsPrinted() => _processes.Exists(p => p.Output.Contains(text, StringComparison.Ordinal));
+
+        string Describe() => $"Nobody printed '{text}':\n{string.Join("\n\n", _processes.Select(static p => p.Output))}";
     }
 
     public void Dispose()
     {
-        foreach (var process in _processes)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        _processes.ForEach(static process => process.Dispose());
         _folder.Delete(recursive: true);
     }
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using RpcNet.Compatibility.Tests.Support;
 
 namespace RpcNet.Compatibility.Tests.Version01.Support;
 
@@ -8,9 +7,7 @@ internal static partial class Sources
 {
     private const string Commit = "55d545a8ece0b9b153083600f0552fc2e2335e29";
 
-    public static string Root { get; } = Path.GetFullPath("../../../../..", AppContext.BaseDirectory);
-
-    public static string UpgradePage { get; } = File.ReadAllText(Path.Combine(Root, "docs", "operate", "upgrade.md"));
+    public static string UpgradePage { get; } = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operate", "upgrade.md"));
 
     public static Task<string> ReadAsync(string path) => GitAsync("show", $"{Commit}:{path}");
 
@@ -26,7 +23,9 @@ internal static partial class Sources
     private static Task<string> GitAsync(params string[] arguments)
     {
         Needs.History();
-        return Shell.RunAsync(new("git", ["-C", Root, .. arguments]) { StandardOutputEncoding = System.Text.Encoding.UTF8 });
+        return Shell.RunAsync(
+            new("git", ["-C", Repository.Root, .. arguments]) { StandardOutputEncoding = System.Text.Encoding.UTF8 },
+            TestDefaults.ProgramLimit);
     }
 
     [GeneratedRegex("^```csharp[^\n]*\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]

@@ -1,7 +1,7 @@
-namespace RpcNet;
+namespace RpcNet.TestKit;
 
-/// <summary>Skips a test that needs more than the SDK. Every test project has this file.</summary>
-internal static class Needs
+/// <summary>Skips a test that needs more than the SDK.</summary>
+public static class Needs
 {
     /// <summary>Why the scripts in eng can't run here; null if they can.</summary>
     public static string? WhyNoScripts =>

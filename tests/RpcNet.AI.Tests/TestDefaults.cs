@@ -1,0 +1,13 @@
+using System.Runtime.CompilerServices;
+
+namespace RpcNet.AI.Tests;
+
+internal static class TestDefaults
+{
+    [ModuleInitializer]
+    internal static void Apply() => Eventually.Patience = new Patience
+    {
+        Limit = TimeSpan.FromSeconds(120),
+        Interval = TimeSpan.FromMilliseconds(5),
+    };
+}
