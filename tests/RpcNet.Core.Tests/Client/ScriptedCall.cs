@@ -1,0 +1,99 @@
+using System.Net;
+using RpcNet.Balancing;
+using RpcNet.Client.Internal;
+using RpcNet.Framing;
+using RpcNet.Resolvers;
+
+namespace RpcNet.Core.Tests.Client;
+
+/// <summary>A server whose connection and answers depend on the milliseconds since the call began. A null answer is success.</summary>
+internal sealed class ScriptedServer(string name) : RpcEndpoint(new ResolvedEndpoint(name, new IPEndPoint(IPAddress.Loopback, 1)))
+{
+    public Func<double, Link> Connection { get; init; } = static _ => Link.Connected;
+
+    public Func<double, RpcFaultException?> Answer { get; init; } = static _ => null;
+}
+
+/// <summary>Drives a <see cref="Failover"/> with a number for a clock. An attempt takes 1 ms, and the first free server is picked.</summary>
+internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerView
+{
+    public bool IsIdempotent { get; init; }
+
+    public bool WaitsForReady { get; init; }
+
+    /// <summary>Whether the target had a working server when the call began.</summary>
+    public bool HasJustWorked { get; init; }
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public int Budget { get; init; } = 10;
+
+    public int Spent { get; private set; }
+
+    public double Time { get; private set; }
+
+    /// <summary>The attempts that had a connection.</summary>
+    public List<(double Time, RpcFaultException? Answer)> Sent { get; } = [];
+
+    public RpcFaultException? Fault { get; private set; }
+
+    /// <summary>The server that has answered, or the status that the call has failed with.</summary>
+    public string? Result { get; private set; }
+
+    public bool IsResolving => false;
+
+    public int? RecentOutage => HasJustWorked && Time < 2000 ? 1 : null;
+
+    private Moment Now => new(TimeSpan.FromMilliseconds(Time), Timeout - TimeSpan.FromMilliseconds(Time));
+
+    public ScriptedCall Run()
+    {
+        var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, IsIdempotent);
+        var failover = new Failover(new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady), this, new RandomSource(1));
+        ScriptedServer? kept = null;
+        for (var steps = 0; Result is null; steps++)
+        {
+            Assert.True(steps < 10_000, "The call spins.");
+            servers.Where(s => s.Connection(Time) is not (Link.Connecting or Link.Silent)).ToList().ForEach(failover.OnConnectingEnded);
+            var server = kept ?? servers.FirstOrDefault(s => !failover.Excluded.Contains(s));
+            var step = failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
+            step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
+            Assert.NotEmpty(step.Reason);
+            kept = step.Kind == StepKind.WaitForCandidate ? server : null;
+            Time = Math.Min(Time + Math.Ceiling(step.Duration.TotalMilliseconds), Timeout.TotalMilliseconds);
+            Fault = step.Fault;
+            Result ??= Fault?.Status.ToString();
+        }
+
+        return this;
+    }
+
+    public bool IsConnected(RpcEndpoint server) => ((ScriptedServer)server).Connection(Time) == Link.Connected;
+
+    public bool Lacks(RpcEndpoint server, RpcMethod method) => RetryPolicy.IsUnknownMethod(((ScriptedServer)server).Answer(Time));
+
+    public bool HasRoom(RpcEndpoint[] excluded) => servers.Except(excluded).Any();
+
+    public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) =>
+        new(RpcStatusCode.Unavailable, "No server is left.") { MayHaveExecuted = false, Origin = FaultOrigin.Local };
+
+    private Step? Send(Failover failover, ScriptedServer server)
+    {
+        var fault = IsConnected(server) ? server.Answer(Time) : Faults.Unreachable("Cannot connect.");
+        if (IsConnected(server))
+        {
+            Sent.Add((Time++, fault));
+        }
+
+        if (fault is null)
+        {
+            Result = server.EndpointId;
+            return null;
+        }
+
+        var attempt = new FailedAttempt(server, fault);
+        var decision = failover.Judge(attempt, isCommitted: false, Now);
+        Spent += decision.Cost == RetryCost.Budget ? 1 : 0;
+        return failover.Continue(attempt, decision, isPaid: Spent <= Budget, Now);
+    }
+}
