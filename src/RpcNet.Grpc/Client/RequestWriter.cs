@@ -31,7 +31,12 @@ internal sealed class RequestWriter<T> : IClientStreamWriter<T>
 
         // As in gRPC, the token of a write cancels the whole call.
         using var registration = cancellationToken.UnsafeRegister(static call => ((GrpcCall)call!).Cancel(), _call);
-        if (!await _messages.WriteAsync(message).ConfigureAwait(false))
+        var write = _messages.WriteAsync(message).AsTask();
+
+        // A write reports its end through the thread pool, which a deadline must not need.
+        await (write.IsCompleted ? Task.CompletedTask : Task.WhenAny(write, _ended)).ConfigureAwait(false);
+        var hasFailed = !write.IsCompleted && _call.Failure is not null;
+        if (hasFailed || !await write.ConfigureAwait(false))
         {
             _onRefused?.Invoke();
             await _ended.ConfigureAwait(false);
@@ -53,6 +58,8 @@ internal sealed class RequestWriter<T> : IClientStreamWriter<T>
     /// <summary>A call that fails early never starts to read its messages.</summary>
     private async Task CloseAfterAsync(Task ended)
     {
+        // A task continues only one await without the thread pool. WhenAny leaves that to the caller.
+        await Task.WhenAny(ended).ConfigureAwait(false);
         await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _messages.Close();
     }

@@ -36,7 +36,7 @@ public sealed class CallersTests
         await using var host = await SecuredHost.StartAsync(static rpc => rpc.AddService<IGreeter, Greeter>());
         var greeter = host.Connect(name: null).CreateClient<IGreeter>();
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => greeter.GreetAsync("you", Token).AsTask());
-        Assert.Equal("The caller isn't authenticated. See the server's log for the reason.", e.Message);
+        Assert.StartsWith("The caller isn't authenticated. See the server's log for the reason. (RpcNet server: ", e.Message);
         var logged = host.Logged(2103);
         Assert.Contains("test.v1.Greeter/Greet", logged);
         Assert.Contains("The client has no certificate. Rule: RpcNet:Authorization:AllowAnonymous = false", logged);

@@ -57,7 +57,8 @@ public sealed class JwtBearerTests
             _ => "garbage",
         };
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => WhoAsync(host, "gateway", token));
-        Assert.Equal((RpcStatusCode.Unauthenticated, "The caller isn't authenticated. See the server's log for the reason."), (e.Status, e.Message));
+        Assert.Equal(RpcStatusCode.Unauthenticated, e.Status);
+        Assert.StartsWith("The caller isn't authenticated. See the server's log for the reason. (RpcNet server: ", e.Message);
         Assert.Contains(reason, host.Logged(2103), StringComparison.OrdinalIgnoreCase);
     }
 

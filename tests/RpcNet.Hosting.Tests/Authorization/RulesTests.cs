@@ -33,7 +33,7 @@ public sealed class RulesTests
     {
         await using var host = await StartAsync();
         var e = await Assert.ThrowsAsync<RpcFaultException>(() => host.Connect("user").CreateClient<ISecured>().ExplicitAsync(Token).AsTask());
-        Assert.Equal("The caller isn't allowed to make this call. See the server's log for the reason.", e.Message);
+        Assert.StartsWith("The caller isn't allowed to make this call. See the server's log for the reason. (RpcNet server: ", e.Message);
         var logged = host.Logged(2104);
         Assert.StartsWith("Refused the call of 'user' at ", logged);
         Assert.Contains("to test.v1.Secured/Explicit: NameAuthorizationRequirement:Requires a user identity with Name equal to admin. Rule: [Authorize] on Secured.", logged);

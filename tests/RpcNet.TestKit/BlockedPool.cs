@@ -1,4 +1,4 @@
-namespace RpcNet.Calls.Tests.Support;
+namespace RpcNet.TestKit;
 
 /// <summary>Blocks the whole thread pool, and lets it add no thread. Only a test that runs alone may use it.</summary>
 public sealed class BlockedPool : IDisposable

@@ -1,0 +1,24 @@
+namespace Doors.Tests.GrpcCode;
+
+[CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
+[Collection(nameof(BlockedPoolTests))]
+public sealed class BlockedPoolTests
+{
+    [Fact(Timeout = 90_000)]
+    public async Task Calls_ThePoolIsBlocked_EndAtTheirDeadline()
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        var client = deployment.ClientOf(Way.Direct);
+        await client.CallAsync(new Call(RpcMethodKind.Unary));
+        deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);
+        List<Task<Outcome>> calls;
+
+        using (var pool = new BlockedPool())
+        {
+            calls = [.. DoorMatrixTests.CallsOf(Door.Grpc).Select(c => client.CallAsync(c with { Timeout = TimeSpan.FromSeconds(1) }))];
+            Assert.True(pool.WaitFor(() => calls.TrueForAll(static c => c.IsCompleted)), string.Join(", ", calls.Select(c => c.Status)));
+        }
+
+        Assert.All(await Task.WhenAll(calls), static outcome => Assert.Equal(RpcStatusCode.DeadlineExceeded, outcome.Status));
+    }
+}
