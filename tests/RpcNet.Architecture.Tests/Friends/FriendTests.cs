@@ -29,7 +29,7 @@ public sealed class FriendTests
             .SelectMany(static grant => grant.Uses.Select(use => $"{grant}: {use}").Prepend($"{grant}"))
             .Order(StringComparer.Ordinal)
             .ToList();
-        if (Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1")
+        if (TestRun.UpdatesFiles)
         {
             File.WriteAllText(path, string.Join('\n', actual) + "\n");
         }
