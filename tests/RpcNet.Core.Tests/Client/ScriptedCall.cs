@@ -44,7 +44,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public int? RecentOutage => HasJustWorked && Time < 2000 ? 1 : null;
 
-    private Moment Now => new(TimeSpan.FromMilliseconds(Time), Timeout - TimeSpan.FromMilliseconds(Time));
+    private CallTime Now => new(TimeSpan.FromMilliseconds(Time), Timeout - TimeSpan.FromMilliseconds(Time));
 
     public ScriptedCall Run()
     {

@@ -28,7 +28,7 @@ internal sealed class AttemptLoop(ClientCall call)
 
     private EndpointPool Pool => _channel.Selector.Pool;
 
-    private Moment Now => new(Pool.Time.GetElapsedTime(0), call.Deadline.Remaining);
+    private CallTime Now => new(Pool.Time.GetElapsedTime(0), call.Deadline.Remaining);
 
     /// <summary>Makes attempts until one succeeds or the call fails.</summary>
     /// <param name="send">Sends an attempt. If it opens a response stream, the stream disposes the attempt later.</param>

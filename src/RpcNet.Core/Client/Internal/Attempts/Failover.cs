@@ -67,14 +67,14 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         or { MayHaveExecuted: true, Status: not RpcStatusCode.Unavailable };
 
     /// <summary>Decides what the call does with the picker's offer, which is null if no server is left.</summary>
-    public Step Next(Candidate? candidate, Moment now) =>
+    public Step Next(Candidate? candidate, CallTime now) =>
         now.Remaining <= TimeSpan.Zero ? Expire(now)
         : candidate is { } offered ? Consider(offered, now)
         : FindServer(now);
 
     /// <summary>Notes a failed attempt, and returns whether the call may go on and at what cost.</summary>
     /// <param name="isCommitted">See <see cref="RetryState.IsCommitted"/>.</param>
-    public RetryDecision Judge(FailedAttempt attempt, bool isCommitted, Moment now)
+    public RetryDecision Judge(FailedAttempt attempt, bool isCommitted, CallTime now)
     {
         _faults.Add(attempt);
         _visits[attempt.Server] = new Visit(Standing.Tried);
@@ -84,7 +84,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     }
 
     /// <summary>Follows <see cref="Judge"/>, once the channel's budget has paid for the decision or has refused.</summary>
-    public Step Continue(FailedAttempt attempt, RetryDecision decision, bool isPaid, Moment now)
+    public Step Continue(FailedAttempt attempt, RetryDecision decision, bool isPaid, CallTime now)
     {
         var fault = attempt.Fault;
         if (decision.Action == RetryAction.Fail || !isPaid)
@@ -109,9 +109,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public void OnConnectingEnded(RpcEndpoint server) => Reopen(With(Standing.Connecting).FindAll(s => s == server));
 
     /// <summary>Whether there's a server that the call hasn't tried. One that is only slow to connect counts.</summary>
-    public bool ExpectsOtherServer(Moment now) => HasUntriedServer || ExpectsConnection(now);
+    public bool ExpectsOtherServer(CallTime now) => HasUntriedServer || ExpectsConnection(now);
 
-    public bool MayHedge(Moment now) => !(now.Remaining <= TimeSpan.Zero) && HasAttemptsLeft && ExpectsOtherServer(now);
+    public bool MayHedge(CallTime now) => !(now.Remaining <= TimeSpan.Zero) && HasAttemptsLeft && ExpectsOtherServer(now);
 
     public void OnHedged()
     {
@@ -119,10 +119,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         _faults.MayHaveExecuted = true;
     }
 
-    private static TimeSpan AtMostHalfOfTheRest(TimeSpan wait, Moment now) =>
+    private static TimeSpan AtMostHalfOfTheRest(TimeSpan wait, CallTime now) =>
         now.Remaining / 2 is { } half && half < wait ? half : wait;
 
-    private Step Consider(Candidate candidate, Moment now)
+    private Step Consider(Candidate candidate, CallTime now)
     {
         var earlier = _visits.GetValueOrDefault(candidate.Server);
         if (earlier.Standing == Standing.Running)
@@ -162,7 +162,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     }
 
     /// <summary>The picker has found nothing. These are the call's hopes, the best one first.</summary>
-    private Step FindServer(Moment now)
+    private Step FindServer(CallTime now)
     {
         _resolveUntil ??= now.Time + MaxResolveWait;
         if (servers.IsResolving && now.Time < _resolveUntil)
@@ -203,7 +203,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         return WaitOrFail(shortage, now);
     }
 
-    private Step WaitOrFail(RpcFaultException shortage, Moment now)
+    private Step WaitOrFail(RpcFaultException shortage, CallTime now)
     {
         var last = _faults.MostTelling;
         var isFull = shortage.Status == RpcStatusCode.ResourceExhausted;
@@ -230,15 +230,15 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private Step Fail(string reason, FailedAttempt attempt) =>
         new(StepKind.Fail, reason) { Fault = _faults.Conclude(attempt.Fault, attempt.Server), Received = attempt.Received };
 
-    private Step Expire(Moment now) => new(StepKind.Fail, "its deadline has passed")
+    private Step Expire(CallTime now) => new(StepKind.Fail, "its deadline has passed")
     {
         Fault = _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
     };
 
-    private bool ExpectsConnection(Moment now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
+    private bool ExpectsConnection(CallTime now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
 
     /// <summary>The servers whose connection the call still waits for.</summary>
-    private List<RpcEndpoint> Connecting(Moment now) =>
+    private List<RpcEndpoint> Connecting(CallTime now) =>
         With(Standing.Connecting).FindAll(s => !(now.Time >= _visits[s].ReconnectUntil));
 
     private List<RpcEndpoint> With(params Standing[] standings) =>

@@ -12,7 +12,7 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
 }
 
 /// <summary>The time on any steady clock, and the time until the call's deadline if it has one.</summary>
-internal readonly record struct Moment(TimeSpan Time, TimeSpan? Remaining);
+internal readonly record struct CallTime(TimeSpan Time, TimeSpan? Remaining);
 
 /// <summary>The state of the connection to a server.</summary>
 internal enum Link
