@@ -9,8 +9,6 @@ internal sealed class ClientLimit(int limit)
     private readonly Dictionary<IPAddress, int> _networks = [];
     private int _count;
 
-    public int Limit => limit;
-
     private int NetworkLimit => Math.Max(1, limit / 2);
 
     /// <summary>Counts one more. Returns why there can't be one more, for messages, or null.</summary>

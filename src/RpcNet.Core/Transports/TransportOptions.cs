@@ -7,7 +7,6 @@ namespace RpcNet.Transports;
 /// <summary>Options that listeners and outgoing connections have in common.</summary>
 public abstract class TransportConnectionOptions
 {
-    private const long MaxErrorCode = (1L << 62) - 1;
     private static readonly TimeSpan MinIdleTimeout = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The application protocols (ALPN) to offer or accept, in order of preference. At least one.</summary>
@@ -101,8 +100,8 @@ public abstract class TransportConnectionOptions
         Require(HandshakeTimeout > TimeSpan.Zero, nameof(HandshakeTimeout), "must be positive");
         Require(
             ConnectionReceiveWindow >= StreamReceiveWindow, nameof(ConnectionReceiveWindow), $"must be at least {nameof(StreamReceiveWindow)}");
-        Require(DefaultStreamErrorCode is >= 0 and <= MaxErrorCode, nameof(DefaultStreamErrorCode), "must be 0 to 2^62-1");
-        Require(DefaultCloseErrorCode is >= 0 and <= MaxErrorCode, nameof(DefaultCloseErrorCode), "must be 0 to 2^62-1");
+        Require(DefaultStreamErrorCode is >= 0 and <= ErrorCodes.Largest, nameof(DefaultStreamErrorCode), "must be 0 to 2^62-1");
+        Require(DefaultCloseErrorCode is >= 0 and <= ErrorCodes.Largest, nameof(DefaultCloseErrorCode), "must be 0 to 2^62-1");
     }
 
     /// <summary>Returns the idle timeout of a connection: the smaller one of both sides.</summary>

@@ -201,7 +201,7 @@ internal sealed class FaultyDirection(int seed, TimeProvider time, FaultyDirecti
             _sent++;
             _sentBytes += datagram.Length;
         }
-        catch (SocketException)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             _unsendable++;
         }

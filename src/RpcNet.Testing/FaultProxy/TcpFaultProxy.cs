@@ -18,7 +18,7 @@ public sealed class TcpFaultProxy : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _relays = [];
     private readonly Task _accepting;
-    private TaskCompletionSource _passable = CreatePassable(isPassable: true);
+    private TaskCompletionSource? _restored;
     private Task? _disposing;
 
     /// <summary>Binds a loopback port of the target's address family and starts to relay.</summary>
@@ -43,10 +43,7 @@ public sealed class TcpFaultProxy : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_passable.Task.IsCompleted)
-            {
-                _passable = CreatePassable(isPassable: false);
-            }
+            _restored ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 
@@ -55,7 +52,8 @@ public sealed class TcpFaultProxy : IAsyncDisposable
     {
         lock (_gate)
         {
-            _passable.TrySetResult();
+            _restored?.SetResult();
+            _restored = null;
         }
     }
 
@@ -66,17 +64,6 @@ public sealed class TcpFaultProxy : IAsyncDisposable
         {
             return new(_disposing ??= DisposeOnceAsync());
         }
-    }
-
-    private static TaskCompletionSource CreatePassable(bool isPassable)
-    {
-        var passable = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (isPassable)
-        {
-            passable.SetResult();
-        }
-
-        return passable;
     }
 
     private async Task AcceptAsync()
@@ -136,7 +123,7 @@ public sealed class TcpFaultProxy : IAsyncDisposable
     {
         lock (_gate)
         {
-            return _passable.Task.WaitAsync(_stop.Token);
+            return _restored?.Task.WaitAsync(_stop.Token) ?? Task.CompletedTask;
         }
     }
 

@@ -127,36 +127,17 @@ public sealed class UdpFaultProxy : IAsyncDisposable
         return socket;
     }
 
-    private async Task PumpClientsAsync()
+    private Task PumpClientsAsync()
     {
-        var buffer = GC.AllocateUninitializedArray<byte>(LargestDatagram, pinned: true);
         var sender = new SocketAddress(_target.AddressFamily);
-        while (true)
-        {
-            int length;
-            try
-            {
-                length = await _front.ReceiveFromAsync(buffer, SocketFlags.None, sender).ConfigureAwait(false);
-            }
-            catch (SocketException e) when (IsUnreachable(e))
-            {
-                continue;
-            }
-            catch (Exception e) when (IsClosed(e))
-            {
-                return;
-            }
-
-            if (FindRelay(sender) is not { } relay)
-            {
-                return;
-            }
-
-            _toTarget.Handle(relay, buffer.AsSpan(0, length));
-        }
+        return PumpAsync(buffer => _front.ReceiveFromAsync(buffer, SocketFlags.None, sender), () => FindRelay(sender), _toTarget);
     }
 
-    private async Task PumpTargetAsync(UdpRelay relay, Socket socket)
+    private Task PumpTargetAsync(UdpRelay relay, Socket socket) =>
+        PumpAsync(buffer => socket.ReceiveAsync(buffer), () => relay, _toClient);
+
+    private static async Task PumpAsync(
+        Func<Memory<byte>, ValueTask<int>> receive, Func<UdpRelay?> findRelay, FaultyDirection direction)
     {
         var buffer = GC.AllocateUninitializedArray<byte>(LargestDatagram, pinned: true);
         while (true)
@@ -164,7 +145,7 @@ public sealed class UdpFaultProxy : IAsyncDisposable
             int length;
             try
             {
-                length = await socket.ReceiveAsync(buffer).ConfigureAwait(false);
+                length = await receive(buffer).ConfigureAwait(false);
             }
             catch (SocketException e) when (IsUnreachable(e))
             {
@@ -175,7 +156,12 @@ public sealed class UdpFaultProxy : IAsyncDisposable
                 return;
             }
 
-            _toClient.Handle(relay, buffer.AsSpan(0, length));
+            if (findRelay() is not { } relay)
+            {
+                return;
+            }
+
+            direction.Handle(relay, buffer.AsSpan(0, length));
         }
     }
 
@@ -210,33 +196,12 @@ public sealed class UdpFaultProxy : IAsyncDisposable
         catch (ObjectDisposedException)
         {
             // If the client was just rebound, send through its new socket. If the proxy was disposed, this throws again.
-            SendAgain(relay.Socket, datagram);
+            relay.Socket.Send(datagram);
         }
     }
 
-    private static void SendAgain(Socket socket, ReadOnlySpan<byte> datagram)
-    {
-        try
-        {
-            socket.Send(datagram);
-        }
-        catch (ObjectDisposedException e)
-        {
-            throw new SocketException((int)SocketError.OperationAborted, e.Message);
-        }
-    }
-
-    private void SendToClient(UdpRelay relay, ReadOnlySpan<byte> datagram)
-    {
-        try
-        {
-            _front.SendTo(datagram, SocketFlags.None, relay.Client);
-        }
-        catch (ObjectDisposedException e)
-        {
-            throw new SocketException((int)SocketError.OperationAborted, e.Message);
-        }
-    }
+    private void SendToClient(UdpRelay relay, ReadOnlySpan<byte> datagram) =>
+        _front.SendTo(datagram, SocketFlags.None, relay.Client);
 
     // An ICMP message in response to an earlier datagram.
     private static bool IsUnreachable(SocketException e) =>

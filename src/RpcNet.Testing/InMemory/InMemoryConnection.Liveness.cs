@@ -29,7 +29,7 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
 
     private void Start()
     {
-        _idleTimeout = Smaller(_end.Options.IdleTimeout, _peer._end.Options.IdleTimeout);
+        _idleTimeout = _end.Options.GetIdleTimeout(_peer._end.Options.IdleTimeout);
         Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, this);
         _lastHeard = _lastPing = Time.GetTimestamp();
         _timer = Time.CreateTimer(
@@ -85,22 +85,16 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
 
     private void Arm(TimeSpan nextCheck)
     {
-        var wait = Smaller(Never(nextCheck), Never(KeepAliveDue()));
-        if (wait != Timeout.InfiniteTimeSpan)
+        var wait = TimeSpan.FromTicks(Math.Min(nextCheck.Ticks, KeepAliveDue().Ticks));
+        if (wait != TimeSpan.MaxValue)
         {
-            _timer!.Change(TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
+            var milliseconds = Math.Ceiling(Math.Max(0, wait.TotalMilliseconds));
+            _timer!.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
         }
-
-        static TimeSpan Never(TimeSpan due) => due == TimeSpan.MaxValue ? Timeout.InfiniteTimeSpan : due < TimeSpan.Zero ? TimeSpan.Zero : due;
     }
 
     private TimeSpan KeepAliveDue() =>
         _end.Options.KeepAliveInterval == Timeout.InfiniteTimeSpan
             ? TimeSpan.MaxValue
             : _end.Options.KeepAliveInterval - Time.GetElapsedTime(Math.Max(_lastHeard, _lastPing));
-
-    private static TimeSpan Smaller(TimeSpan one, TimeSpan other) =>
-        one == Timeout.InfiniteTimeSpan ? other
-        : other == Timeout.InfiniteTimeSpan || one < other ? one
-        : other;
 }

@@ -214,11 +214,11 @@ internal sealed partial class InMemoryConnection
     {
         foreach (var opening in _opening.SelectMany(list => list))
         {
-            opening.TrySetException(why.Copy());
+            opening.TrySetException(why.Again());
         }
 
         Array.ForEach(_opening, list => list.Clear());
-        _accepting?.TrySetException(why.Copy());
+        _accepting?.TrySetException(why.Again());
         _accepting = null;
         foreach (var stream in _streams.Values)
         {

@@ -184,7 +184,7 @@ internal sealed partial class InMemoryConnection : ITransportConnection
     {
         if (_gone is not null)
         {
-            throw _gone.Copy();
+            throw _gone.Again();
         }
     }
 

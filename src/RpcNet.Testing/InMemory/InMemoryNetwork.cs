@@ -282,22 +282,17 @@ public sealed partial class InMemoryNetwork
         }
     }
 
-    internal int NextPortLocked()
+    internal int NextPort()
     {
         lock (_gate)
         {
-            return NextPort();
+            do
+            {
+                _lastPort = _lastPort == IPEndPoint.MaxPort ? FirstEphemeralPort : _lastPort + 1;
+            }
+            while (_listeners.Keys.Any(e => e.Port == _lastPort));
+            return _lastPort;
         }
-    }
-
-    private int NextPort()
-    {
-        do
-        {
-            _lastPort = _lastPort == IPEndPoint.MaxPort ? FirstEphemeralPort : _lastPort + 1;
-        }
-        while (_listeners.Keys.Any(e => e.Port == _lastPort));
-        return _lastPort;
     }
 
     private InMemoryTransport Add(InMemoryTransport transport)

@@ -1,12 +1,11 @@
-using System.Buffers;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Testing.InMemory;
 
 internal sealed partial class InMemoryStream
 {
-    private readonly Queue<(byte[] Buffer, int Length)> _received = [];
-    private int _readOfHead;
+    private readonly ByteQueue _received = new();
     private long _unreported;
     private bool _finReceived;
     private bool _finRead;
@@ -40,7 +39,7 @@ internal sealed partial class InMemoryStream
 
             if (_receiveError is not null)
             {
-                throw _receiveError.Copy();
+                throw _receiveError.Again();
             }
 
             if (buffer.IsEmpty || _finRead)
@@ -99,13 +98,7 @@ internal sealed partial class InMemoryStream
             reading.Waiter.TrySetResult(direct);
         }
 
-        if (!bytes.IsEmpty)
-        {
-            var buffer = ArrayPool<byte>.Shared.Rent(bytes.Length);
-            bytes.CopyTo(buffer);
-            _received.Enqueue((buffer, bytes.Length));
-        }
-
+        _received.Append(bytes);
         if (direct > 0)
         {
             Consumed(direct);
@@ -179,15 +172,9 @@ internal sealed partial class InMemoryStream
         }
 
         _receiveError = error;
-        var discarded = -_readOfHead;
-        while (_received.TryDequeue(out var segment))
-        {
-            discarded += segment.Length;
-            ArrayPool<byte>.Shared.Return(segment.Buffer);
-        }
-
-        _readOfHead = 0;
-        _reading?.Waiter.TrySetException(error.Copy());
+        var discarded = _received.Count;
+        _received.Clear();
+        _reading?.Waiter.TrySetException(error.Again());
         _reading = null;
         if (discarded > 0 && !CountsOnArrival)
         {
@@ -197,21 +184,7 @@ internal sealed partial class InMemoryStream
 
     private int Take(Span<byte> target)
     {
-        var taken = 0;
-        while (taken < target.Length && _received.TryPeek(out var head))
-        {
-            var count = Math.Min(target.Length - taken, head.Length - _readOfHead);
-            head.Buffer.AsSpan(_readOfHead, count).CopyTo(target[taken..]);
-            taken += count;
-            _readOfHead += count;
-            if (_readOfHead == head.Length)
-            {
-                _received.Dequeue();
-                _readOfHead = 0;
-                ArrayPool<byte>.Shared.Return(head.Buffer);
-            }
-        }
-
+        var taken = _received.Take(target);
         Consumed(taken);
         return taken;
     }

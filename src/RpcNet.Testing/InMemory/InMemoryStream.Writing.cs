@@ -30,7 +30,7 @@ internal sealed partial class InMemoryStream
         {
             if (_sendError is not null)
             {
-                throw _sendError.Copy();
+                throw _sendError.Again();
             }
 
             if (_writePending)
@@ -85,7 +85,7 @@ internal sealed partial class InMemoryStream
             {
                 if (_sendError is not null)
                 {
-                    throw _sendError.Copy();
+                    throw _sendError.Again();
                 }
 
                 if (_finSent || _disposed)
@@ -143,22 +143,11 @@ internal sealed partial class InMemoryStream
         }
     }
 
-    private void ReceiveStopSending(long code)
+    private void ResetCore(long errorCode, bool isAskedByPeer = false)
     {
         if (_sendError is null && !_sendEnded)
         {
-            EndSending(Aborted(code));
-            _sendEnded = true;
-            _connection.Out.Send(new Message(MessageKind.Reset, Id, code));
-            EndIfDone();
-        }
-    }
-
-    private void ResetCore(long errorCode)
-    {
-        if (_sendError is null && !_sendEnded)
-        {
-            EndSending(Disposed("Writing"));
+            EndSending(isAskedByPeer ? Aborted(errorCode) : Disposed("Writing"));
             _sendEnded = true;
             _connection.Out.Send(new Message(MessageKind.Reset, Id, errorCode));
             EndIfDone();
@@ -174,7 +163,7 @@ internal sealed partial class InMemoryStream
 
         _sendError = error;
         Unblock();
-        _connection.Network.Resume((_writesClosed, error.Copy()), static s =>
+        _connection.Network.Resume((_writesClosed, error.Again()), static s =>
         {
             s._writesClosed.TrySetException(s.Item2);
             _ = s._writesClosed.Task.Exception; // Marks the exception as observed: callers needn't await the task.

@@ -74,7 +74,8 @@ internal sealed partial class InMemoryStream : ITransportStream
                 ReceiveFinAcknowledged();
                 break;
             case MessageKind.StopSending:
-                ReceiveStopSending(message.Value);
+                // RFC 9000 section 3.5: STOP_SENDING is answered with a reset.
+                ResetCore(message.Value, isAskedByPeer: true);
                 break;
             case MessageKind.StreamCredit:
                 _sendCredit += message.Value;

@@ -21,35 +21,25 @@ public sealed partial class InMemoryTransport
         }
 
         var (host, addresses, port) = Resolve(options.EndPoint);
-        TransportException? failure = null;
-        foreach (var address in addresses)
-        {
-            try
-            {
-                return await ConnectAsync(options, host, new IPEndPoint(address, port), cancellationToken).ConfigureAwait(false);
-            }
-            catch (TransportException e) when (e.Error is TransportError.ConnectionRefused or TransportError.HandshakeTimeout)
-            {
-                failure = e;
-            }
-        }
-
-        throw failure ?? new TransportException(TransportError.HostNotFound, $"The host name '{host}' can't be resolved.");
+        return await HostAddresses.ConnectAsync(
+            host, addresses, port, target => ConnectAsync(options, host, target, cancellationToken)).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
     public ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return Network.Resolve(name.Host) is { Length: > 0 } addresses
-            ? new(addresses)
-            : throw new TransportException(TransportError.HostNotFound, $"The host name '{name.Host}' can't be resolved.");
+        return new(Resolve(name.Host));
     }
+
+    private IPAddress[] Resolve(string host) => Network.Resolve(host) is { Length: > 0 } addresses
+        ? addresses
+        : throw new TransportException(TransportError.HostNotFound, $"The host name '{host}' can't be resolved.");
 
     private (string Host, IPAddress[] Addresses, int Port) Resolve(EndPoint endPoint) => endPoint switch
     {
         IPEndPoint ip => (ip.Address.ToString(), [ip.Address], ip.Port),
-        DnsEndPoint dns => (dns.Host, Network.Resolve(dns.Host), dns.Port),
+        DnsEndPoint dns => (dns.Host, Resolve(dns.Host), dns.Port),
         _ => throw new ArgumentException($"Can't connect to an end point of type {endPoint.GetType()}.", nameof(endPoint)),
     };
 

@@ -176,6 +176,6 @@ public sealed partial class InMemoryTransport : ITransport
         var address = !IPAddress.IsLoopback(remote) ? Address
             : remote.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Loopback
             : IPAddress.Loopback;
-        return new IPEndPoint(address, Network.NextPortLocked());
+        return new IPEndPoint(address, Network.NextPort());
     }
 }

@@ -67,7 +67,7 @@ internal sealed class AcceptQueue<T>
             _pending = false;
         }
 
-        _source.SetException(reason.Copy());
+        _source.SetException(reason.Again());
         return left;
     }
 
@@ -93,7 +93,7 @@ internal sealed class AcceptQueue<T>
 
             if (_closed is not null)
             {
-                return ValueTask.FromException<T>(_closed.Copy());
+                return ValueTask.FromException<T>(_closed.Again());
             }
 
             _pending = true;

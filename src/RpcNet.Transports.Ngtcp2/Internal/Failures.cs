@@ -5,17 +5,6 @@ namespace RpcNet.Transports.Ngtcp2.Internal;
 /// <summary>Creates the exceptions for native errors and for what the peer closed a connection with.</summary>
 internal static class Failures
 {
-    /// <summary>Creates a new exception with the same content: one instance thrown in several places would mix their stack traces.</summary>
-    public static TransportException Copy(this TransportException reason) =>
-        new(reason.Error, reason.Message, reason.ApplicationErrorCode, reason.InnerException);
-
-    /// <summary>Checks that an application error code fits into a variable-length integer (RFC 9000 section 16).</summary>
-    public static void CheckCode(long errorCode)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(errorCode);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(errorCode, (1L << 62) - 1);
-    }
-
     public static TransportException Disposed(string what) => new(TransportError.Disposed, $"{what} was closed on this side.");
 
     public static TransportException NoViablePath(bool byPeer) => new(

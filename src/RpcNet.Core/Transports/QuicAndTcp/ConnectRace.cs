@@ -97,7 +97,7 @@ internal sealed class ConnectRace(ITransport first, ITransport second, ITranspor
         await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Closes the connection of the slower engine, if it gets one at all.</summary>
-    private static async Task DiscardAsync(Task<ITransportConnection> loser)
+    public static async Task DiscardAsync(Task<ITransportConnection> loser)
     {
         await Task.WhenAny(loser).ConfigureAwait(false);
         if (loser.IsCompletedSuccessfully)

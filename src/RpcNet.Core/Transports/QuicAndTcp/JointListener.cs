@@ -48,16 +48,8 @@ internal sealed class JointListener(ITransportListener quic, ITransportListener 
 
         foreach (var accept in left)
         {
-            await Task.WhenAny(accept).ConfigureAwait(false);
-            if (accept.IsCompletedSuccessfully)
-            {
-                // Nobody has taken it.
-                await (await accept.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
-            }
-            else
-            {
-                _ = accept.Exception; // It says that the listener was disposed.
-            }
+            // Nobody has taken it. An error only says that the listener was disposed.
+            await ConnectRace.DiscardAsync(accept).ConfigureAwait(false);
         }
     }
 

@@ -218,11 +218,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         var opening = _native.OpenOutboundStreamAsync(type, CancellationToken.None).AsTask();
         if (!opening.IsCompleted)
         {
-            opening.ContinueWith(
-                static failed => _ = failed.Exception,
-                CancellationToken.None,
-                TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
+            _ = SystemNetQuicStream.Observed(opening);
         }
 
         return opening;

@@ -210,7 +210,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
         new(TransportError.Disposed, $"{what} of stream {Id} was aborted, finished or disposed by this side.", innerException: inner);
 
     // Marks the exception as observed, in case nobody awaits the task.
-    private static Task Observed(Task task)
+    public static Task Observed(Task task)
     {
         task.ContinueWith(
             static failed => _ = failed.Exception,

@@ -82,20 +82,11 @@ public sealed class SystemNetQuicTransport : ITransport
         }
 
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
-        TransportException? failure = null;
-        foreach (var address in addresses)
-        {
-            try
-            {
-                return await ConnectAsync(options, host, new IPEndPoint(address, port), cancellationToken).ConfigureAwait(false);
-            }
-            catch (TransportException e) when (e.Error is TransportError.ConnectionRefused or TransportError.HandshakeTimeout)
-            {
-                failure = e;
-            }
-        }
+        return await HostAddresses.ConnectAsync(host, addresses, port, Connect).ConfigureAwait(false);
 
-        throw failure ?? new TransportException(TransportError.HostNotFound, $"The host '{host}' has no address.");
+        // The platform analyzer doesn't carry the check above into a delegate.
+        ValueTask<ITransportConnection> Connect(IPEndPoint target) =>
+            IsSupported ? ConnectAsync(options, host, target, cancellationToken) : throw Unavailable();
     }
 
     [SupportedOSPlatform("linux")]

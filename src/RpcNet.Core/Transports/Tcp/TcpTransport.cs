@@ -82,23 +82,11 @@ public sealed class TcpTransport : ITransport
         ThrowIfUnsupported();
         options = ServerNames.ToAscii(options);
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
-        TransportException? failure = null;
-        foreach (var address in addresses)
-        {
-            try
-            {
-                return await ConnectAsync(options, host, new IPEndPoint(address, port), cancellationToken).ConfigureAwait(false);
-            }
-            catch (TransportException e) when (e.Error is TransportError.ConnectionRefused or TransportError.HandshakeTimeout)
-            {
-                failure = e;
-            }
-        }
-
-        throw failure ?? new TransportException(TransportError.HostNotFound, $"The host '{host}' has no address.");
+        return await HostAddresses.ConnectAsync(
+            host, addresses, port, target => ConnectAsync(options, host, target, cancellationToken)).ConfigureAwait(false);
     }
 
-    private async Task<ITransportConnection> ConnectAsync(
+    private async ValueTask<ITransportConnection> ConnectAsync(
         TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
         var targetHost = options.Tls.TargetHost ?? host;

@@ -28,7 +28,7 @@ internal sealed unsafe class ConnectionCloser(Connection connection)
     /// <summary>Asks for the end with an application's code, and waits until the peer was told. Any thread.</summary>
     public ValueTask RequestAsync(long code, CancellationToken cancellationToken)
     {
-        Failures.CheckCode(code);
+        ErrorCodes.ThrowIfInvalid(code);
         if (Interlocked.CompareExchange(ref _request, new Request(code), null) is null)
         {
             connection.RequestAttention();

@@ -49,7 +49,7 @@ internal sealed class ConnectionStreams
         {
             if (_connection.Closer.Reason is { } end)
             {
-                return ValueTask.FromException<ITransportStream>(end.Copy());
+                return ValueTask.FromException<ITransportStream>(end.Again());
             }
 
             if (_connection.Closer.IsRequested)
@@ -190,13 +190,7 @@ internal sealed class ConnectionStreams
     /// <summary>Forgets all requests, once the connection is closed.</summary>
     public void DropRequests()
     {
-        for (var next = TakeRequests(); next is not null;)
-        {
-            var stream = next;
-            next = stream.NextRequest;
-            stream.NextRequest = null;
-        }
-
+        ProcessRequests(TakeRequests()); // On a closed connection, this only unlinks them.
         FailUnopened(TakeOpened());
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
@@ -7,42 +8,21 @@ internal static unsafe class PathMtu
 {
     // For frames of 1,500 bytes with and without a tunnel, of 4 KiB and of 9,000 bytes, and for the loopback.
     private static readonly ushort[] s_sizes = [1360, 1452, 4048, 8952, 16384];
+    private static readonly ConcurrentDictionary<int, ushort[]> s_tables = new();
 
     /// <summary>The sizes up to <paramref name="max"/>, which is the last one. The memory is never freed.</summary>
     public static ushort* Probes(int max, out int count)
     {
-        var table = s_tables.GetOrAdd(max, static max => (nint)Build(max));
-        count = Count(max);
-        return (ushort*)table;
+        var table = s_tables.GetOrAdd(max, Build);
+        count = table.Length;
+        return (ushort*)Marshal.UnsafeAddrOfPinnedArrayElement(table, 0);
     }
 
-    private static readonly System.Collections.Concurrent.ConcurrentDictionary<int, nint> s_tables = new();
-
-    private static int Count(int max)
+    private static ushort[] Build(int max)
     {
-        var count = max > 1200 ? 1 : 0;
-        foreach (var size in s_sizes)
-        {
-            count += size < max ? 1 : 0;
-        }
-
-        return count;
-    }
-
-    private static ushort* Build(int max)
-    {
-        var count = Count(max);
-        var table = (ushort*)NativeMemory.Alloc((nuint)Math.Max(count, 1), sizeof(ushort));
-        for (var i = 0; i < count - 1; i++)
-        {
-            table[i] = s_sizes[i];
-        }
-
-        if (count > 0)
-        {
-            table[count - 1] = (ushort)max;
-        }
-
+        ushort[] sizes = max > 1200 ? [.. s_sizes.Where(size => size < max), (ushort)max] : [];
+        var table = GC.AllocateArray<ushort>(sizes.Length, pinned: true);
+        sizes.CopyTo(table, 0);
         return table;
     }
 }

@@ -1,3 +1,5 @@
+using RpcNet.Framing;
+
 namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 /// <summary>
@@ -8,110 +10,55 @@ internal static class StopSendingScanner
 {
     public static void Scan(ReadOnlySpan<byte> frames, List<(long StreamId, long Code)> found)
     {
-        while (!frames.IsEmpty)
+        var canContinue = true;
+        while (canContinue && !frames.IsEmpty)
         {
             var type = frames[0];
             frames = frames[1..];
-            switch (type)
+            canContinue = type switch
             {
-                case 0x00 or 0x01 or 0x1e: // PADDING, PING, HANDSHAKE_DONE
-                    continue;
-                case 0x02 or 0x03:
-                    if (!SkipAck(ref frames, withEcn: type == 0x03))
-                    {
-                        return;
-                    }
-
-                    continue;
-                case 0x05:
-                    if (!Read(ref frames, out var id) || !Read(ref frames, out var code))
-                    {
-                        return;
-                    }
-
-                    found.Add((id, code));
-                    continue;
-                case 0x06: // CRYPTO
-                    if (!Skip(ref frames, 1) || !SkipBytes(ref frames))
-                    {
-                        return;
-                    }
-
-                    continue;
-                case 0x07: // NEW_TOKEN
-                    if (!SkipBytes(ref frames))
-                    {
-                        return;
-                    }
-
-                    continue;
-                case >= 0x08 and <= 0x0f: // STREAM; without the length bit it fills the packet
-                    if ((type & 2) == 0 || !Skip(ref frames, (type & 4) != 0 ? 2 : 1) || !SkipBytes(ref frames))
-                    {
-                        return;
-                    }
-
-                    continue;
-                case 0x18: // NEW_CONNECTION_ID: two numbers, a length byte, the ID and a 16-byte token
-                    if (!Skip(ref frames, 2) || frames.IsEmpty || frames.Length < 17 + frames[0])
-                    {
-                        return;
-                    }
-
-                    frames = frames[(17 + frames[0])..];
-                    continue;
-                case 0x1a or 0x1b: // PATH_CHALLENGE, PATH_RESPONSE
-                    if (frames.Length < 8)
-                    {
-                        return;
-                    }
-
-                    frames = frames[8..];
-                    continue;
-                default:
-                    if (Numbers(type) is not { } numbers || !Skip(ref frames, numbers))
-                    {
-                        return;
-                    }
-
-                    continue;
-            }
+                0x00 or 0x01 or 0x1e => true, // PADDING, PING, HANDSHAKE_DONE
+                0x02 or 0x03 => SkipAck(ref frames, withEcn: type == 0x03),
+                0x04 => Skip(ref frames, 3), // RESET_STREAM
+                0x05 => ReadStopSending(ref frames, found),
+                0x06 => Skip(ref frames, 1) && SkipBytes(ref frames), // CRYPTO
+                0x07 => SkipBytes(ref frames), // NEW_TOKEN
+                >= 0x08 and <= 0x0f => // STREAM; without the length bit it fills the packet
+                    (type & 2) != 0 && Skip(ref frames, (type & 4) != 0 ? 2 : 1) && SkipBytes(ref frames),
+                0x10 => Skip(ref frames, 1), // MAX_DATA
+                0x11 => Skip(ref frames, 2), // MAX_STREAM_DATA
+                0x12 or 0x13 => Skip(ref frames, 1), // MAX_STREAMS
+                0x14 => Skip(ref frames, 1), // DATA_BLOCKED
+                0x15 => Skip(ref frames, 2), // STREAM_DATA_BLOCKED
+                0x16 or 0x17 => Skip(ref frames, 1), // STREAMS_BLOCKED
+                0x18 => // NEW_CONNECTION_ID: two numbers, a length byte, the ID and a 16-byte token
+                    Skip(ref frames, 2) && !frames.IsEmpty && Advance(ref frames, 17 + frames[0]),
+                0x19 => Skip(ref frames, 1), // RETIRE_CONNECTION_ID
+                0x1a or 0x1b => Advance(ref frames, 8), // PATH_CHALLENGE, PATH_RESPONSE
+                _ => false,
+            };
         }
     }
 
-    // The frames that contain only variable-length integers.
-    private static int? Numbers(byte type) => type switch
+    private static bool ReadStopSending(ref ReadOnlySpan<byte> frames, List<(long StreamId, long Code)> found)
     {
-        0x04 => 3, // RESET_STREAM
-        0x10 => 1, // MAX_DATA
-        0x11 => 2, // MAX_STREAM_DATA
-        0x12 or 0x13 => 1, // MAX_STREAMS
-        0x14 => 1, // DATA_BLOCKED
-        0x15 => 2, // STREAM_DATA_BLOCKED
-        0x16 or 0x17 => 1, // STREAMS_BLOCKED
-        0x19 => 1, // RETIRE_CONNECTION_ID
-        _ => null,
-    };
-
-    private static bool SkipAck(ref ReadOnlySpan<byte> frames, bool withEcn)
-    {
-        if (!Skip(ref frames, 2) || !Read(ref frames, out var ranges) || !Skip(ref frames, 1))
+        if (!Read(ref frames, out var id) || !Read(ref frames, out var code))
         {
             return false;
         }
 
-        for (; ranges > 0; ranges--)
-        {
-            if (!Skip(ref frames, 2))
-            {
-                return false;
-            }
-        }
-
-        return !withEcn || Skip(ref frames, 3);
+        found.Add((id, code));
+        return true;
     }
 
-    private static bool Skip(ref ReadOnlySpan<byte> frames, int numbers)
+    private static bool SkipAck(ref ReadOnlySpan<byte> frames, bool withEcn)
+    {
+        // The largest packet, the delay, the count of ranges, the first range, then two numbers for each range.
+        return Skip(ref frames, 2) && Read(ref frames, out var ranges) && Skip(ref frames, 1)
+            && Skip(ref frames, 2 * ranges) && (!withEcn || Skip(ref frames, 3));
+    }
+
+    private static bool Skip(ref ReadOnlySpan<byte> frames, long numbers)
     {
         for (; numbers > 0; numbers--)
         {
@@ -124,9 +71,12 @@ internal static class StopSendingScanner
         return true;
     }
 
-    private static bool SkipBytes(ref ReadOnlySpan<byte> frames)
+    private static bool SkipBytes(ref ReadOnlySpan<byte> frames) =>
+        Read(ref frames, out var length) && Advance(ref frames, length);
+
+    private static bool Advance(ref ReadOnlySpan<byte> frames, long length)
     {
-        if (!Read(ref frames, out var length) || length > frames.Length)
+        if (length > frames.Length)
         {
             return false;
         }
@@ -138,25 +88,8 @@ internal static class StopSendingScanner
     // A variable-length integer (RFC 9000 section 16).
     private static bool Read(ref ReadOnlySpan<byte> frames, out long value)
     {
-        value = 0;
-        if (frames.IsEmpty)
-        {
-            return false;
-        }
-
-        var length = 1 << (frames[0] >> 6);
-        if (frames.Length < length)
-        {
-            return false;
-        }
-
-        value = frames[0] & 0x3f;
-        for (var i = 1; i < length; i++)
-        {
-            value = (value << 8) | frames[i];
-        }
-
+        var length = VarInt.TryRead(frames, out value);
         frames = frames[length..];
-        return true;
+        return length > 0;
     }
 }

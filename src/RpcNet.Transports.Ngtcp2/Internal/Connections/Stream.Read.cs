@@ -43,7 +43,7 @@ internal sealed partial class Stream
             if (buffer.IsEmpty)
             {
                 return _readEnd is { } ended && _received.Length == 0
-                    ? ValueTask.FromException<int>(ended.Copy())
+                    ? ValueTask.FromException<int>(ended.Again())
                     : new ValueTask<int>(0);
             }
 
@@ -61,7 +61,7 @@ internal sealed partial class Stream
             }
             else if (_readEnd is { } end)
             {
-                return ValueTask.FromException<int>(end.Copy());
+                return ValueTask.FromException<int>(end.Again());
             }
             else
             {
@@ -91,7 +91,7 @@ internal sealed partial class Stream
 
     public void AbortRead(long errorCode)
     {
-        Failures.CheckCode(errorCode);
+        ErrorCodes.ThrowIfInvalid(errorCode);
         int dropped;
         bool pending;
         lock (_gate)
@@ -109,7 +109,7 @@ internal sealed partial class Stream
 
         if (pending)
         {
-            _read!.SetException(_readEnd.Copy());
+            _read!.SetException(_readEnd.Again());
         }
 
         AddConnectionCredit(dropped);
@@ -345,7 +345,7 @@ internal sealed partial class Stream
         }
         else
         {
-            _read!.SetException(reason.Copy());
+            _read!.SetException(reason.Again());
         }
     }
 }

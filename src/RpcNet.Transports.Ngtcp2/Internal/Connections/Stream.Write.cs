@@ -98,7 +98,7 @@ internal sealed partial class Stream
 
             if (_writeEnd is { } end)
             {
-                return ValueTask.FromException(end.Copy());
+                return ValueTask.FromException(end.Again());
             }
 
             if (_finRequested)
@@ -136,7 +136,7 @@ internal sealed partial class Stream
 
     public void AbortWrite(long errorCode)
     {
-        Failures.CheckCode(errorCode);
+        ErrorCodes.ThrowIfInvalid(errorCode);
         lock (_gate)
         {
             if (!CanWrite || _writesDone || _writeEnd is not null)
@@ -390,13 +390,13 @@ internal sealed partial class Stream
 
         if (pending)
         {
-            _write!.SetException(reason.Copy());
+            _write!.SetException(reason.Again());
         }
     }
 
     private void FaultWritesClosed(TransportException reason)
     {
-        _writesClosed!.TrySetException(reason.Copy());
+        _writesClosed!.TrySetException(reason.Again());
         // An application that doesn't observe the task has missed nothing.
         _ = _writesClosed.Task.Exception;
     }

@@ -46,7 +46,7 @@ internal sealed class StreamLimit
             while (_waiters?.First is { } first)
             {
                 _waiters.Remove(first);
-                first.Value.Source.SetException(reason.Copy());
+                first.Value.Source.SetException(reason.Again());
             }
         }
     }

@@ -135,7 +135,7 @@ internal sealed class ClientEndpoint : ConnectionOwner
         catch (Exception e)
         {
             await connection.DisposeAsync().ConfigureAwait(false);
-            throw e is TransportException failure ? failure.Copy() : e;
+            throw e is TransportException failure ? failure.Again() : e;
         }
     }
 

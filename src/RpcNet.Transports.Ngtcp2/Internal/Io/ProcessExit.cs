@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 
 /// <summary>
@@ -6,40 +8,17 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// </summary>
 internal static class ProcessExit
 {
-    private static readonly Lock s_gate = new();
-    private static readonly HashSet<EndpointLoop> s_loops = [];
-    private static bool s_hooked;
+    private static readonly ConcurrentDictionary<EndpointLoop, byte> s_loops = [];
 
-    public static void Add(EndpointLoop loop)
-    {
-        lock (s_gate)
-        {
-            s_loops.Add(loop);
-            if (!s_hooked)
-            {
-                s_hooked = true;
-                AppDomain.CurrentDomain.ProcessExit += (_, _) => ParkAll();
-            }
-        }
-    }
+    static ProcessExit() => AppDomain.CurrentDomain.ProcessExit += (_, _) => ParkAll();
 
-    public static void Remove(EndpointLoop loop)
-    {
-        lock (s_gate)
-        {
-            s_loops.Remove(loop);
-        }
-    }
+    public static void Add(EndpointLoop loop) => s_loops[loop] = 0;
+
+    public static void Remove(EndpointLoop loop) => s_loops.TryRemove(loop, out _);
 
     private static void ParkAll()
     {
-        EndpointLoop[] loops;
-        lock (s_gate)
-        {
-            loops = [.. s_loops];
-        }
-
-        foreach (var loop in loops)
+        foreach (var loop in s_loops.Keys)
         {
             loop.Park();
         }

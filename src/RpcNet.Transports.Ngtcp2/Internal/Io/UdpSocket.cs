@@ -58,7 +58,8 @@ internal sealed unsafe class UdpSocket : IDisposable
     public long Dropped { get; private set; }
 
     /// <summary>Throws an exception if the address is in use.</summary>
-    public static void Probe(IPEndPoint endPoint, Ngtcp2TransportOptions options) => Bind(endPoint, NoSink.Instance, options).Dispose();
+    public static void Probe(IPEndPoint endPoint, Ngtcp2TransportOptions options) =>
+        Bind(endPoint, sink: null!, options).Dispose(); // No loop reads this socket.
 
     /// <param name="endPoint">The address.</param>
     /// <param name="sink">Receives the datagrams.</param>
@@ -363,17 +364,4 @@ internal sealed unsafe class UdpSocket : IDisposable
         _ => new TransportException(
             TransportError.AddressUnavailable, $"The UDP address {endPoint} can't be bound: {Marshal.GetPInvokeErrorMessage(error)}."),
     };
-
-    private sealed class NoSink : IPacketSink
-    {
-        public static NoSink Instance { get; } = new();
-
-        public void OnPacket(UdpSocket socket, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
-        {
-        }
-
-        public void OnSocketError(int error)
-        {
-        }
-    }
 }

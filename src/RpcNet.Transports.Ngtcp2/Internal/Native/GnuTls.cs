@@ -20,7 +20,6 @@ internal static unsafe partial class GnuTls
     public const uint PkcsPlain = 1;
     public const int NameDns = 1;
     public const uint AlpnMandatory = 1;
-    public const uint AlpnServerPrecedence = 2;
     public const uint HandshakeNewSessionTicket = 4;
     public const int HookPost = 1;
     public const int TicketKeyLength = 64;
@@ -29,10 +28,6 @@ internal static unsafe partial class GnuTls
 
     public const int ErrorUnrecognizedName = -294;
     public const int ErrorInternal = -59;
-    public const int ErrorShortBuffer = -51;
-
-    [LibraryImport(Library, EntryPoint = "gnutls_check_version")]
-    public static partial nint CheckVersion(byte* required);
 
     [LibraryImport(Library, EntryPoint = "gnutls_strerror")]
     public static partial nint StrError(int error);

@@ -34,9 +34,6 @@ internal static unsafe partial class NgApi
 
     public static int ConnectionCountersVersion => CountsLosses ? 2 : ConnectionInfoVersion;
 
-    [LibraryImport(Library, EntryPoint = "ngtcp2_version")]
-    public static partial NgInfo* Version(int leastVersion);
-
     [LibraryImport(Library, EntryPoint = "ngtcp2_strerror")]
     public static partial nint StrError(int error);
 
@@ -124,10 +121,6 @@ internal static unsafe partial class NgApi
     [LibraryImport(Library, EntryPoint = "ngtcp2_conn_open_uni_stream")]
     public static partial int OpenUnidirectional(nint connection, long* streamId, nint userData);
 
-    [LibraryImport(Library, EntryPoint = "ngtcp2_conn_set_stream_user_data")]
-    [SuppressGCTransition]
-    public static partial int SetStreamUserData(nint connection, long streamId, nint userData);
-
     [LibraryImport(Library, EntryPoint = "ngtcp2_conn_shutdown_stream_write")]
     public static partial int ShutdownStreamWrite(nint connection, uint flags, long streamId, ulong errorCode);
 
@@ -164,10 +157,6 @@ internal static unsafe partial class NgApi
     [LibraryImport(Library, EntryPoint = "ngtcp2_conn_update_pkt_tx_time")]
     [SuppressGCTransition]
     public static partial void UpdatePacketTxTime(nint connection, ulong now);
-
-    [LibraryImport(Library, EntryPoint = "ngtcp2_conn_get_path")]
-    [SuppressGCTransition]
-    public static partial NgPath* GetPath(nint connection);
 
     [LibraryImport(Library, EntryPoint = "ngtcp2_conn_get_path_max_tx_udp_payload_size")]
     [SuppressGCTransition]
@@ -206,7 +195,6 @@ internal static unsafe partial class NgApi
 /// <summary>The error codes of libngtcp2 that the engine handles.</summary>
 internal static class NgError
 {
-    public const int StreamIdBlocked = -206;
     public const int StreamDataBlocked = -208;
     public const int Crypto = -213;
     public const int StreamShutWrite = -219;
@@ -241,7 +229,6 @@ internal static class QuicError
     public const byte AlertUnexpectedMessage = 10;
     public const byte AlertHandshakeFailure = 40;
     public const byte AlertBadCertificate = 42;
-    public const byte AlertIllegalParameter = 47;
     public const byte AlertUnknownCa = 48;
     public const byte AlertAccessDenied = 49;
     public const byte AlertMissingExtension = 109;

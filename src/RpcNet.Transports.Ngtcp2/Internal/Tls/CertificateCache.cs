@@ -10,10 +10,9 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Tls;
 internal sealed class CertificateCache(int capacity)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<byte[], LinkedListNode<Entry>> _entries = new(new ByContent());
-    private readonly LinkedList<Entry> _byUse = new();
 
-    private sealed record Entry(byte[] Der, X509Certificate2 Certificate);
+    // The least recently used certificate comes first.
+    private readonly OrderedDictionary<byte[], X509Certificate2> _entries = new(new ByContent());
 
     /// <summary>Returns the parsed certificate; null if it isn't cached.</summary>
     /// <param name="der">The certificate in DER.</param>
@@ -21,20 +20,14 @@ internal sealed class CertificateCache(int capacity)
     {
         lock (_gate)
         {
-            if (!_entries.TryGetValue(der, out var node))
+            _entries.Remove(der, out var certificate);
+            if (certificate is null || IsDisposed(certificate))
             {
                 return null;
             }
 
-            _byUse.Remove(node);
-            if (IsDisposed(node.Value.Certificate))
-            {
-                _entries.Remove(der);
-                return null;
-            }
-
-            _byUse.AddFirst(node);
-            return node.Value.Certificate;
+            _entries.Add(der, certificate);
+            return certificate;
         }
     }
 
@@ -56,11 +49,10 @@ internal sealed class CertificateCache(int capacity)
                 return;
             }
 
-            _entries.Add(der, _byUse.AddFirst(new Entry(der, certificate)));
+            _entries.Add(der, certificate);
             if (_entries.Count > capacity)
             {
-                _entries.Remove(_byUse.Last!.Value.Der);
-                _byUse.RemoveLast();
+                _entries.RemoveAt(0);
             }
         }
     }

@@ -174,13 +174,7 @@ internal sealed unsafe class TlsSession
     private void Configure(IReadOnlyList<SslApplicationProtocol> protocols, uint flags)
     {
         TlsCredentials.Check(GnuTls.PrioritySet(_session, TlsCredentials.Priority), "set the priorities");
-        var total = 0;
-        foreach (var protocol in protocols)
-        {
-            total += protocol.Protocol.Length;
-        }
-
-        Span<byte> bytes = stackalloc byte[total];
+        Span<byte> bytes = stackalloc byte[protocols.Sum(static p => p.Protocol.Length)];
         var list = stackalloc GnuTlsDatum[protocols.Count];
         fixed (byte* start = bytes)
         {
