@@ -277,8 +277,11 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ImmutableArray<ClusterMember> MembersWithTags(params ReadOnlySpan<KeyValuePair<string, string>> tags) =>
-        MemberQueries.WithTags(Members, tags);
+    public ImmutableArray<ClusterMember> MembersWithTags(params ReadOnlySpan<KeyValuePair<string, string>> tags)
+    {
+        var wanted = tags.ToArray();
+        return MembersWithTags(member => wanted.All(tag => member.HasTag(tag.Key, tag.Value)));
+    }
 
     /// <inheritdoc/>
     public ClusterMember? Find(NodeId id) => MemberQueries.Find(Members, id);

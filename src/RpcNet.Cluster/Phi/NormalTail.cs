@@ -25,9 +25,6 @@ internal static class NormalTail
         return -(x * x) - HalfLogPi + Math.Log(ContinuedFraction(x));
     }
 
-    /// <summary>erfc(x) = 1 − erf(x); 0 once the result is below the smallest double.</summary>
-    public static double Erfc(double x) => Math.Exp(LogErfc(x));
-
     /// <summary>−log10(1 − F(z)) for the standard normal F: φ of a heartbeat that's z standard deviations late.</summary>
     public static double Phi(double z) => -(LogErfc(z / Math.Sqrt(2)) - Math.Log(2)) / Math.Log(10);
 

@@ -168,7 +168,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     /// <summary>Returns the members that match a tag expression, in any state, ordered by id.</summary>
     /// <exception cref="TagExpressionException">The expression is malformed.</exception>
-    public ImmutableArray<Worker> WorkersWithTags(string? expression) => ToWorkers(Find(expression).Endpoints);
+    public ImmutableArray<Worker> WorkersWithTags(string? expression) => ToWorkers(GetSelector(expression).Endpoints);
 
     /// <summary>Starts to follow the membership. Completes when the current members are known.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
@@ -197,7 +197,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     public bool TrySelect(string? expression, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out WorkerLease? lease)
     {
         StartWatchingLoad();
-        var selector = Find(expression);
+        var selector = GetSelector(expression);
         lease = selector.TrySelect(default, [], out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
         return lease is not null;
     }
@@ -213,7 +213,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     public WorkerLease Select(string? expression = null, params ReadOnlySpan<Worker> exclude)
     {
         StartWatchingLoad();
-        var selector = Find(expression);
+        var selector = GetSelector(expression);
         RpcEndpoint[] excluded = exclude.IsEmpty ? [] : [.. exclude];
         return selector.TrySelect(default, excluded, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : throw selector.CreateFault(excluded);
     }
@@ -326,12 +326,10 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         }
     }
 
-    internal EndpointSelector GetSelector(string? expression) => Find(expression);
-
     /// <summary>
     /// Returns the selector of an expression. When there are too many selectors, returns a temporary one that isn't kept up to date.
     /// </summary>
-    private EndpointSelector Find(string? expression)
+    internal EndpointSelector GetSelector(string? expression)
     {
         if (string.IsNullOrEmpty(expression))
         {

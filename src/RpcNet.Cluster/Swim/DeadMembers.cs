@@ -19,7 +19,6 @@ internal sealed class DeadMembers(
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<NodeId, TimeSpan> _notified = [];
-    private readonly List<MemberEntry> _expired = [];
 
     /// <summary>A message came from a member that has failed or left.</summary>
     public void OnMessage(TimeSpan now, MemberEntry sender, SwimMessage message)
@@ -46,22 +45,14 @@ internal sealed class DeadMembers(
         }
 
         var dead = node.Members.Dead;
-        foreach (var entry in dead)
-        {
-            if (now - entry.StateSince > node.Settings.DeadMemberRetention)
-            {
-                _expired.Add(entry);
-            }
-        }
-
+        var expired = dead.Where(e => now - e.StateSince > node.Settings.DeadMemberRetention).ToList();
         var excess = dead.Count - node.Settings.MaxDeadMembers;
-        if (excess > _expired.Count)
+        if (excess > expired.Count)
         {
-            _expired.Clear();
-            _expired.AddRange(dead.OrderBy(static e => e.StateSince).Take(excess));
+            expired = [.. dead.OrderBy(static e => e.StateSince).Take(excess)];
         }
 
-        foreach (var entry in _expired)
+        foreach (var entry in expired)
         {
             if (entry.State == MemberState.Failed && node.Settings.Partition.Quorum == QuorumRule.Majority)
             {
@@ -82,7 +73,5 @@ internal sealed class DeadMembers(
             quarantine.Forget(entry.Id);
             _notified.Remove(entry.Id);
         }
-
-        _expired.Clear();
     }
 }

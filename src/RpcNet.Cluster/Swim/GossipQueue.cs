@@ -16,10 +16,7 @@ internal sealed class GossipQueue
 
     public void Add(MemberUpdate update)
     {
-        if (_items.TryGetValue(update.Subject.Id, out var old))
-        {
-            old.Replaced = true;
-        }
+        Remove(update.Subject.Id);
 
         var item = new Item(update, update.State == MemberState.Alive ? 1 : 0);
         _items[update.Subject.Id] = item;

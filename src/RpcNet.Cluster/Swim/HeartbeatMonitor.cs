@@ -7,7 +7,6 @@ internal sealed class HeartbeatMonitor
 {
     private readonly PhiSettings _options;
     private readonly Dictionary<NodeId, Watch> _watches = [];
-    private readonly List<NodeId> _dropped = [];
     private readonly double _thresholdDeviation;
     private readonly HashSet<NodeId> _subjects = [];
     private TimeSpan _interval;
@@ -32,16 +31,9 @@ internal sealed class HeartbeatMonitor
         {
             if (!_subjects.Contains(id))
             {
-                _dropped.Add(id);
+                _watches.Remove(id);
             }
         }
-
-        foreach (var id in _dropped)
-        {
-            _watches.Remove(id);
-        }
-
-        _dropped.Clear();
     }
 
     public bool IsMonitored(NodeId id) => _subjects.Contains(id);

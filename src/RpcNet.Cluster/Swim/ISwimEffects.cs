@@ -69,8 +69,6 @@ internal readonly struct SwimEvent(SwimEventKind kind)
 
     public MemberRecord? Record { get; init; }
 
-    public MemberState State { get; init; }
-
     public NodeId Accuser { get; init; }
 
     public double? Phi { get; init; }

@@ -62,7 +62,6 @@ internal sealed class MemberStates(
             node.Effects.Notify(new SwimEvent(SwimEventKind.Suspected)
             {
                 Record = entry.Record,
-                State = MemberState.Suspect,
                 Accuser = accuser,
                 Phi = phi ?? heartbeats.Monitor.Phi(entry.Id, now),
             });
@@ -120,7 +119,7 @@ internal sealed class MemberStates(
             heartbeats.Monitor.Forget(entry.Id);
             node.Members.Update(entry, entry.Generation, entry.Incarnation, MemberState.Failed, entry.Record, now);
             node.Effects.Changed(entry);
-            node.Effects.Notify(new SwimEvent(SwimEventKind.Failed) { Record = entry.Record, State = MemberState.Failed });
+            node.Effects.Notify(new SwimEvent(SwimEventKind.Failed) { Record = entry.Record });
         }
     }
 
@@ -156,7 +155,7 @@ internal sealed class MemberStates(
         if (wasLive)
         {
             var kind = state == MemberState.Left ? SwimEventKind.Left : SwimEventKind.Failed;
-            node.Effects.Notify(new SwimEvent(kind) { Record = record, State = state, Accuser = update.Accuser });
+            node.Effects.Notify(new SwimEvent(kind) { Record = record, Accuser = update.Accuser });
         }
 
         dissemination.Spread(now, update);

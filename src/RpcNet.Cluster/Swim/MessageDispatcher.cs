@@ -10,7 +10,6 @@ internal sealed class MessageDispatcher(SwimModules modules)
     {
         if (message.Cluster != _node.ClusterHash)
         {
-            _node.Statistics.ForeignMessages++;
             if (message is { Kind: MessageKind.Join, ReplyTo: { } joiner })
             {
                 modules.Joining.RejectForeign(joiner, message);

@@ -56,7 +56,7 @@ internal sealed class PartitionDetector(LocalNode node, Suspicions suspicions, I
     public void Check(TimeSpan now, bool hasQuorum)
     {
         var settings = node.Settings.Partition;
-        if (!settings.Enabled || !node.IsActive)
+        if (!node.IsActive)
         {
             return;
         }

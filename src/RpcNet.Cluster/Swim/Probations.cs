@@ -44,8 +44,7 @@ internal sealed class Probations(LocalNode node, Heartbeats heartbeats, Partitio
     public Readmission Judge(TimeSpan now, MemberEntry entry, MemberRecord record, NodeId source)
     {
         var settings = node.Settings.Quarantine;
-        if (!settings.Enabled
-            || !node.Settings.Phi.Enabled
+        if (!node.Settings.Phi.Enabled
             || !_probations.TryGetValue(entry.Id, out var probation)
             || probation.Generation != entry.Generation)
         {

@@ -44,17 +44,9 @@ internal sealed class Probing(
     /// <summary>Probes a member out of turn, unless that's being done.</summary>
     public void ProbeNow(TimeSpan now, MemberEntry target)
     {
-        if (_probes.Count >= MaxExtraProbes || node.IsConflicted)
+        if (_probes.Count >= MaxExtraProbes || node.IsConflicted || _probes.Values.Any(p => p.Target == target))
         {
             return;
-        }
-
-        foreach (var running in _probes.Values)
-        {
-            if (running.Target == target)
-            {
-                return;
-            }
         }
 
         Start(now, target, inTurn: false);

@@ -86,15 +86,7 @@ internal sealed class PushPull(
         }
 
         var own = HashBuckets(count);
-        var differing = new List<int>();
-        for (var i = 0; i < count; i++)
-        {
-            if (own[i] != message.Hashes[i])
-            {
-                differing.Add(i);
-            }
-        }
-
+        var differing = Enumerable.Range(0, count).Where(i => own[i] != message.Hashes[i]).ToList();
         if (differing.Count > 0)
         {
             rows.Send(peer, message.From, MessageKind.SyncRows, count, new HashSet<int>(differing).Contains, wanted: [.. differing]);
@@ -122,7 +114,6 @@ internal sealed class PushPull(
 
     private void SendDigest(IPEndPoint to, NodeIdentity receiver, MemberUpdate? accusation)
     {
-        node.Statistics.SyncsStarted++;
         Send(to, MessageKind.SyncDigest, receiver, [node.TableHash], accusation is null ? SwimMessage.NoUpdates : [accusation]);
     }
 

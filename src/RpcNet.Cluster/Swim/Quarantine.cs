@@ -17,15 +17,13 @@ internal sealed class Quarantine(
 
     private readonly Dictionary<NodeId, Dictionary<NodeId, TimeSpan>> _complaints = [];
     private readonly List<MemberEntry> _monitors = [];
-    private readonly List<MemberEntry> _subjects = [];
     private TimeSpan _nextComplaints;
 
     /// <summary>Complains about monitored members of which too few heartbeats arrive.</summary>
     public void CompareHeartbeats(TimeSpan now)
     {
         var settings = node.Settings.Quarantine;
-        if (!settings.Enabled
-            || !node.Settings.Phi.Enabled
+        if (!node.Settings.Phi.Enabled
             || now < _nextComplaints
             || now < interruptions.NoVerdictsBefore
             || partitions.IsPartitioned)
@@ -34,27 +32,20 @@ internal sealed class Quarantine(
         }
 
         _nextComplaints = now + ComplaintInterval;
-        foreach (var member in heartbeats.Monitored)
-        {
-            if (heartbeats.Monitor.ArrivedShare(member.Id, now, settings.Window) is { } share and > 0 && share < settings.MinHeartbeatShare)
-            {
-                _subjects.Add(member);
-            }
-        }
+        var subjects = heartbeats.Monitored.FindAll(member =>
+            heartbeats.Monitor.ArrivedShare(member.Id, now, settings.Window) is { } share and > 0
+            && share < settings.MinHeartbeatShare);
 
-        foreach (var subject in _subjects)
+        foreach (var subject in subjects)
         {
             Complain(now, subject);
         }
-
-        _subjects.Clear();
     }
 
     /// <summary>Another monitor complains about a member.</summary>
     public void OnComplaint(TimeSpan now, SwimMessage message)
     {
-        if (node.Settings.Quarantine.Enabled
-            && node.Members.TryGet(message.Target.Id, out var subject)
+        if (node.Members.TryGet(message.Target.Id, out var subject)
             && subject.IsLive
             && subject.Generation == message.Target.Generation
             && heartbeats.Monitor.IsMonitored(subject.Id))

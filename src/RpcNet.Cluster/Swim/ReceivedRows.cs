@@ -31,7 +31,6 @@ internal sealed class ReceivedRows(
             node.Members.TryGet(row.Subject.Id, out var entry);
             if (!updates.IsPlausible(now, entry, row, source))
             {
-                node.Statistics.ClaimsIgnored++;
                 continue;
             }
 

@@ -57,7 +57,6 @@ internal sealed class ReceivedUpdates(
             node.Members.TryGet(update.Subject.Id, out var entry);
             if (!IsPlausible(now, entry, update, source))
             {
-                node.Statistics.ClaimsIgnored++;
                 continue;
             }
 
@@ -379,7 +378,7 @@ internal sealed class ReceivedUpdates(
     private void ReportJoined(TimeSpan now, MemberEntry entry, MemberUpdate update)
     {
         node.Effects.Changed(entry);
-        node.Effects.Notify(new SwimEvent(SwimEventKind.Joined) { Record = entry.Record, State = entry.State });
+        node.Effects.Notify(new SwimEvent(SwimEventKind.Joined) { Record = entry.Record });
         dissemination.Spread(now, update);
     }
 

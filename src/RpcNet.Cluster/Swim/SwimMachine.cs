@@ -41,17 +41,13 @@ internal sealed class SwimMachine
 
     public MemberTable Table => _node.Members;
 
+    /// <summary>The parts of the machine, for the simulator.</summary>
+    public SwimModules Modules => _modules;
+
     public SwimStatistics Statistics => _node.Statistics;
 
     /// <summary>Lifeguard's local health multiplier less one: 0 is healthy.</summary>
     public int LocalHealth => _node.Health.Score;
-
-    /// <summary>Updates that are still to be sent.</summary>
-    public int PendingUpdates => _modules.Dissemination.PendingCount;
-
-    public int PendingTimers => _node.Timers.Count;
-
-    public int SuspicionCount => _modules.Suspicions.Count;
 
     /// <summary>Members that are alive or suspect, the local one included.</summary>
     public int LiveCount => _node.LiveCount;
@@ -60,17 +56,6 @@ internal sealed class SwimMachine
     public bool HasQuorum => _modules.Quorum.IsHeld;
 
     public Majority Majority => _modules.Majority;
-
-    /// <summary>Whether the local node is one of those that can make a quorum.</summary>
-    public bool IsAccepted => _node.IsAccepted;
-
-    /// <summary>Equal on nodes that agree on which failed members count.</summary>
-    public uint VoteHash => _modules.VoteExchange.Hash;
-
-    public bool IsPartitioned => _modules.Partitions.IsPartitioned;
-
-    /// <summary>Whether this process lost its id to another one and is silent.</summary>
-    public bool IsConflicted => _node.IsConflicted;
 
     public bool IsLeaving => _node.Phase == NodePhase.Leaving;
 
@@ -84,9 +69,6 @@ internal sealed class SwimMachine
 
     public static uint ClusterHash(string name) => (uint)StableHash.Of(name);
 
-    /// <summary>Whether a member counts for the quorum.</summary>
-    public Vote VoteOf(NodeId id) => _modules.Votes[id];
-
     /// <summary>The present φ of a member, or null when it isn't monitored from here.</summary>
     public double? Phi(TimeSpan now, NodeId id) => _modules.Heartbeats.Monitor.Phi(id, now);
 
@@ -97,20 +79,6 @@ internal sealed class SwimMachine
         : _node.IsCalledFailed(now)
             ? "the other members consider this node failed, since too little of what it sends arrives; they accept it again when the network is stable"
         : null;
-
-    /// <summary>Starts from a view that is known beforehand, without events. Before <see cref="Start"/>.</summary>
-    public void Preload(CommonView view, TimeSpan now)
-    {
-        _node.Members.StartFrom(view, _node.Id, now);
-        _node.IsAccepted = true;
-    }
-
-    /// <summary>Makes the local node one of those that count for the quorum from the start. Before <see cref="Start"/>.</summary>
-    public void StartAccepted()
-    {
-        _node.IsAccepted = true;
-        _node.Renew(_node.Record.Incarnation, _node.Record.Tags, RecordFlags.None);
-    }
 
     /// <summary>Starts the periodic tasks, at random times so that nodes started together don't act together.</summary>
     public void Start(TimeSpan now)

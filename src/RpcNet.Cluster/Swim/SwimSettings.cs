@@ -151,9 +151,6 @@ internal sealed class SwimSettings
 /// <summary>The partition detector.</summary>
 internal sealed class PartitionSettings
 {
-    /// <summary>Whether partitions are detected and reported.</summary>
-    public bool Enabled { get; set; } = true;
-
     /// <summary>Which side of a partition has the quorum.</summary>
     public QuorumRule Quorum { get; set; } = QuorumRule.Majority;
 
@@ -185,9 +182,6 @@ internal sealed class PartitionSettings
 /// </summary>
 internal sealed class QuarantineSettings
 {
-    /// <summary>Whether members can be quarantined. Needs <see cref="PhiSettings.Enabled"/>.</summary>
-    public bool Enabled { get; set; } = true;
-
     /// <summary>The share of a member's monitors whose complaint takes it out.</summary>
     public double Quorum { get; set; } = 0.6;
 

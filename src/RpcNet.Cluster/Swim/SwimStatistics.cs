@@ -10,10 +10,6 @@ internal sealed class SwimStatistics
     public long Refutations;
     public long FailuresDeclared;
     public long Pauses;
-    public long ForeignMessages;
     public long MembersIgnored;
-    public long ClaimsIgnored;
-    public long SyncsStarted;
-    public long SyncRowsSent;
     public long Quarantines;
 }

@@ -56,7 +56,6 @@ internal sealed class TableRows(LocalNode node, Suspicions suspicions, Acceptanc
 
         void Flush(int[] wanting)
         {
-            node.Statistics.SyncRowsSent += rows.Count;
             node.Effects.Send(to, new SwimMessage
             {
                 Kind = kind,

@@ -23,25 +23,12 @@ public sealed class EndpointSet
         var rest = new List<RpcEndpoint>(_endpoints.Length);
         foreach (var endpoint in _endpoints)
         {
-            if (!Contains(excluded, endpoint))
+            if (!excluded.Contains<RpcEndpoint>(endpoint, ReferenceEqualityComparer.Instance))
             {
                 rest.Add(endpoint);
             }
         }
 
         return new EndpointSet([.. rest]);
-    }
-
-    private static bool Contains(ReadOnlySpan<RpcEndpoint> endpoints, RpcEndpoint endpoint)
-    {
-        foreach (var candidate in endpoints)
-        {
-            if (ReferenceEquals(candidate, endpoint))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -21,7 +21,7 @@ public class NormalTailTests
     [InlineData(20, 5.39586561160790093e-176)]
     [InlineData(26, 5.66319240885614285e-296)]
     public void Erfc_AgainstReferenceValues_AgreesToTwelveDigits(double x, double expected) =>
-        Assert.InRange(NormalTail.Erfc(x) / expected, 1 - 1e-12, 1 + 1e-12);
+        Assert.InRange(Math.Exp(NormalTail.LogErfc(x)) / expected, 1 - 1e-12, 1 + 1e-12);
 
     [Theory]
     [InlineData(0, 0.30102999566398119)]

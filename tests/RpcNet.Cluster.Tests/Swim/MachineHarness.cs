@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Net;
 using RpcNet.Cluster.Swim;
+using RpcNet.Simulator.Simulation;
 
 namespace RpcNet.Cluster.Tests.Swim;
 

@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using System.Net;
 using Nerdbank.MessagePack;
 using RpcNet.Cluster.Swim;
+using RpcNet.Simulator.Simulation;
 using static RpcNet.Cluster.Tests.Swim.MachineHarness;
 
 namespace RpcNet.Cluster.Tests.Swim;
@@ -61,7 +62,7 @@ public class SwimCodecTests
     [Theory]
     [MemberData(nameof(Samples))]
     public void Measure_IsTheLengthOfTheEncoding(int sample) =>
-        Assert.Equal(SwimCodec.Encode(All[sample]).Length, SwimCodec.Measure(All[sample]));
+        Assert.Equal(SwimCodec.Encode(All[sample]).Length, MessageSize.Measure(All[sample]));
 
     [Theory]
     [MemberData(nameof(Samples))]
@@ -178,7 +179,7 @@ public class SwimCodecTests
         Assert.True(SwimCodec.TryDecode(buffer.WrittenMemory, 512, out var message, out var reason), reason);
 
         Assert.Equal(buffer.WrittenMemory.ToArray(), SwimCodec.Encode(message));
-        Assert.Equal(buffer.WrittenCount, SwimCodec.Measure(message));
+        Assert.Equal(buffer.WrittenCount, MessageSize.Measure(message));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using RpcNet.Cluster.Swim;
+using RpcNet.Simulator.Simulation;
 using static RpcNet.Cluster.Tests.Swim.MachineHarness;
 
 namespace RpcNet.Cluster.Tests.Swim;

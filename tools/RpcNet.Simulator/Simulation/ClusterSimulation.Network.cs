@@ -35,7 +35,7 @@ public sealed partial class ClusterSimulation
 
     internal void Send(SimulatedNode from, IPEndPoint to, SwimMessage message)
     {
-        var size = SwimCodec.Measure(message);
+        var size = MessageSize.Measure(message);
         from.SentBytes += size;
         from.BytesThisSecond += size;
         from.SentMessages++;

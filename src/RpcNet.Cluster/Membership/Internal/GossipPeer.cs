@@ -478,12 +478,7 @@ internal sealed class GossipPeer
     {
         lock (_lock)
         {
-            if (_connection == connection)
-            {
-                _connection = null;
-                _isBorrowing = false;
-            }
-
+            GiveBack(connection);
             _surplus.Remove(connection);
         }
 

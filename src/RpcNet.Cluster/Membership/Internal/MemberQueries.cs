@@ -25,37 +25,6 @@ internal static class MemberQueries
     }
 
     /// <summary>Whether a member with another id runs at an address.</summary>
-    public static bool IsAnothers(ImmutableArray<ClusterMember> members, IPEndPoint address, NodeId id)
-    {
-        foreach (var member in members)
-        {
-            if (member.Id != id && member.State is (MemberState.Alive or MemberState.Suspect) && member.Address.Equals(address))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    /// <summary>The members that have all of these tags.</summary>
-    public static ImmutableArray<ClusterMember> WithTags(ImmutableArray<ClusterMember> members, ReadOnlySpan<KeyValuePair<string, string>> tags)
-    {
-        var matching = ImmutableArray.CreateBuilder<ClusterMember>();
-        foreach (var member in members)
-        {
-            var matches = true;
-            foreach (var (key, value) in tags)
-            {
-                matches &= member.HasTag(key, value);
-            }
-
-            if (matches)
-            {
-                matching.Add(member);
-            }
-        }
-
-        return matching.ToImmutable();
-    }
+    public static bool IsAnothers(ImmutableArray<ClusterMember> members, IPEndPoint address, NodeId id) =>
+        members.Any(m => m.Id != id && m.State is (MemberState.Alive or MemberState.Suspect) && m.Address.Equals(address));
 }

@@ -75,28 +75,8 @@ internal sealed class MemberRecord
         : Flags.HasFlag(RecordFlags.LocalProfile) ? ClusterProfile.Local
         : ClusterProfile.Lan;
 
-    public static bool HaveSameTags(FrozenDictionary<string, string> a, FrozenDictionary<string, string> b)
-    {
-        if (ReferenceEquals(a, b))
-        {
-            return true;
-        }
-
-        if (a.Count != b.Count)
-        {
-            return false;
-        }
-
-        foreach (var (key, value) in a)
-        {
-            if (!b.TryGetValue(key, out var other) || !string.Equals(value, other, StringComparison.Ordinal) || !b.Keys.Contains(key))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    public static bool HaveSameTags(FrozenDictionary<string, string> a, FrozenDictionary<string, string> b) =>
+        ReferenceEquals(a, b) || (a.Count == b.Count && a.All(tag => b.Keys.Contains(tag.Key) && b[tag.Key] == tag.Value));
 
     public bool SpeaksWith(byte min, byte max) => MinVersion <= max && min <= MaxVersion;
 }

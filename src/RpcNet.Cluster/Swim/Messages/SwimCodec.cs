@@ -52,23 +52,6 @@ internal static partial class SwimCodec
         writer.Flush();
     }
 
-    /// <summary>The bytes that <see cref="Encode(SwimMessage)"/> writes.</summary>
-    public static int Measure(SwimMessage message)
-    {
-        var fields = CountFields(message);
-        var size = 2
-            + MessagePackWriter.GetEncodedLength((ulong)message.Cluster)
-            + MeasureString(message.From.Id.Value)
-            + MessagePackWriter.GetEncodedLength(message.From.Generation)
-            + MessagePackWriter.GetEncodedLength((ulong)message.Sequence);
-        for (var field = 5; field < fields; field++)
-        {
-            size += MeasureField(message, field);
-        }
-
-        return size;
-    }
-
     /// <summary>The bytes that tags take on the wire.</summary>
     public static int MeasureTags(IEnumerable<KeyValuePair<string, string>> tags)
     {
@@ -106,7 +89,7 @@ internal static partial class SwimCodec
         return size + (record.Unknown?.Bytes.Length ?? 0);
     }
 
-    private static int CountFields(SwimMessage m)
+    public static int CountFields(SwimMessage m)
     {
         return m switch
         {
@@ -191,19 +174,6 @@ internal static partial class SwimCodec
         }
     }
 
-    private static int MeasureField(SwimMessage m, int field) => field switch
-    {
-        5 => MeasureHeader(m.Updates.Length) + m.Updates.Sum(static u => u.WireSize),
-        6 => MeasureAddress(m.ReplyTo),
-        7 => m.Target.Id.IsEmpty ? 1 : MeasureString(m.Target.Id.Value),
-        8 => MessagePackWriter.GetEncodedLength(m.Target.Generation),
-        9 => MeasureAddress(m.TargetAddress),
-        10 => m.Text.Length == 0 ? 1 : MeasureString(m.Text),
-        11 => MeasureBinary(m.Hashes.Length * sizeof(ulong)),
-        12 => MessagePackWriter.GetEncodedLength((ulong)m.BucketCount),
-        _ => MeasureHeader(m.Wanted.Length) + m.Wanted.Sum(static b => MessagePackWriter.GetEncodedLength((ulong)b)),
-    };
-
     private static void Write(ref MessagePackWriter writer, MemberUpdate update)
     {
         var fields = CountFields(update);
@@ -286,28 +256,16 @@ internal static partial class SwimCodec
         writer.Write(bytes[..(length + 2)]);
     }
 
-    private static void WriteOrNil(ref MessagePackWriter writer, string text)
-    {
-        if (text.Length == 0)
-        {
-            writer.WriteNil();
-        }
-        else
-        {
-            writer.Write(text);
-        }
-    }
+    private static void WriteOrNil(ref MessagePackWriter writer, string text) => writer.Write(text.Length == 0 ? null : text);
 
-    private static int MeasureString(string text)
+    public static int MeasureString(string text)
     {
         var bytes = Encoding.UTF8.GetByteCount(text);
         return bytes + (bytes < 32 ? 1 : bytes < 256 ? 2 : bytes < 65_536 ? 3 : 5);
     }
 
-    private static int MeasureHeader(int count) => count < 16 ? 1 : count < 65_536 ? 3 : 5;
+    public static int MeasureHeader(int count) => count < 16 ? 1 : count < 65_536 ? 3 : 5;
 
-    private static int MeasureBinary(int length) => length + (length < 256 ? 2 : 3);
-
-    private static int MeasureAddress(IPEndPoint? address) =>
+    public static int MeasureAddress(IPEndPoint? address) =>
         address is null ? 1 : address.AddressFamily == AddressFamily.InterNetwork ? 8 : 20;
 }

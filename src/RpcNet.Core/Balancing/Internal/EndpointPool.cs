@@ -237,26 +237,13 @@ internal sealed class EndpointPool : IAsyncDisposable
     }
 
     /// <summary>Applies a server's load report.</summary>
-    public void ApplyReport(RpcEndpoint endpoint, in ServerLoad report)
+    public void ApplyReport(RpcEndpoint endpoint, ServerLoad report) => Change(notices =>
     {
-        var notices = new EndpointNotices();
-        lock (_gate)
+        if (endpoint.State != RpcEndpointState.Gone)
         {
-            if (endpoint.State == RpcEndpointState.Gone)
-            {
-                return;
-            }
-
-            if (!TakeReport(endpoint, report, notices))
-            {
-                return;
-            }
-
-            Rebuild();
+            TakeReport(endpoint, report, notices);
         }
-
-        Raise(notices);
-    }
+    });
 
     /// <summary>
     /// Assumes the average load of the other servers for those that don't report theirs. Otherwise they'd look idle and get nearly all
@@ -331,18 +318,14 @@ internal sealed class EndpointPool : IAsyncDisposable
         OnDecision(RoutingDecisionKind.Shed, endpoint: null, method: null, selector.Name);
     }
 
-    /// <returns>Whether the state or the capacity changed.</returns>
-    private bool TakeReport(RpcEndpoint endpoint, in ServerLoad report, EndpointNotices notices)
+    private void TakeReport(RpcEndpoint endpoint, in ServerLoad report, EndpointNotices notices)
     {
         var (state, capacity) = (endpoint.ReportedState, endpoint.Capacity);
         endpoint.ApplyReport(report, Time.GetTimestamp(), MeanLoadTime.TotalSeconds * Time.TimestampFrequency, Random);
-        if (endpoint.ReportedState == state && endpoint.Capacity == capacity)
+        if (endpoint.ReportedState != state || endpoint.Capacity != capacity)
         {
-            return false;
+            UpdateState(endpoint, "it reported so", notices);
         }
-
-        UpdateState(endpoint, "it reported so", notices);
-        return true;
     }
 
     private void Upsert(ResolvedEndpoint resolved, bool isFirstList, EndpointNotices notices)
