@@ -6,11 +6,6 @@ namespace RpcNet.Cli.Doctor;
 /// <summary>One attempt to connect by one protocol, whatever the server's certificate is.</summary>
 internal sealed class Probe
 {
-    private Probe(string protocol) => Protocol = protocol;
-
-    /// <summary>"QUIC" or "TCP".</summary>
-    public string Protocol { get; }
-
     /// <summary>Why there's no connection; null if there's one.</summary>
     public TransportException? Failure { get; private set; }
 
@@ -32,7 +27,7 @@ internal sealed class Probe
         TimeSpan timeout,
         CancellationToken cancellationToken)
     {
-        var probe = new Probe(protocol);
+        var probe = new Probe();
         var options = new TransportConnectOptions
         {
             EndPoint = server,

@@ -1,6 +1,7 @@
 using RpcNet.Cli.Commands;
 using RpcNet.Client;
 using RpcNet.Descriptions;
+using RpcNet.Input;
 
 namespace RpcNet.Cli.Services;
 
@@ -48,7 +49,7 @@ internal static class ServerMethods
         {
             var other = MethodOf(name);
             var isPart = method.Length > 2 && (other.Contains(method, StringComparison.OrdinalIgnoreCase) || method.Contains(other, StringComparison.OrdinalIgnoreCase));
-            return Math.Min(DistanceOf(wanted, name), isPart ? 1 : 1 + DistanceOf(method, other));
+            return Math.Min(EditDistance.Between(wanted, name), isPart ? 1 : 1 + EditDistance.Between(method, other));
         }
 
         return
@@ -62,22 +63,4 @@ internal static class ServerMethods
     }
 
     private static string MethodOf(string name) => name[(name.LastIndexOf('/') + 1)..];
-
-    /// <summary>How many letters must change, come or go (Levenshtein), whatever their case.</summary>
-    private static int DistanceOf(string left, string right)
-    {
-        var distances = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
-        {
-            var diagonal = distances[0];
-            distances[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                var isSame = char.ToUpperInvariant(left[i - 1]) == char.ToUpperInvariant(right[j - 1]);
-                (diagonal, distances[j]) = (distances[j], Math.Min(diagonal + (isSame ? 0 : 1), 1 + Math.Min(distances[j], distances[j - 1])));
-            }
-        }
-
-        return distances[^1];
-    }
 }

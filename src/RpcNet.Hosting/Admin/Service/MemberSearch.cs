@@ -1,4 +1,5 @@
 using RpcNet.Cluster;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -30,32 +31,13 @@ internal static class MemberSearch
 
     private static string Suggest(IReadOnlyCollection<ClusterMember> members, string text)
     {
+        // Callers choose the text, and the time grows with its length.
+        var start = text.Length > NodeId.MaxLength ? text[..NodeId.MaxLength] : text;
         var names = members.Select(static m => m.Name).Concat(members.Select(static m => m.Id.Value)).Distinct(StringComparer.Ordinal)
-            .Select(n => (Name: n, Distance: Distance(n, text))).OrderBy(static n => n.Distance).ToList();
+            .Select(n => (Name: n, Distance: EditDistance.Between(n, start))).OrderBy(static n => n.Distance).ToList();
         var similar = names.FindAll(n => n.Distance <= Math.Max(2, text.Length / 3) || n.Name.Contains(text, StringComparison.OrdinalIgnoreCase));
         return similar.Count > 0
             ? $"Did you mean {string.Join(" or ", similar.Take(MaxSuggestions).Select(static n => n.Name))}?"
             : $"There are {members.Count} members, such as {string.Join(", ", members.Take(MaxSuggestions).Select(static m => m.Name))}.";
-    }
-
-    /// <summary>The Levenshtein distance: how many characters to insert, remove or replace.</summary>
-    private static int Distance(string left, string right)
-    {
-        // Callers choose the text, and the time grows with its length.
-        right = right.Length > NodeId.MaxLength ? right[..NodeId.MaxLength] : right;
-        var row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                var replaced = diagonal + (char.ToLowerInvariant(left[i - 1]) == char.ToLowerInvariant(right[j - 1]) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.Min(replaced, Math.Min(row[j], row[j - 1]) + 1);
-            }
-        }
-
-        return row[^1];
     }
 }
