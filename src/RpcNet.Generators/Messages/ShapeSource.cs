@@ -41,15 +41,7 @@ internal static class ShapeSource
             return false;
         }
 
-        for (var t = type; t is not null; t = t.ContainingType)
-        {
-            if (!t.DeclaringSyntaxReferences.Any(r =>
-                r.GetSyntax() is TypeDeclarationSyntax declaration && declaration.Modifiers.Any(SyntaxKind.PartialKeyword)))
-            {
-                return false;
-            }
-        }
-
-        return true;
+        return Symbols.SelfAndContainers(type).All(static t => t.DeclaringSyntaxReferences.Any(static r =>
+            r.GetSyntax() is TypeDeclarationSyntax declaration && declaration.Modifiers.Any(SyntaxKind.PartialKeyword)));
     }
 }

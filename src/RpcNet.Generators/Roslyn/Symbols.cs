@@ -59,45 +59,13 @@ internal static class Symbols
         symbol.GetAttributes().FirstOrDefault(a => a.AttributeClass?.ToDisplayString() == fullName);
 
     /// <summary>Whether the type and the types that contain it are public or internal, so that generated code can use it.</summary>
-    public static bool IsAccessible(INamedTypeSymbol type)
-    {
-        for (var t = type; t is not null; t = t.ContainingType)
-        {
-            if (t.IsFileLocal || t.DeclaredAccessibility is not (Accessibility.Public or Accessibility.Internal
-                or Accessibility.ProtectedOrInternal))
-            {
-                return false;
-            }
-        }
+    public static bool IsAccessible(INamedTypeSymbol type) => SelfAndContainers(type).All(static t =>
+        !t.IsFileLocal && t.DeclaredAccessibility is Accessibility.Public or Accessibility.Internal or Accessibility.ProtectedOrInternal);
 
-        return true;
-    }
+    public static bool IsPublic(INamedTypeSymbol type) =>
+        SelfAndContainers(type).All(static t => t.DeclaredAccessibility == Accessibility.Public);
 
-    public static bool IsPublic(INamedTypeSymbol type)
-    {
-        for (var t = type; t is not null; t = t.ContainingType)
-        {
-            if (t.DeclaredAccessibility != Accessibility.Public)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    public static bool IsGeneric(INamedTypeSymbol type)
-    {
-        for (var t = type; t is not null; t = t.ContainingType)
-        {
-            if (t.Arity > 0)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public static bool IsGeneric(INamedTypeSymbol type) => SelfAndContainers(type).Any(static t => t.Arity > 0);
 
     /// <summary>All types of an assembly, including nested ones.</summary>
     public static IEnumerable<INamedTypeSymbol> Types(IAssemblySymbol assembly)
@@ -111,4 +79,7 @@ internal static class Symbols
 
     public static Location LocationOf(ISymbol symbol) =>
         symbol.Locations.FirstOrDefault(l => l.IsInSource) ?? Location.None;
+
+    public static IEnumerable<INamedTypeSymbol> SelfAndContainers(INamedTypeSymbol? type) =>
+        type is null ? [] : SelfAndContainers(type.ContainingType).Prepend(type);
 }
