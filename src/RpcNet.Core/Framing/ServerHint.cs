@@ -11,8 +11,7 @@ internal static class ServerHint
     {
         var message = fault.Message;
         var isLogged = message.EndsWith("See the server's log for the reason.", StringComparison.Ordinal)
-            || message.StartsWith($"{method.FullName} failed: ", StringComparison.Ordinal)
-            || message.StartsWith($"The result of {method.FullName} can't be serialized", StringComparison.Ordinal);
+            || message == $"The result of {method.FullName} can't be serialized.";
         return isLogged && fault is { Origin: FaultOrigin.Server, ErrorName: null } ? $"{message}{Start}{server})" : message;
     }
 
