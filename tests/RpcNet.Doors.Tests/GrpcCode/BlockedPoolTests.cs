@@ -7,7 +7,8 @@ public sealed class BlockedPoolTests
     [Fact(Timeout = 90_000)]
     public async Task Calls_ThePoolIsBlocked_EndAtTheirDeadline()
     {
-        await using var deployment = await new Deployment().StartAsync();
+        // The test host's own clock takes a blocked pool for a breakpoint, and stands still.
+        await using var deployment = await new Deployment().StartAsync(TimeProvider.System);
         var client = deployment.ClientOf(Way.Direct);
         await client.CallAsync(new Call(RpcMethodKind.Unary));
         deployment.Script.OnCall = static (_, token) => Task.Delay(Timeout.Infinite, token);

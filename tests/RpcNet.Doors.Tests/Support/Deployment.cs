@@ -39,9 +39,10 @@ internal sealed class Deployment : IAsyncDisposable
 
     public Site Front { get; private set; } = null!;
 
-    public async Task<Deployment> StartAsync()
+    public async Task<Deployment> StartAsync(TimeProvider? time = null)
     {
-        _owned.Push(_seed = await RpcTestHost.StartAsync(static builder => builder.Services.AddRpcNet().AddCluster()));
+        _owned.Push(_seed = await RpcTestHost.StartAsync(
+            static builder => builder.Services.AddRpcNet().AddCluster(), new RpcTestHostOptions { Time = time }));
         Worker = await AddWorkerAsync();
         _owned.Push(Front = await Site.StartAsync(
             _seed,
