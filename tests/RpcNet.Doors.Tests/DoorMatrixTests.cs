@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Server;
@@ -17,7 +18,7 @@ public sealed class DoorMatrixTests
     [MemberData(nameof(All))]
     public async Task Call_HasItsScopeFiltersMetadataAndSpan(Door door)
     {
-        var (steps, spans) = (new List<string>(), new List<Activity>());
+        var (steps, spans) = (new ConcurrentQueue<string>(), new List<Activity>());
         using var listener = new ActivityListener { ShouldListenTo = static s => s.Name == "RpcNet", Sample = static (ref _) => ActivitySamplingResult.AllData };
         ActivitySource.AddActivityListener(listener);
         await using var deployment = await new Deployment
@@ -25,13 +26,13 @@ public sealed class DoorMatrixTests
             ConfigureWorker = builder => builder.Services.AddScoped(_ => new Scoped(steps)).AddRpcNet().AddFilter(async (call, next) =>
             {
                 call.Services!.GetRequiredService<Scoped>();
-                steps.Add($"filter for {call.RequestMetadata["tenant"]}");
+                steps.Enqueue($"filter for {call.RequestMetadata["tenant"]}");
                 await next(call);
             }),
         }.StartAsync();
         deployment.Script.OnCall = (call, _) =>
         {
-            steps.Add("handler");
+            steps.Enqueue("handler");
             spans.Add(Activity.Current!);
             call.ResponseMetadata.Add("served-by", "a");
             call.Trailers.Add("cost", "7");
@@ -45,6 +46,9 @@ public sealed class DoorMatrixTests
 
             Assert.Equal((RpcStatusCode.Ok, "grüß \"😀\"\n", "a"), (outcome.Status, outcome.Text, outcome.Headers["served-by"]));
             Assert.Equal(door.IsHttp() && call.Kind == RpcMethodKind.ServerStreaming ? null : "7", outcome.Headers.GetValueOrDefault("cost"));
+
+            // A local HTTP call has the scope of its request, which the web server disposes after the response.
+            await Eventually.True(() => door != Door.HttpLocal || steps.Contains("disposed"));
             Assert.Equal(["filter for acme", "handler", "disposed"], steps);
             Assert.Equal((ActivityKind.Server, "OK"), (spans[^1].Kind, spans[^1].GetTagItem("rpc.response.status_code")));
         }
@@ -226,8 +230,8 @@ public sealed class DoorMatrixTests
 
     private static RpcServer ServerOf(Site site) => site.Services.GetRequiredService<RpcServer>();
 
-    private sealed class Scoped(List<string> steps) : IDisposable
+    private sealed class Scoped(ConcurrentQueue<string> steps) : IDisposable
     {
-        public void Dispose() => steps.Add("disposed");
+        public void Dispose() => steps.Enqueue("disposed");
     }
 }

@@ -159,7 +159,9 @@ public abstract partial class TransportConformance
 
         var clients = Task.WhenAll(Enumerable.Range(0, Count).Select(_ => ConnectAsync(listener.LocalEndPoint)));
         var servers = new List<ITransportConnection>();
-        while (servers.Count < Count)
+
+        // Where QUIC and TCP race, the listener can also accept the loser.
+        while (servers.Count < Count || (await clients).Any(c => !servers.Exists(s => s.RemoteEndPoint.Equals(c.LocalEndPoint))))
         {
             servers.Add(await AcceptAsync(listener));
         }
