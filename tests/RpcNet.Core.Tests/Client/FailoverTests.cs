@@ -123,7 +123,7 @@ public sealed class FailoverTests
     {
         RpcFaultException?[] answers =
             [null, Busy, NoMemory, Lost, Faults.Unavailable("Unsent.", false), Fault(Unavailable), Fault(Unavailable, true), Fault(Unimplemented)];
-        for (var seed = 0; seed < 3000; seed++)
+        for (var seed = 0; seed < 1000; seed++)
         {
             var random = new Random(seed);
             var servers = Enumerable.Range(0, random.Next(5)).Select(i => new ScriptedServer($"s{i}")

@@ -7,7 +7,7 @@ public sealed class BlockedPoolTests
     [Fact(Timeout = 90_000)]
     public async Task Calls_ThePoolIsBlocked_EndAtTheirDeadline()
     {
-        // The test host's own clock takes a blocked pool for a breakpoint, and stands still.
+        // The test host's own clock stands still while the pool is blocked.
         await using var deployment = await new Deployment().StartAsync(TimeProvider.System);
         var client = deployment.ClientOf(Way.Direct);
         await client.CallAsync(new Call(RpcMethodKind.Unary));
