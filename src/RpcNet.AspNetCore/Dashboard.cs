@@ -34,7 +34,8 @@ internal sealed class Dashboard
     /// <param name="pattern">The page's path.</param>
     /// <param name="admin">Returns the admin service. Called for the first request.</param>
     /// <param name="connect">Connects to members to call their methods; null if users can't do that.</param>
-    public static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect = null)
+    public static IEndpointConventionBuilder Map(
+        IEndpointRouteBuilder endpoints, string pattern, Func<IAdminService> admin, MemberConnector? connect = null)
     {
         var environment = endpoints.ServiceProvider.GetRequiredService<IHostEnvironment>();
         var dashboard = new Lazy<Dashboard>(() => new Dashboard(admin(), connect, endpoints.ServiceProvider));

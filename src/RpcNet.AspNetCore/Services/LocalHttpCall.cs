@@ -29,7 +29,8 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         }
 
         var ticket = http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
-        return HasUser ? new CallerIdentity(http.User, ticket is null ? [] : [ticket.AuthenticationScheme], ticket?.Properties.ExpiresUtc) : null;
+        string[] used = ticket is null ? [] : [ticket.AuthenticationScheme];
+        return HasUser ? new CallerIdentity(http.User, used, ticket?.Properties.ExpiresUtc) : null;
     }
 
     public override void OnRestricted() => exchange.Response.KeepOutOfCache();

@@ -150,12 +150,14 @@ public sealed class RpcServiceMap
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, ValueTask<TOutput>> handler) =>
             map.Add(new ClientStreamingServerMethod<TRequest, TInput, TOutput>(
-                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)), activate: activate);
+                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)),
+                activate: activate);
 
         public void Streaming<TRequest, TInput, TOutput>(
             RpcStreamingMethod<TRequest, TInput, TOutput> method,
             Func<TService, TRequest, IAsyncEnumerable<TInput>, CancellationToken, IAsyncEnumerable<TOutput>> handler) =>
             map.Add(new StreamingServerMethod<TRequest, TInput, TOutput>(
-                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)), activate: activate);
+                method, (request, input, context, token) => handler(context.Call.GetService(activate), request, input, token)),
+                activate: activate);
     }
 }

@@ -11,7 +11,11 @@ namespace RpcNet.Hosting.Authorization;
 /// decorator holds. They add to the method's rule. See docs/decisions/0034-authorization-fails-closed.md.
 /// </summary>
 internal sealed class ObjectAuthorization(
-    ServedObject served, MethodAuthorization method, Func<MethodRules> rules, Implementations implementations, AuthorizationWarnings warnings)
+    ServedObject served,
+    MethodAuthorization method,
+    Func<MethodRules> rules,
+    Implementations implementations,
+    AuthorizationWarnings warnings)
 {
     private readonly ConcurrentDictionary<(Type Type, bool IsInner), ClassRule> _classes = new();
     private readonly ServiceDescriptor? _descriptor = served.FindDescriptor();

@@ -122,7 +122,10 @@ public sealed class FailoverTests
     public void Call_WhateverItsServersDo_EndsAndRunsNoMoreOftenThanAllowed()
     {
         RpcFaultException?[] answers =
-            [null, Busy, NoMemory, Lost, Faults.Unavailable("Unsent.", false), Fault(Unavailable), Fault(Unavailable, true), Fault(Unimplemented)];
+        [
+            null, Busy, NoMemory, Lost, Faults.Unavailable("Unsent.", mayHaveExecuted: false),
+            Fault(Unavailable), Fault(Unavailable, hasRun: true), Fault(Unimplemented),
+        ];
         for (var seed = 0; seed < 1000; seed++)
         {
             var random = new Random(seed);

@@ -14,7 +14,7 @@ internal sealed class ScriptedServer(string name) : RpcEndpoint(new ResolvedEndp
     public Func<double, RpcFaultException?> Answer { get; init; } = static _ => null;
 }
 
-/// <summary>Drives a <see cref="Failover"/> with a number for a clock. An attempt takes 1 ms, and the first free server is picked.</summary>
+/// <summary>Drives a <see cref="Failover"/> without a clock. An attempt takes 1 ms, and the first free server is picked.</summary>
 internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerView
 {
     public bool IsIdempotent { get; init; }

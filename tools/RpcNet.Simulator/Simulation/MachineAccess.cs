@@ -36,7 +36,7 @@ internal static class MachineAccess
             machine.Modules.Node.IsAccepted = true;
         }
 
-        /// <summary>Makes the local node one of those that count for the quorum from the start. Before <see cref="SwimMachine.Start"/>.</summary>
+        /// <summary>Makes the local node count for the quorum from the start. Before <see cref="SwimMachine.Start"/>.</summary>
         public void StartAccepted()
         {
             machine.Modules.Node.IsAccepted = true;

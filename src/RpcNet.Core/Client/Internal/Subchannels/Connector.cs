@@ -76,7 +76,8 @@ internal sealed partial class Connector(
                 }
 
                 // Task.Delay would report the cancellation through the thread pool.
-                await Task.Delay(Timestamps.RoundUp(pause), time, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Timestamps.RoundUp(pause), time, CancellationToken.None)
+                    .WaitAsync(cancellationToken).ConfigureAwait(false);
                 continue;
             }
 

@@ -198,7 +198,8 @@ internal sealed partial class Subchannel
         CallSetup setup,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(method, request, setup, _options.Services, cancellationToken);
+        var context = new ClientCallContext<TRequest, IAsyncEnumerable<TOutput>>(
+            method, request, setup, _options.Services, cancellationToken);
         StreamAttempt? call = null;
         RpcFilterDelegate terminal = async _ =>
         {
