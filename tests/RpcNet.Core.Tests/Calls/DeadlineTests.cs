@@ -79,6 +79,8 @@ public sealed class DeadlineTests
         await Eventually.True(() => fixture.Service.Running == 2);
 
         time.Advance(TimeSpan.FromMilliseconds(49.5));
+        Assert.Equal(0, fixture.Service.Cancelled);
+        time.Advance(TimeSpan.FromMilliseconds(1));
 
         foreach (var call in calls)
         {
@@ -246,6 +248,17 @@ public sealed class DeadlineTests
         public override DateTimeOffset GetUtcNow() => inner.GetUtcNow();
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            inner.CreateTimer(callback, state, dueTime > Haste ? dueTime - Haste : dueTime, period);
+            new HastyTimer(inner.CreateTimer(callback, state, Shorten(dueTime), period));
+
+        private static TimeSpan Shorten(TimeSpan wait) => wait > Haste ? wait - Haste : wait;
+
+        private sealed class HastyTimer(ITimer timer) : ITimer
+        {
+            public bool Change(TimeSpan dueTime, TimeSpan period) => timer.Change(Shorten(dueTime), period);
+
+            public void Dispose() => timer.Dispose();
+
+            public ValueTask DisposeAsync() => timer.DisposeAsync();
+        }
     }
 }
