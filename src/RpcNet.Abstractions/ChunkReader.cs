@@ -98,8 +98,9 @@ internal sealed class ChunkReader
     {
         _registration.Unregister();
 
-        // Leaves the lock, and the thread that cancels.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        // Leaves the lock, and the thread that cancels. A failed call has nothing left to run, and its deadline mustn't need the pool.
+        var hasFailed = next is { IsFaulted: true };
+        await Task.CompletedTask.ConfigureAwait(hasFailed ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
         if (next is { IsCompleted: false })
         {
             await _closed.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Pipelines;
 using System.Net;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
@@ -68,6 +69,28 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         Assert.True(pool.WaitFor(() => tokens.All(static t => t.IsCancellationRequested) && calls.All(static c => c.IsCompleted)));
     }
 
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task ByteStreams_ThePoolIsBlocked_EndAtTheirDeadline(string engine)
+    {
+        await ServeAsync(engine);
+        var blobs = (await CreateChannelAsync(TargetKind.Address, "connected")).CreateClient<IBlobs>(Brief);
+        var running = EchoAsync();
+        await blobs.WithTimeout(Timeout.InfiniteTimeSpan).PutAsync(Stream.Null);
+
+        using var pool = new BlockedPool();
+        Task[] calls = [running, EchoAsync()];
+
+        Assert.True(pool.WaitFor(() => calls.All(static c => c.IsCompleted)));
+        Assert.All(calls, static c => Assert.Contains("deadline", c.Exception!.Message));
+
+        async Task EchoAsync()
+        {
+            await using var echo = await blobs.EchoAsync(new Pipe().Reader.AsStream());
+            await echo!.CopyToAsync(Stream.Null);
+        }
+    }
+
     /// <summary>This engine receives on a thread of its own, so responses arrive and then wait for the pool.</summary>
     [Fact]
     public async Task Calls_ThatAreAnsweredAndWhoseCallersBlock_AllEnd()
@@ -115,12 +138,15 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             _transport,
             new IPEndPoint(IPAddress.Loopback, 0),
             new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server },
-            [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange), new RpcServerOptions())]);
+            [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs()), new RpcServerOptions())]);
         _owned.Push(listener);
         _server = listener.LocalEndPoint;
     }
 
-    private async Task<IExchange> CreateClientAsync(TargetKind target, string state)
+    private async Task<IExchange> CreateClientAsync(TargetKind target, string state) =>
+        (await CreateChannelAsync(target, state)).CreateClient<IExchange>(Brief);
+
+    private async Task<RpcChannel> CreateChannelAsync(TargetKind target, string state)
     {
         var channel = await Targets.ConnectAsync(target, _transport, _server, CreateOptions, _owned.Push);
         _owned.Push(channel);
@@ -129,7 +155,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             await channel.CreateClient<IExchange>().PingAsync();
         }
 
-        return channel.CreateClient<IExchange>(Brief);
+        return channel;
 
         RpcChannelOptions CreateOptions(RpcTarget found) => new()
         {
