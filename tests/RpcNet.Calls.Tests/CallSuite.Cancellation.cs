@@ -7,6 +7,28 @@ public abstract partial class CallSuite
 {
     [Theory(Timeout = Limit)]
     [MemberData(nameof(Kinds))]
+    public async Task Cancel_TheServersFaultArrivesFirst_IsStillTheCallersCancellation(RpcMethodKind kind)
+    {
+        var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Exchange.OnCall = (_, _) => new ValueTask(answer.Task);
+        using var source = new CancellationTokenSource();
+        var client = await StartAsync();
+        var call = client.CallAsync(kind, OfSize(27_182), source.Token);
+        await Eventually.True(() => Exchange.Running == 1);
+
+        // The last callback runs first, so the call's own ones are late.
+        source.Token.Register(() =>
+        {
+            answer.SetException(new RpcFaultException(RpcStatusCode.Cancelled, "The input was reset."));
+            SpinWait.SpinUntil(() => call.IsCompleted, Limit);
+        });
+        await source.CancelAsync();
+
+        Assert.Equal(source.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call)).CancellationToken);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Kinds))]
     public async Task Cancel_BeforeTheCall_NothingIsSent(RpcMethodKind kind)
     {
         var client = await StartAsync();

@@ -40,14 +40,11 @@ internal sealed class DeadlineScope : IDisposable
     /// <inheritdoc cref="Limit(Task)"/>
     public Task<T> Limit<T>(Task<T> operation) => operation.WaitAsync(_expired?.Token ?? default);
 
-    public RpcFaultException? FindExpiry(bool mayHaveExecuted) =>
-        _deadline.HasPassed ? Faults.DeadlineExceeded(_method, mayHaveExecuted) : null;
-
     public void ThrowIfExpired(bool mayHaveExecuted = true)
     {
-        if (FindExpiry(mayHaveExecuted) is { } fault)
+        if (_deadline.HasPassed)
         {
-            throw fault;
+            throw Faults.DeadlineExceeded(_method, mayHaveExecuted);
         }
     }
 

@@ -373,7 +373,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
             case FrameType.Fault:
                 var fault = Fault(frame);
 
-                // If the input failed, the server only reports the cancellation that followed.
+                // If the input failed or the caller cancelled, the server only reports the cancellation that followed.
+                if (_failure is null)
+                {
+                    _lifetime.ThrowIfEnded(fault.MayHaveExecuted);
+                }
+
                 throw _failure ?? fault;
             default:
                 return false;
@@ -414,8 +419,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _completed = true;
         var extension = ResponseReader.ReadExtension(frame.Extension);
         _setup.Deliver(extension);
-        var fault = DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
-        return _lifetime.FindExpiry(fault.MayHaveExecuted) ?? fault;
+        return DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
     }
 
     /// <summary>
