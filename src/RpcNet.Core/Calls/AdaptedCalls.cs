@@ -8,12 +8,10 @@ internal static class AdaptedCalls
         IRpcSerializer format, string service, string name, RpcMethodKind kind, bool idempotent,
         RpcMarshaller<TRequest> request, RpcMarshaller<TResponse> response) => kind switch
         {
-            RpcMethodKind.Unary => new RpcUnaryMethod<TRequest, TResponse>(
-                service, name, request, response, idempotent) { Serializer = format },
-            RpcMethodKind.ServerStreaming => new RpcStreamingMethod<TRequest, RpcEmpty, TResponse>(
-                service, name, kind, request, RpcMarshaller.Empty, response, idempotent) { Serializer = format },
-            _ => new RpcStreamingMethod<RpcEmpty, TRequest, TResponse>(
-                service, name, kind, RpcMarshaller.Empty, request, response, idempotent) { Serializer = format },
+            RpcMethodKind.Unary => new RpcUnaryMethod<TRequest, TResponse>(service, name, request, response, idempotent) { Serializer = format },
+            RpcMethodKind.ServerStreaming =>
+                new RpcStreamingMethod<TRequest, RpcEmpty, TResponse>(service, name, kind, request, RpcMarshaller.Empty, response, idempotent) { Serializer = format },
+            _ => new RpcStreamingMethod<RpcEmpty, TRequest, TResponse>(service, name, kind, RpcMarshaller.Empty, request, response, idempotent) { Serializer = format },
         };
 
     public static bool HasFormat(this RpcMethod method, IRpcSerializer format) => method.Serializer == format;
