@@ -48,6 +48,7 @@ internal sealed class Admission(int maxConcurrentCalls)
                 Interlocked.Increment(ref _calls.BuiltIn);
             }
 
+            method.Load.AddInFlight(1);
             return null;
         }
 
@@ -57,6 +58,7 @@ internal sealed class Admission(int maxConcurrentCalls)
 
     public void Leave(ServerMethod method)
     {
+        method.Load.AddInFlight(-1);
         Interlocked.Decrement(ref _calls.InFlight);
         if (method.IsBuiltIn)
         {

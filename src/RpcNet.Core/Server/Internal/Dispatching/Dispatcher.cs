@@ -16,6 +16,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     /// <summary>A door passes it before it dispatches a call.</summary>
     public Admission Admission { get; } = new(options.MaxConcurrentCalls);
 
+    public CallerKeys Callers { get; } = new();
+
     public TimeProvider Time => time;
 
     public ILogger Logger => logger;

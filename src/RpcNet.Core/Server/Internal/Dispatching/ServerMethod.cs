@@ -12,6 +12,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Whether the method belongs to RpcNet's own services.</summary>
     public bool IsBuiltIn { get; } = BuiltInServices.Contains(descriptor);
 
+    public MethodLoad Load { get; } = new();
+
     /// <summary>Runs the filters, then the handler. Composed once, not for each call.</summary>
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
 

@@ -1,0 +1,25 @@
+namespace RpcNet.Server.Internal;
+
+/// <summary>What operators see of a method's capacity.</summary>
+/// <remarks>All members can be called concurrently.</remarks>
+internal sealed class MethodLoad
+{
+    private int _inFlight;
+    private int _waiting;
+
+    /// <summary>The calls that the server has taken and not answered yet.</summary>
+    public int InFlight => Volatile.Read(ref _inFlight);
+
+    /// <summary>The calls that wait for a slot, at the server or at their caller.</summary>
+    public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>The number of slots that the application has stated; null for none.</summary>
+    public int? Slots { get; set; }
+
+    /// <summary>Whether overload control limits the method's calls.</summary>
+    public bool IsOverloaded { get; set; }
+
+    public int AddInFlight(int calls) => Interlocked.Add(ref _inFlight, calls);
+
+    public void AddWaiting(int calls) => Interlocked.Add(ref _waiting, calls);
+}
