@@ -9,6 +9,7 @@ using RpcNet.AI.Models;
 using RpcNet.Batching;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting;
+using RpcNet.Server.Internal;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -37,6 +38,11 @@ public static class RpcNetAIBuilderExtensions
         builder.Services.AddSingleton(p => new ChatModel(
             name, create(p), options, SafeLogger.Create<ChatModel>(p.GetRequiredService<ILoggerFactory>()), p.GetRequiredService<TimeProvider>()));
         Add<IChatService, ChatService, ChatModel>(builder, name, options.MaxConcurrency);
+        if (options.MaxConcurrency is { } slots)
+        {
+            builder.Services.AddSingleton(new SlotSource(typeof(IChatService), slots, ChatService.FindSlots));
+        }
+
         return builder;
     }
 

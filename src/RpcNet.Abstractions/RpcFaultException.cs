@@ -75,6 +75,9 @@ public class RpcFaultException : Exception
 
     internal FaultOrigin Origin { get; set; }
 
+    /// <summary>Unless it's 0, the call hasn't failed. It can wait for one of the server's slots with this ticket.</summary>
+    internal long SlotTicket { get; init; }
+
     internal SerializedError? SerializedError { get; set; }
 
     /// <summary>Returns the fault that a declared error arrived with, the exception itself if it's a fault, or else null.</summary>

@@ -10,6 +10,7 @@ using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Lifecycle;
+using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Transports;
 using RpcNet.Lifetime;
 using RpcNet.Server;
@@ -190,6 +191,7 @@ public static partial class RpcNetServiceCollectionExtensions
         }
 
         map.AddDescriptions();
+        new StatedLimits(registration, options.Server, provider).Apply(map.Methods);
         var server = new RpcServer(
             map,
             new RpcServerOptions
@@ -203,6 +205,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 EnableDetailedErrors = serving.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
+                CallerKey = options.Server.CallerKey,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),
             },

@@ -4,18 +4,20 @@ using Microsoft.Extensions.Logging;
 using RpcNet.AI.Failures;
 using RpcNet.AI.Json;
 using RpcNet.AI.Models;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.AI.Chat;
 
 /// <summary>A chat model that this process serves.</summary>
 internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger logger, TimeProvider time) : IServedModel, IDisposable
 {
-    private readonly ModelSlots _slots = new(name, options.MaxConcurrency, options.MaxWaiting);
     private readonly ModelRunner _runner = new(name, Providers.IsPlain(client), logger, time);
     private readonly bool _invokesFunctions = Providers.InvokesFunctions(client);
     private volatile bool _hasTimedOut;
 
     public string Name => name;
+
+    public SlotQueue? Slots { get; } = options.MaxConcurrency is { } slots ? new($"The model '{name}'", slots, options.MaxWaiting) : null;
 
     /// <summary>Generates an answer, or the rest of one.</summary>
     public async IAsyncEnumerable<ChatChunk> GenerateAsync(ChatCall call, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -27,7 +29,6 @@ internal sealed class ChatModel(string name, IChatClient client, ChatModelOption
         }
 
         var request = new ModelRequest(client, _runner, call.ReadMessages(), call.ReadOptions(), call.IsCurrent ? Interrupt.AtPause : Interrupt.Never, cancellationToken);
-        using var slot = await _slots.EnterAsync(cancellationToken).ConfigureAwait(false);
         var chunks = ChunksAsync(call, request, received).GetAsyncEnumerator(cancellationToken);
         await using var disposal = chunks.ConfigureAwait(false);
         while (true)
@@ -53,11 +54,7 @@ internal sealed class ChatModel(string name, IChatClient client, ChatModelOption
         }
     }
 
-    public void Dispose()
-    {
-        _slots.Dispose();
-        client.Dispose();
-    }
+    public void Dispose() => client.Dispose();
 
     private async IAsyncEnumerable<ChatChunk> ChunksAsync(ChatCall call, ModelRequest request, ChatResponseUpdate? received)
     {

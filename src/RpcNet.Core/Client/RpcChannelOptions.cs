@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
@@ -99,6 +100,9 @@ public sealed class RpcChannelOptions
 
     /// <summary>The host that the channel belongs to, if that has a server.</summary>
     internal LocalHost? Host { get; init; } = LocalHost.Current;
+
+    /// <summary>Tells a server which connections belong to one caller. Without a host, the channel stands for it.</summary>
+    internal int HostId { get => Host?.Id ?? field; } = RandomNumberGenerator.GetInt32(1, int.MaxValue);
 
     /// <summary>Returns the options of the connections to a server; null if these options apply to all.</summary>
     internal Func<EndPoint, RpcChannelOptions>? OfServer { get; init; }

@@ -31,7 +31,7 @@ public sealed partial class RpcLoggingFilter(ILogger<RpcLoggingFilter> logger, T
             LogDeclaredError(_logger, side, method, context.RemoteEndPoint, error, _time.GetElapsedTime(started));
             throw;
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not RpcFaultException { SlotTicket: not SlotTickets.None })
         {
             LogFailed(_logger, side, method, context.RemoteEndPoint, _time.GetElapsedTime(started), StatusOf(e), e.Message);
             throw;

@@ -18,6 +18,7 @@ internal struct FrameExtension
     public byte? Codec;
     public string? Method;
     public bool IsForwarded;
+    public long Ticket;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
     public const int BaggageOverhead = 4;
@@ -45,6 +46,7 @@ internal struct FrameExtension
         + (Fault?.Count ?? 0)
         + (Codec is null ? 0 : 1)
         + (Method is null ? 0 : 1)
+        + (Ticket == 0 ? 0 : 1)
         + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
@@ -102,6 +104,12 @@ internal struct FrameExtension
         {
             writer.Write(ExtensionKey.Forwarded);
             writer.Write(true);
+        }
+
+        if (Ticket != 0)
+        {
+            writer.Write(ExtensionKey.Ticket);
+            writer.Write(Ticket);
         }
 
         writer.Flush();
@@ -163,6 +171,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.Forwarded:
                 result.IsForwarded = reader.ReadBoolean();
+                break;
+            case ExtensionKey.Ticket:
+                result.Ticket = reader.ReadInt64();
                 break;
             default:
                 reader.Skip(new SerializationContext());

@@ -41,6 +41,9 @@ internal enum FrameFlags : byte
 
     /// <summary>FAULT, with <see cref="NotExecuted"/>: the server has no room for the request now. The client should send it again later.</summary>
     SendLater = 16,
+
+    /// <summary>REQUEST: a server without a free slot should answer with a ticket, because the call can go elsewhere.</summary>
+    TakesTicket = SendLater,
 }
 
 /// <summary>The header of a frame: 16 bytes, little endian.</summary>

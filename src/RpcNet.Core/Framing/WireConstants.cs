@@ -39,6 +39,7 @@ internal static class ExtensionKey
     public const int Invalid = 11;
     public const int Baggage = 12;
     public const int Forwarded = 13;
+    public const int Ticket = 14;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>

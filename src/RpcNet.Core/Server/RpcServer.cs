@@ -66,6 +66,17 @@ public sealed partial class RpcServer : IConnectionHandler
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
         }
+
+        if (services.Methods.Any(static m => m.FindSlots is not null))
+        {
+            Dispatcher.Slots = new SlotGate(Dispatcher.Admission, Dispatcher.Callers, _time);
+            foreach (var method in Dispatcher.Slots.CreateMethods())
+            {
+                // Only an authorized call gets a ticket, so the ticket is the credential.
+                method.Compose(unfiltered, guard: null);
+                services.Add(method);
+            }
+        }
     }
 
     /// <inheritdoc/>
@@ -189,6 +200,7 @@ public sealed partial class RpcServer : IConnectionHandler
     private async Task<bool> DrainDoorsAsync(string reason, TimeSpan timeout, bool includesOwnHost, CancellationToken cancellationToken)
     {
         Dispatcher.Admission.StartDrain(reason, includesOwnHost);
+        Dispatcher.Slots?.OnDrainStarted();
         await _drainStarted.CancelAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);

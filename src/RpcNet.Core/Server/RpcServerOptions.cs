@@ -73,6 +73,9 @@ public sealed class RpcServerOptions
 
     /// <summary>A host's replacement for <see cref="Authorize"/>, which can also check the object of a call.</summary>
     internal Func<Internal.ServerMethod, Internal.CallGuard>? CreateGuard { get; init; }
+
+    /// <summary>Returns the key by which callers share a full server; null for the caller's identity.</summary>
+    internal Func<RpcCallContext, string?>? CallerKey { get; init; }
 }
 
 /// <summary>The services of a call. Disposed when the call ends.</summary>

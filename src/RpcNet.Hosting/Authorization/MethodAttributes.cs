@@ -56,6 +56,23 @@ internal static class MethodAttributes
             .Where(static a => a is not (IAllowAnonymous or IAuthorizeData or IAuthorizationRequirementData))];
     }
 
+    /// <summary>Returns the methods and types whose attributes apply to a method, the most specific first.</summary>
+    public static MemberInfo[] FindMembers(Type contract, RpcMethod method, Type implementation)
+    {
+        try
+        {
+            var declared = contract.IsInterface ? FindDeclarations(contract, method)[0] : null;
+            return declared is null
+                ? [FindOverride(contract, method.Name, implementation), implementation]
+                : [FindTarget(implementation, declared), declared, implementation, contract, declared.DeclaringType!];
+        }
+        catch (InvalidOperationException)
+        {
+            // Authorization refuses the calls of a method whose attributes are unknown.
+            return [];
+        }
+    }
+
     /// <summary>Returns the attributes of a delegate's methods. A method group also has those of its class.</summary>
     /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
     public static List<PlacedAttribute> Read(Delegate handler)

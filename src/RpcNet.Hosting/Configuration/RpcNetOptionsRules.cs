@@ -23,7 +23,9 @@ internal sealed class RpcNetOptionsRules
         rules.CheckListenAddress(o.Listen.Address, "Listen:Address", WhyItListens(registration));
         rules.CheckCertificates(o.Certificates);
         rules.CheckServers(o, registration);
-        rules.CheckMethods(o.Authorization, [.. registration.Servers.Values.Append(registration.Server).SelectMany(static s => s.Members.Keys)]);
+        List<string> methods = [.. registration.Servers.Values.Append(registration.Server).SelectMany(static s => s.Members.Keys)];
+        rules.CheckMethods(o.Authorization, methods);
+        rules.CheckLimits(o.Server, methods);
         rules.CheckNames(o.Clients.Keys, "Clients", "client", registration.Clients.Select(static c => c.Name));
 
         if (registration.HasCluster)
@@ -154,6 +156,19 @@ internal sealed class RpcNetOptionsRules
             else if (methods.Count > 0 && !MethodPatterns.IsBuiltIn(pattern) && !methods.Exists(m => MethodPatterns.Matches(pattern, m)))
             {
                 Complain($"Authorization:Methods:{pattern}", value, $"this application has no such method; it has {string.Join(", ", methods.Order().Take(10))}");
+            }
+        }
+    }
+
+    private void CheckLimits(RpcNetServerOptions o, List<string> methods)
+    {
+        foreach (var (pattern, limit) in o.ConcurrencyLimits)
+        {
+            var key = $"{_section}:Server:ConcurrencyLimits:{pattern}";
+            CheckValues(limit, key);
+            if (methods.Count > 0 && !methods.Exists(m => MethodPatterns.Matches(pattern, m)))
+            {
+                _complaints.Add($"{key}: this application has no such method; it has {string.Join(", ", methods.Order().Take(10))}.");
             }
         }
     }

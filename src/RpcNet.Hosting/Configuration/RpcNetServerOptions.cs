@@ -14,6 +14,22 @@ public sealed class RpcNetServerOptions
     public int MaxConcurrentCalls { get; set; } = 65_536;
 
     /// <summary>
+    /// How many calls of some methods run at a time. The key is a method such as "docs.v1.Documents/Convert", or the
+    /// beginning of several with an asterisk, which then share the slots. The longest key that matches applies, instead of
+    /// [RpcConcurrencyLimit]. Use it for limits that depend on the machine.
+    /// </summary>
+    /// <value>Default: none.</value>
+    public IDictionary<string, RpcNetConcurrencyLimitOptions> ConcurrencyLimits { get; set; } =
+        new Dictionary<string, RpcNetConcurrencyLimitOptions>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Returns the key by which callers share a full server fairly, such as the tenant. It runs after authorization and
+    /// before the filters, so it can use the call's user and metadata.
+    /// </summary>
+    /// <value>Default null. Without a key, a caller is the user of a token, or else the calling process.</value>
+    public Func<RpcCallContext, string?>? CallerKey { get; set; }
+
+    /// <summary>
     /// The largest request in bytes, or item of a request's stream, that a server accepts. Raise it for large uploads. The largest response is
     /// a setting of the client: RpcNet:Clients:&lt;name&gt;:MaxResponseBytes.
     /// </summary>

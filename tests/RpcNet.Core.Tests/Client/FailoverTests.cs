@@ -10,6 +10,7 @@ public sealed class FailoverTests
 {
     private static readonly RpcFaultException Busy = Fault(ResourceExhausted);
     private static readonly RpcFaultException NoMemory = Fault(ResourceExhausted, origin: FaultOrigin.Backpressure);
+    private static readonly RpcFaultException NoSlot = new(ResourceExhausted, "Wait.") { MayHaveExecuted = false, SlotTicket = -1 };
     private static readonly RpcFaultException Lost = Faults.Unavailable("Lost.", mayHaveExecuted: true);
 
     /// <summary>By the start of their row: first servers with which it happens.</summary>
@@ -18,6 +19,7 @@ public sealed class FailoverTests
         ["The server can't be reached"] = [Until(double.MaxValue, Link.Down), Failing(Fault(Unavailable))],
         ["Connecting takes longer"] = [Until(251, Link.Connecting), Until(1, Link.Silent)],
         ["The server doesn't know the method"] = [Failing(Fault(Unimplemented))],
+        ["The server's [slots]"] = [Failing(NoSlot)],
         ["A limit refused"] = [Failing(Busy)],
         ["The server has no memory"] = [Failing(NoMemory)],
         ["The service [refused"] = [Failing(Busy)],
@@ -32,6 +34,14 @@ public sealed class FailoverTests
     /// <summary>By the start of their row: calls, how they end, and between which milliseconds. Pauses vary by 20 %.</summary>
     private static readonly Dictionary<string, (ScriptedCall Call, string Result, int From, int To)[]> LastHopes = new()
     {
+        ["found all slots in use"] =
+        [
+            (new(Failing(NoSlot), Failing(NoSlot, until: 20_000)) { Budget = 0 }, "a", 20_000, 20_251),
+            (new(Failing(NoSlot), Failing(Busy, until: 20_000)) { Budget = 0 }, "a", 20_000, 25_051),
+            (new(Failing(NoSlot), Until(20_000, Link.Down)), "a", 20_000, 25_051),
+            (new([.. Enumerable.Range(0, 16).Select(static _ => Failing(NoSlot)), new("b")]), "b", 200, 520),
+            (new(Failing(NoSlot)), "DeadlineExceeded", 30_000, 30_000),
+        ],
         ["lost its connection"] =
         [
             (Reconnecting(900, TransportError.ConnectionAborted), "a", 900, 951),

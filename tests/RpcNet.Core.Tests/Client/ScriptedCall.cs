@@ -42,6 +42,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public bool IsResolving => false;
 
+    public EndpointSnapshot Snapshot { get; } = new([.. servers], static _ => RpcEndpointState.Ready, static _ => null);
+
     public int? RecentOutage => HasJustWorked && Time < 2000 ? 1 : null;
 
     private CallTime Now => new(TimeSpan.FromMilliseconds(Time), Timeout - TimeSpan.FromMilliseconds(Time));
@@ -55,6 +57,9 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         {
             Assert.True(steps < 10_000, "The call spins.");
             servers.Where(s => s.Connection(Time) is not (Link.Connecting or Link.Silent)).ToList().ForEach(failover.OnConnectingEnded);
+            Assert.InRange(failover.Places.All.Count, 0, SlotTickets.MaxPlaces);
+            failover.Places.All.Where(p => ((ScriptedServer)p.Server).Answer(Time) is null).ToList()
+                .ForEach(p => failover.OnWaitEnded(p, SlotOutcome.Granted));
             var server = kept ?? servers.FirstOrDefault(s => !failover.Excluded.Contains(s));
             var step = failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
             step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
@@ -89,6 +94,11 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         {
             Result = server.EndpointId;
             return null;
+        }
+
+        if (fault.SlotTicket != SlotTickets.None)
+        {
+            return failover.OnTicket(server, fault.SlotTicket);
         }
 
         var attempt = new FailedAttempt(server, fault);

@@ -29,6 +29,8 @@ internal sealed class EndpointSelector
 
     public EndpointPool Pool => _pool;
 
+    public bool HasKeyOwners => _balancer is ConsistentHashBalancer;
+
     public TargetHealth Health { get; }
 
     /// <summary>Whether calls can wait at a connection, as a channel's can. Then the default limit is left to the connection.</summary>

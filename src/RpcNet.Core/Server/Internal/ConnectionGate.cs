@@ -10,7 +10,9 @@ internal sealed class ConnectionGate(RpcServer server, Task<PeerSettings> peer, 
     /// <summary>Why new calls are refused; null while they're accepted.</summary>
     public string? Refusal => server.DrainReason is { } reason ? IsSpared ? null : reason : _isOpen ? null : "the application is starting";
 
-    private bool IsOwn => peer.IsCompletedSuccessfully && peer.Result.HostId == server.Host?.Id;
+    public int HostId => peer.IsCompletedSuccessfully ? peer.Result.HostId : 0;
+
+    public bool IsOwn => HostId == server.Host?.Id;
 
     private bool IsSpared => server.SparesOwnHost && IsOwn;
 

@@ -32,6 +32,13 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override bool IsForwarded => _isForwarded;
 
+    public sealed override object Sender =>
+        _isForwarded && IPAddress.TryParse(Metadata?["x-forwarded-for"], out var outside) ? outside : Connection.Sender;
+
+    public sealed override bool IsOfOwnHost => Connection.IsOfOwnHost;
+
+    public sealed override bool TakesTicket => _requestFlags.HasFlag(FrameFlags.TakesTicket);
+
     /// <summary>Whether filters and handler have returned, so that only the response is left to send.</summary>
     protected bool HasReturned => _hasReturned;
 
@@ -59,6 +66,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         Metadata = extension.Metadata;
         Trace = (extension.TraceParent, extension.TraceState, extension.Baggage);
         _isForwarded = extension.IsForwarded;
+        SlotTicket = extension.Ticket;
         _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
         Deadline = extension.TimeoutMicroseconds is { } timeout

@@ -58,6 +58,11 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     public RpcLimits Limits { get; }
 
+    public bool IsOfOwnHost => _gate.IsOwn;
+
+    /// <summary>Equal for the connections of one client. Known once the client can make calls.</summary>
+    public object Sender => field ??= _gate.HostId == 0 ? Transport.RemoteEndPoint : (Transport.RemoteEndPoint.Address, _gate.HostId);
+
     /// <summary>Cancelled when the connection ends or a drain has run out of time, so that all handlers stop.</summary>
     public CancellationToken CallsEnded { get; }
 

@@ -13,6 +13,7 @@ internal sealed class ServerStreamCall : ServerCall
     private readonly CancellationTokenSource _cancellation;
     private bool _hasAllItems;
     private bool _isEnumerated;
+    private bool _awaitsAcceptance;
 
     private ServerStreamCall(ServerConnection connection, ITransportStream stream, FrameReader reader)
         : base(isInLane: false)
@@ -75,13 +76,16 @@ internal sealed class ServerStreamCall : ServerCall
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
-        if (frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance))
+        call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
+        if (call.Method.FindSlots is null)
         {
-            await call.SendAcceptedAsync().ConfigureAwait(false);
+            await call.AcceptAsync().ConfigureAwait(false);
         }
 
         await call.RunAsync().ConfigureAwait(false);
     }
+
+    public override ValueTask AcceptAsync() => _awaitsAcceptance ? SendAcceptedAsync() : ValueTask.CompletedTask;
 
     private async ValueTask SendAcceptedAsync()
     {

@@ -13,6 +13,9 @@ internal readonly record struct Attempt(
     /// <summary>False for the default value, which stands for no attempt.</summary>
     public bool Exists => Endpoint is not null;
 
+    /// <inheritdoc cref="Step.SlotTicket"/>
+    public long SlotTicket { get; init; }
+
     public ISubchannel Subchannel => Lease!.Subchannel;
 
     public void Dispose()

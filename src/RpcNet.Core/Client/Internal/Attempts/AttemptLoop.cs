@@ -18,6 +18,7 @@ internal sealed class AttemptLoop(ClientCall call)
     /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
     private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
     private Failover? _failover;
+    private TicketCalls? _tickets;
     private bool _hasItems;
 
     /// <summary>Null while the call has nothing to decide. Any thread may ask.</summary>
@@ -68,7 +69,7 @@ internal sealed class AttemptLoop(ClientCall call)
                         await attempt.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
                     }
 
-                    attempt = call.Begin(attempt);
+                    attempt = call.Begin(attempt with { SlotTicket = step.SlotTicket });
                     var outcome = new RunOutcome<T>(await send(attempt).ConfigureAwait(false), Fault: null, attempt.Received);
                     _channel.Recorder.OnAnswer(call, attempt);
                     attempt = call.HasResponseStream ? default : attempt;
@@ -85,6 +86,11 @@ internal sealed class AttemptLoop(ClientCall call)
         finally
         {
             attempt.Dispose();
+            lock (_gate)
+            {
+                _failover?.Places.Clear();
+                _tickets?.Keep([]);
+            }
         }
     }
 
@@ -148,6 +154,7 @@ internal sealed class AttemptLoop(ClientCall call)
             }
 
             step = Failover.Next(attempt.Exists ? ToCandidate(attempt, pending) : null, Now);
+            _tickets?.Keep(Failover.Places.All, step.SlotTicket);
             failsOver = step.Kind == StepKind.PassOver && Failover.HasUntriedServer;
         }
 
@@ -158,6 +165,15 @@ internal sealed class AttemptLoop(ClientCall call)
     private Step OnFault(in Attempt attempt, RpcFaultException fault)
     {
         var server = attempt.Endpoint;
+        if (fault.SlotTicket != SlotTickets.None && !call.IsCommitted)
+        {
+            lock (_gate)
+            {
+                _tickets ??= new TicketCalls(_channel.Picker, OnWaitEnded);
+                return Failover.OnTicket(server, fault.SlotTicket);
+            }
+        }
+
         call.Span?.Server ??= server.Address;
         _channel.Recorder.OnFault(call, attempt, fault);
         var isKnownServer = call.HasOneServer || server.HasAnswered || Pool.WatchesHealth;
@@ -180,6 +196,15 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
+    private void OnWaitEnded(SlotPlace place, SlotOutcome outcome)
+    {
+        lock (_gate)
+        {
+            _failover?.OnWaitEnded(place, outcome);
+            _tickets!.Keep(_failover?.Places.All ?? []);
+        }
+    }
+
     private Task? FindAwaited(Step step, in Attempt attempt)
     {
         lock (_gate)
@@ -189,6 +214,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
                 StepKind.WaitForResolver => Pool.Start(),
+                StepKind.WaitForSlot => _tickets!.WaitAsync(Failover.Places.All),
                 StepKind.Pause => new TaskCompletionSource().Task,
                 _ => null,
             };

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
@@ -63,6 +64,8 @@ internal class ClientCall : ICallOwner
 
     private bool WaitsForReady => Options is { WaitForReady: true };
 
+    private bool WaitsAnywhere => !HasOneServer && (Options?.AffinityKey is null || !Channel.Selector.HasKeyOwners);
+
     public void Start(ChannelInvoker invoker, RpcMethod method, RpcCallOptions? options, CancellationToken cancellationToken)
     {
         var handled = RpcContextAccessor.Current;
@@ -98,13 +101,17 @@ internal class ClientCall : ICallOwner
         var received = Options is null or { OnResponseMetadata: null, OnTrailers: null }
             ? null
             : new ReceivedMetadata { OnEarly = Options.OnEarlyMetadata };
-        return new(attempt.Endpoint, attempt.Lease, received, HasOneServer ? 0 : Channel.Recorder.OnSending(Method, attempt));
+        return attempt with { Received = received, StartedAt = HasOneServer ? 0 : Channel.Recorder.OnSending(Method, attempt) };
     }
 
     public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, Options?.Metadata, attempt.Received)
     {
         IsForwarded = Options is { IsForwarded: true },
         Scope = Options?.Scope,
+        SlotTicket = attempt.SlotTicket,
+
+        // A request that comes too late for its slot stays at the server. It could be too late each time.
+        Flags = WaitsAnywhere && attempt.SlotTicket is SlotTickets.None or SlotTickets.WaitsElsewhere ? FrameFlags.TakesTicket : default,
     };
 
     /// <summary>Makes all attempts of the call.</summary>

@@ -1,4 +1,5 @@
 using RpcNet.Balancing;
+using RpcNet.Framing;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -28,6 +29,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private static readonly TimeSpan ReconnectAfterSilence = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReconnectAfterClose = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often a call that waits for a slot looks for new servers. It returns to the others ever less often.</summary>
+    private static readonly TimeSpan SlotPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongestSlotPause = TimeSpan.FromSeconds(4);
+
     private readonly Dictionary<RpcEndpoint, Visit> _visits = [];
     private readonly FaultSummary _faults = new(call.Method);
 
@@ -36,6 +41,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private int _returns;
     private int? _outage;
     private TimeSpan? _resolveUntil;
+    private TimeSpan? _nextRound;
+    private int _rounds;
 
     /// <summary>Whether the call has tried all servers, and waits for one to come.</summary>
     private bool _isWaiting;
@@ -51,7 +58,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that the picker must not offer.</summary>
     public RpcEndpoint[] Excluded =>
-        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key)];
+        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Places.Excluded];
+
+    public SlotPlaces Places { get; } = new(servers);
 
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
@@ -60,6 +69,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
+
+    private bool IsRunning => With(Standing.Running).Count > 0;
 
     /// <summary>Whether a fault at one server ends a hedged call. Otherwise the call waits for the other server.</summary>
     public static bool EndsHedgedCall(RpcFaultException fault) => fault is { ErrorName: not null }
@@ -78,6 +89,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     {
         _faults.Add(attempt);
         _visits[attempt.Server] = new Visit(Standing.Tried);
+        if (Places.Exist && !isCommitted && attempt.Fault is { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false })
+        {
+            return new RetryDecision(RetryAction.Wait, RetryCost.None, "it can wait for a slot elsewhere");
+        }
+
         var state = new RetryState(
             call.Method.Idempotent, isCommitted, HasAttemptsLeft, ExpectsOtherServer(now), call.WaitsForBusyServers);
         return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
@@ -95,14 +111,35 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
         var patience = isSilent ? ReconnectAfterSilence : ReconnectAfterClose;
         _attempts += decision.Cost == RetryCost.None ? 0 : 1;
-        _visits[attempt.Server] = decision.Action switch
+        var visit = decision.Action switch
         {
             RetryAction.Reconnect => new Visit(Standing.Lost) { ReconnectUntil = now.Time + patience },
             RetryAction.Wait => new Visit(Standing.Busy) { Pause = decision.Pause },
             _ when fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => new Visit(Standing.Unavailable),
             _ => new Visit(Standing.Tried),
         };
+        _visits[attempt.Server] = visit with { HasFailed = fault.MayHaveExecuted && decision.Action != RetryAction.Reconnect };
         return new Step(StepKind.Pick, decision.Reason);
+    }
+
+    /// <summary>Notes that a server has answered with a ticket. That's no failure, so it costs nothing.</summary>
+    public Step OnTicket(RpcEndpoint server, long ticket)
+    {
+        _visits[server] = new Visit(Standing.Busy);
+        Places.Add(server, ticket);
+        return new Step(StepKind.Pick, "the server's slots are in use");
+    }
+
+    public void OnWaitEnded(SlotPlace place, SlotOutcome outcome)
+    {
+        if (Places.All.Contains(place))
+        {
+            // An attempt that is out may have started a long job, so no slot is kept idle for the call.
+            var isGranted = outcome == SlotOutcome.Granted;
+            Places.OnEnded(place, isGranted && IsRunning ? SlotOutcome.Gone : outcome);
+            Places.LeaveUnfitServers();
+            Reopen(isGranted ? [place.Server] : []);
+        }
     }
 
     /// <summary>Notes that connecting to a server that the call has passed over has succeeded or failed.</summary>
@@ -111,7 +148,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>Whether there's a server that the call hasn't tried. One that is only slow to connect counts.</summary>
     public bool ExpectsOtherServer(CallTime now) => HasUntriedServer || ExpectsConnection(now);
 
-    public bool MayHedge(CallTime now) => !(now.Remaining <= TimeSpan.Zero) && HasAttemptsLeft && ExpectsOtherServer(now);
+    public bool MayHedge(CallTime now) =>
+        !(now.Remaining <= TimeSpan.Zero) && !Places.Exist && HasAttemptsLeft && ExpectsOtherServer(now);
 
     public void OnHedged()
     {
@@ -128,6 +166,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (earlier.Standing == Standing.Running)
         {
             return new Step(StepKind.Pick, "another attempt of the call is running there");
+        }
+
+        if (Places.Granted is { } granted && granted.Server != candidate.Server)
+        {
+            return new Step(StepKind.Pick, "another server has a slot for it");
         }
 
         _faults.ConnectFailure = candidate.LastFailure ?? _faults.ConnectFailure;
@@ -149,13 +192,19 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 _visits[candidate.Server] = new Visit(Standing.Connecting);
                 return new Step(StepKind.PassOver, "it doesn't answer");
             case Link.Removed:
-            case Link.Down when _isWaiting && _faults.MostTelling is not null:
+            case Link.Down when Places.Exist || (_isWaiting && _faults.MostTelling is not null):
                 // More attempts that can't be sent would only fill logs and traces.
                 _visits[candidate.Server] = new Visit(Standing.Tried);
                 return new Step(StepKind.Pick, "it can't be reached");
+            case Link.Connected when Places.Granted is { Ticket: var ticket }:
+                Reopen([.. Places.All.Select(static p => p.Server)]);
+                Places.Clear();
+                _visits[candidate.Server] = new Visit(Standing.Running);
+                return new Step(StepKind.Send, "it has a slot there") { SlotTicket = ticket };
             default:
                 _visits[candidate.Server] = new Visit(Standing.Running);
-                return candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected")
+                var waits = Places.Exist ? SlotTickets.WaitsElsewhere : SlotTickets.None;
+                return candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected") { SlotTicket = waits }
                     : HasUntriedServer ? new Step(StepKind.SendIfConnected, "other servers are left")
                     : new Step(StepKind.Send, "the filters should see why the last server fails");
         }
@@ -175,6 +224,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (HasUntriedServer)
         {
             return new Step(StepKind.Pick, "a server has come");
+        }
+
+        if (Places.Exist)
+        {
+            return IsRunning ? new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = shortage } : WaitForSlot(now);
         }
 
         // While an attempt ran at one server, another that was restarting may have come back.
@@ -201,6 +255,26 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         }
 
         return WaitOrFail(shortage, now);
+    }
+
+    private Step WaitForSlot(CallTime now)
+    {
+        // The picker would have offered a granted slot if the call could use it.
+        Places.Remove(Places.Granted);
+        Places.LeaveUnfitServers();
+        _nextRound ??= now.Time + BackOff.Growing(SlotPause, _rounds, LongestSlotPause, random);
+        if (Places.Exist && now.Time < _nextRound)
+        {
+            return new Step(StepKind.WaitForSlot, "all slots are in use", SlotPause);
+        }
+
+        _rounds++;
+        _nextRound = null;
+        var asked = With(Standing.Lost, Standing.Unavailable, Standing.Busy, Standing.Tried);
+        asked.RemoveAll(s => _visits[s].HasFailed || servers.Lacks(s, call.Method) || Places.All.Any(p => p.Server == s));
+        Reopen(asked);
+        Places.MakeRoom();
+        return new Step(StepKind.Pick, "a server without its ticket may have a slot");
     }
 
     private Step WaitOrFail(RpcFaultException shortage, CallTime now)
@@ -232,7 +306,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     private Step Expire(CallTime now) => new(StepKind.Fail, "its deadline has passed")
     {
-        Fault = _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
+        Fault = Places.Exist
+            ? Faults.DeadlineExceeded(call.Method, MayHaveExecuted, "waiting for a free slot", cause: null)
+            : _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
     };
 
     private bool ExpectsConnection(CallTime now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
@@ -250,6 +326,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <param name="ReconnectUntil">After a lost connection: until when the call waits for a new one.</param>
     /// <param name="ExpectedUntil">While connecting: until when the server counts as untried.</param>
     /// <param name="Pause">How long a busy server has asked the call to stay away.</param>
+    /// <param name="HasFailed">Whether the handler has failed there. A call that waits for a slot doesn't return.</param>
     private readonly record struct Visit(
-        Standing Standing, TimeSpan? ReconnectUntil = null, TimeSpan? ExpectedUntil = null, TimeSpan Pause = default);
+        Standing Standing, TimeSpan? ReconnectUntil = null, TimeSpan? ExpectedUntil = null, TimeSpan Pause = default,
+        bool HasFailed = false);
 }

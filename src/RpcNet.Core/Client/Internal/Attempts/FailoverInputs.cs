@@ -50,6 +50,8 @@ internal interface IServerView
     /// <summary>The number of the <see cref="Outage"/> that a call without a server is in; null unless it's recent.</summary>
     int? RecentOutage { get; }
 
+    EndpointSnapshot Snapshot { get; }
+
     bool IsConnected(RpcEndpoint server);
 
     /// <summary>Whether the server has said that it doesn't know the method.</summary>

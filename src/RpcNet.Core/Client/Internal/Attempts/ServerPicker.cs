@@ -12,6 +12,8 @@ internal sealed class ServerPicker(
 
     public bool IsResolving => !selector.Pool.Attempted.IsCompleted;
 
+    public EndpointSnapshot Snapshot => selector.Health.Snapshot;
+
     public int? RecentOutage => _fixed is null ? outage.FindRecent(selector.Health.EmptySince) : null;
 
     /// <summary>Returns an attempt at a server that isn't excluded, or none. Servers without the method come last.</summary>
@@ -49,6 +51,9 @@ internal sealed class ServerPicker(
 
         return false;
     }
+
+    /// <summary>Leases a subchannel for a call that isn't load.</summary>
+    public SubchannelLease Lease(RpcEndpoint server) => subchannels.Use(server);
 
     public bool IsConnected(RpcEndpoint server) => subchannels.IsConnected(server);
 

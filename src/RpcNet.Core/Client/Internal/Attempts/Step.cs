@@ -22,6 +22,9 @@ internal enum StepKind
 
     /// <summary>Wait for the target's first list of servers.</summary>
     WaitForResolver,
+
+    /// <summary>Wait in the queues where the call has places, until one of the waits has ended.</summary>
+    WaitForSlot,
     Pause,
     Fail,
 }
@@ -36,6 +39,9 @@ internal readonly record struct Step(StepKind Kind, string Reason, TimeSpan Dura
 
     /// <summary>The server's metadata that came with <see cref="Fault"/>.</summary>
     public ReceivedMetadata? Received { get; init; }
+
+    /// <summary>What the request says about the call's wait for a slot. See <see cref="SlotTickets"/>.</summary>
+    public long SlotTicket { get; init; }
 
     /// <summary>Whether the call has found the target without a working server.</summary>
     public bool IsOutage { get; init; }

@@ -13,6 +13,11 @@ internal readonly record struct CallSetup(
     /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
     public bool IsForwarded { get; init; }
 
+    /// <summary><see cref="FrameFlags.TakesTicket"/> or none.</summary>
+    public FrameFlags Flags { get; init; }
+
+    public long SlotTicket { get; init; }
+
     /// <summary>Whether a forwarded call has been counted against the connection that it uses.</summary>
     public bool HasPlace { get; init; }
 

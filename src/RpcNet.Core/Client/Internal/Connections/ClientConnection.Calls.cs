@@ -73,7 +73,7 @@ internal sealed partial class ClientConnection
                 return true;
             }
 
-            var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method);
+            var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method) | setup.Flags;
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
             call = LaneAttempt<TRequest, TResponse>.Rent(method);
@@ -253,6 +253,7 @@ internal sealed partial class ClientConnection
             TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
             Metadata = setup.Metadata,
             IsForwarded = setup.IsForwarded,
+            Ticket = setup.SlotTicket,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,
         };

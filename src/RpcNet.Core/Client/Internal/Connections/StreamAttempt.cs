@@ -267,6 +267,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _connection.WriteExtension(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
         _connection.CheckMetadata(extension.Count);
         _writer.AppendVarInt(StreamType.Call);
+        flags |= _setup.Flags;
         try
         {
             if (serialized is { } message)

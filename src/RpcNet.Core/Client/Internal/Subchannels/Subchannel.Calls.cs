@@ -15,7 +15,7 @@ internal sealed partial class Subchannel
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
         setup.NeedsPlace ? _forwarded.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
-        : _pipelines.IsEmpty ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
+        : _pipelines.IsEmpty || SlotTickets.Owns(method) ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
         : FilterUnaryAsync(method, request, setup, cancellationToken);
 
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(

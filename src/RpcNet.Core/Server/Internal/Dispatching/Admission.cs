@@ -26,7 +26,8 @@ internal sealed class Admission(int maxConcurrentCalls)
     /// <summary>Whether the drain also refuses the calls of the server's own host.</summary>
     public bool DrainsOwnHost => _drainsOwnHost;
 
-    public static RpcFaultException CreateClosedFault(string reason) => new(RpcStatusCode.Unavailable, $"The server accepts no new calls: {reason}");
+    public static RpcFaultException CreateClosedFault(string reason) =>
+        new(RpcStatusCode.Unavailable, $"The server accepts no new calls: {reason}") { MayHaveExecuted = false };
 
     public void StartDrain(string reason, bool includesOwnHost)
     {

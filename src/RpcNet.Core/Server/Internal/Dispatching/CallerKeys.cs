@@ -1,8 +1,20 @@
+using System.Security.Claims;
+
 namespace RpcNet.Server.Internal;
 
 /// <summary>Tells apart the callers that share a full server.</summary>
-internal sealed class CallerKeys
+/// <param name="applicationKey">Returns the application's own key for a call, or null.</param>
+internal sealed class CallerKeys(Func<RpcCallContext, string?>? applicationKey = null)
 {
     /// <summary>Returns equal keys for the calls of one caller. The caller must have been authorized.</summary>
-    public object Of(ServerCallContext context) => context.Call.RemoteEndPoint;
+    public object Of(ServerCallContext context) => applicationKey?.Invoke(context) ?? UserOf(context.Call) ?? context.Call.Sender;
+
+    /// <summary>A certificate doesn't count, because all members of a cluster may have the same one.</summary>
+    private static object? UserOf(IncomingCall call)
+    {
+        var user = call.User?.Identities
+            .FirstOrDefault(static i => i is { IsAuthenticated: true, AuthenticationType: not CertificateIdentity.Type });
+        var id = user?.FindFirst(ClaimTypes.NameIdentifier) ?? user?.FindFirst("sub") ?? user?.FindFirst(user.NameClaimType);
+        return id is null ? null : (id.Issuer, id.Value);
+    }
 }

@@ -16,7 +16,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     /// <summary>A door passes it before it dispatches a call.</summary>
     public Admission Admission { get; } = new(options.MaxConcurrentCalls);
 
-    public CallerKeys Callers { get; } = new();
+    public CallerKeys Callers { get; } = new(options.CallerKey);
+
+    /// <summary>Null unless a method has a stated limit.</summary>
+    public SlotGate? Slots { get; set; }
 
     public TimeProvider Time => time;
 
@@ -80,6 +83,13 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         var method = call.Method.Descriptor;
         var activity = RpcTelemetry.StartServer(method, call.RemoteEndPoint, call.Trace.Parent, call.Trace.State, call.Trace.Baggage, logger);
         var fault = await RunAsync(call).ConfigureAwait(false);
+        if (fault is { SlotTicket: not SlotTickets.None })
+        {
+            // The call only waits. It's measured where it runs.
+            activity?.Dispose();
+            return fault;
+        }
+
         var duration = time.GetElapsedTime(started);
         RpcTelemetry.EndServer(activity, method, duration, fault, logger);
         if (!call.Method.IsBuiltIn)
@@ -94,6 +104,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call)
     {
+        SlotClaim? slot = null;
         try
         {
             call.Scope = call.BorrowScope() ?? options.CreateScope?.Invoke();
@@ -114,6 +125,12 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
                 await call.ReceiveRequestAsync().ConfigureAwait(false);
                 method.ReadRequest(context);
+                if (method.FindSlots is { } findSlots)
+                {
+                    slot = findSlots(context) is { } queue ? await Slots!.EnterAsync(queue, call).ConfigureAwait(false) : null;
+                    await call.AcceptAsync().ConfigureAwait(false);
+                }
+
                 call.Progress = CallProgress.Filtering;
                 await method.Pipeline(context).ConfigureAwait(false);
             }
@@ -133,6 +150,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         {
             var fault = ToFault(call, e);
             return DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
+        }
+        finally
+        {
+            slot?.Dispose();
         }
     }
 

@@ -29,6 +29,17 @@ internal abstract class IncomingCall
 
     public abstract IPEndPoint RemoteEndPoint { get; }
 
+    /// <summary>Equal for the calls of one process, as far as the door can tell.</summary>
+    public virtual object Sender => RemoteEndPoint.Address;
+
+    /// <summary>Whether the server takes such calls until its host has stopped.</summary>
+    public virtual bool IsOfOwnHost => true;
+
+    /// <summary>Whether the caller would rather get a ticket than have the call wait for a slot here.</summary>
+    public virtual bool TakesTicket => false;
+
+    public long SlotTicket { get; protected set; }
+
     /// <summary>The caller's own certificate, which the server's authorities have validated. It identifies the caller.</summary>
     public virtual X509Certificate2? PeerCertificate => null;
 
@@ -91,6 +102,9 @@ internal abstract class IncomingCall
     /// <summary>Waits for the bytes of the request, if the door leaves them unread until the caller is authorized.</summary>
     /// <exception cref="RpcFaultException">They don't arrive, or there's no room for them.</exception>
     public virtual ValueTask ReceiveRequestAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Tells a client that holds back its input to send it. The call can't move to another server after that.</summary>
+    public virtual ValueTask AcceptAsync() => ValueTask.CompletedTask;
 
     /// <summary>Reads the request for the method's context.</summary>
     /// <exception cref="RpcFaultException">InvalidArgument: the payload isn't what the method takes.</exception>

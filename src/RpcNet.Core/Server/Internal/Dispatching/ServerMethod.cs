@@ -14,6 +14,9 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     public MethodLoad Load { get; } = new();
 
+    /// <summary>Returns the queue in which a call gets its slot; null without a stated limit.</summary>
+    public Func<RpcCallContext, SlotQueue?>? FindSlots { get; set; }
+
     /// <summary>Runs the filters, then the handler. Composed once, not for each call.</summary>
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
 

@@ -1,0 +1,20 @@
+namespace RpcNet;
+
+/// <summary>
+/// Limits how many calls a host's server runs at a time. Further calls go to another server, or wait for a free slot.
+/// </summary>
+/// <remarks>
+/// On a class or a contract, the methods share the slots. A method with its own attribute has its own slots instead.
+/// The implementation's attribute replaces the contract's, and RpcNet:Server:ConcurrencyLimits replaces both.
+/// </remarks>
+/// <param name="maxCalls">The number of slots; at least 1.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Interface | AttributeTargets.Method)]
+public sealed class RpcConcurrencyLimitAttribute(int maxCalls) : Attribute
+{
+    /// <summary>The most calls that run at a time.</summary>
+    public int MaxCalls { get; } = maxCalls;
+
+    /// <summary>The most calls that wait at one server. Further calls are refused with ResourceExhausted.</summary>
+    /// <value>At least 0; default 1,000.</value>
+    public int MaxWaiting { get; set; } = 1000;
+}
