@@ -12,19 +12,25 @@ public sealed class SlotTests : TargetTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(5)]
-    public async Task Jobs_AtSeventyPercentLoad_WaitAsInOneSharedQueue(int callers)
+    [InlineData(2, 100, 120)]
+    [InlineData(1, 1000, 400)]
+    [InlineData(5, 1000, 400)]
+    public async Task Jobs_AtSeventyPercentLoad_WaitAsInOneSharedQueue(int callers, int shortest, int count)
     {
+        if (shortest == 1000)
+        {
+            TestRun.RequireSlowTier();
+        }
+
         await using var d = await Deployment.StartAsync(3, Limit(2));
         var clients = await AddCallersAsync(d, callers);
         var random = new Random(callers);
         var jobs = new List<(double At, Job Job)>();
         var freeAt = new double[6];
         double ideal = 0;
-        for (var at = 0.0; jobs.Count < 80; at -= 2500 * Math.Log(random.NextDouble()))
+        for (var at = 0.0; jobs.Count < count; at -= 2.5 * shortest * Math.Log(random.NextDouble()))
         {
-            var job = new Job(JobKinds[jobs.Count % JobKinds.Length], random.Next(1000, 20_000));
+            var job = new Job(JobKinds[jobs.Count % JobKinds.Length], random.Next(shortest, 20 * shortest));
             jobs.Add((at, job));
             Array.Sort(freeAt);
             ideal += Math.Max(0, freeAt[0] - at);
@@ -40,7 +46,7 @@ public sealed class SlotTests : TargetTests
             await clients[i % callers].RunAsync(j.Job);
             return time.GetElapsedTime(start).TotalMilliseconds - j.Job.Milliseconds;
         })));
-        await d.Cluster.AdvanceUntilAsync(waits, TimeSpan.FromMinutes(10));
+        await d.Cluster.AdvanceUntilAsync(waits, TimeSpan.FromHours(1));
 
         var ratio = (await waits).Sum() / ideal;
         TestContext.Current.TestOutputHelper!.WriteLine($"{ratio:F2} times the shared queue's {ideal / jobs.Count:F0} ms");
@@ -89,7 +95,7 @@ public sealed class SlotTests : TargetTests
         var client = d.Client(TargetKind.Cluster, static o => o.Balancing = new() { Strategy = LoadBalancingStrategy.ConsistentHash });
         await d.BeginAsync(client, new Job(Milliseconds: 4000), count: 2);
         var waiting = await d.BeginAsync(client.WithCallOptions(new() { AffinityKey = key }), new Job(JobKind.Upload), count: 6);
-        var workers = d.Workers;
+        var workers = d.Workers.OrderByDescending(Waiting).ToList();
         await (isKilled ? d.Cluster.KillAsync(workers[0].Name) : d.RemoveAsync(workers[0]));
         Assert.Equal([workers[1].Name], (await d.FinishAsync(waiting)).Distinct());
     }
@@ -175,8 +181,9 @@ public sealed class SlotTests : TargetTests
         builder.Services.Configure<RpcNetOptions>(static o => o.Server.CallerKey = static call => call.RequestMetadata["tenant"]);
     };
 
-    private static int Waiting(Deployment d) =>
-        d.Workers.SelectMany(static w => w.Get<RpcServer>().Services.Methods).Sum(static m => m.Load.Waiting);
+    private static int Waiting(Deployment d) => d.Workers.Sum(Waiting);
+
+    private static int Waiting(Replica worker) => worker.Get<RpcServer>().Services.Methods.Sum(static m => m.Load.Waiting);
 
     private static async Task<List<IJobs>> AddCallersAsync(Deployment d, int count)
     {
