@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Authorization;
 using RpcNet.Hosting;
 using RpcNet.Testing;
 
@@ -41,7 +42,7 @@ public sealed class StatedLimitTests
             await Task.WhenAny(greedy);
             var modest = CallAsync("bob");
             await Eventually.True(() => greedy.Count(static c => c.IsCompleted) == 2);
-            Assert.Equal(RpcStatusCode.Unauthenticated, await CallAsync("no token"));
+            Assert.Equal(RpcStatusCode.PermissionDenied, await CallAsync("eve"));
             release.SetResult();
 
             Assert.Equal(RpcStatusCode.Ok, await modest);
@@ -94,9 +95,11 @@ public sealed class StatedLimitTests
         }
     });
 
+    [Authorize(Roles = "alice,bob")]
     [RpcConcurrencyLimit(1, MaxWaiting = 1)]
     private sealed class LimitedContract(Script script) : Contract(script);
 
+    [Authorize(Roles = "alice,bob")]
     [RpcConcurrencyLimit(1, MaxWaiting = 1)]
     private sealed class LimitedProbe(Script script) : GrpcProbe(script);
 

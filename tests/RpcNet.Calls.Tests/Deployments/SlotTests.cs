@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
 using RpcNet.Calls.Tests.Support;
+using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Server;
 
@@ -121,6 +122,20 @@ public sealed class SlotTests : TargetTests
         Assert.Equal(0, Waiting(d));
         await d.RunAsync(() => client.RunAsync(new Job()));
         Assert.Equal(2, d.Runs.Count);
+    }
+
+    [Fact]
+    public async Task Waiter_AtAWorkerThatAnOperatorDrains_DoesNotStartThere()
+    {
+        await using var d = await Deployment.StartAsync(2, Limit(1));
+        var client = d.Client(TargetKind.Cluster);
+        await d.BeginAsync(client, new Job(Milliseconds: 3000));
+        var slow = await d.BeginAsync(client, new Job(Milliseconds: 4000));
+        var waiting = await d.BeginAsync(client, new Job());
+        var drained = d.Workers.Single(w => w.Name == d.Runs.First().Worker).Get<IClusterMembership>();
+        var tags = new Dictionary<string, string> { ["role"] = "worker", ["tier"] = Deployment.Role, [StateTags.Draining] = "true" };
+        await d.Cluster.AdvanceUntilAsync(d.Cluster.RunAsync(() => drained.UpdateTagsAsync(tags).AsTask()), Patience);
+        Assert.Equal(await d.FinishAsync(slow), await d.FinishAsync(waiting));
     }
 
     [Fact]

@@ -133,7 +133,7 @@ public sealed class FailoverTests
     {
         RpcFaultException?[] answers =
         [
-            null, Busy, NoMemory, Lost, Faults.Unavailable("Unsent.", mayHaveExecuted: false),
+            null, Busy, NoSlot, NoMemory, Lost, Faults.Unavailable("Unsent.", mayHaveExecuted: false),
             Fault(Unavailable), Fault(Unavailable, hasRun: true), Fault(Unimplemented),
         ];
         for (var seed = 0; seed < 1000; seed++)
