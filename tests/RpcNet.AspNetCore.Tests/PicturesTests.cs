@@ -57,6 +57,39 @@ public sealed class PicturesTests(Browser browser)
         tab.AssertNoErrors();
     }
 
+    [Fact(Timeout = 120_000)]
+    public async Task Page_OfAFullCluster_ShowsItsCapacity_AndCutsNoText()
+    {
+        const string Method = "documents.v1.Documents/RenderThumbnails";
+        var admin = new FakeAdmin();
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
+        var calls = new MethodTraffic
+        {
+            Member = "heavy-1",
+            Method = Method,
+            Interval = TimeSpan.FromSeconds(1),
+            Calls = { [RpcStatusCode.Ok] = 80, [RpcStatusCode.ResourceExhausted] = 160 },
+            Durations = { [78] = 50, [84] = 30 },
+            Refused = 160,
+        };
+        admin.Send(FakeAdmin.Update(FakeAdmin.Member("heavy-1") with { Loads = [new(Method, 2, 5, 2, true)] }));
+        await Expect(tab.Page.Locator("#problems")).ToContainTextAsync($"{Method} is overloaded at heavy-1");
+        admin.Send(FakeAdmin.Update() with { Traffic = new() { Methods = [calls], Callers = [calls with { Target = "cluster:role=heavy" }] } });
+        await Expect(tab.Page.Locator("#capacity td")).ToHaveTextAsync(["2", "2", "5", "160"]);
+        await Expect(tab.Row("heavy-1").Locator(".p99")).ToHaveTextAsync("2.5 s");
+        foreach (var width in (int[])[1360, 900, 700, 390, 320])
+        {
+            await tab.Page.SetViewportSizeAsync(width, 900);
+            await tab.Page.ScreenshotAsync(new() { Path = $"/tmp/ops-{width}.png", FullPage = true });
+            Assert.Empty(await tab.Page.EvaluateAsync<string[]>("""
+                [...document.querySelectorAll("html, th, td")].filter(e => e.scrollWidth > e.clientWidth).map(e => `${innerWidth}: ${e.innerText}`)
+                """));
+        }
+
+        tab.AssertNoErrors();
+    }
+
     /// <summary>The members' addresses are invented, so the application answers for them.</summary>
     private static MemberChannel ConnectToItself(IServiceProvider services)
     {

@@ -13,6 +13,8 @@ internal sealed record PageSummary
 
     public required IEnumerable<string> Problems { get; init; }
 
+    public required IEnumerable<MethodCapacity> Capacity { get; init; }
+
     public string? Roles { get; init; }
 
     public string? Singletons { get; init; }
@@ -31,6 +33,7 @@ internal sealed record PageSummary
             Environment = view.Last.Environment,
             Text = summary.Calls is { } calls ? $"{calls}. {summary.Members}" : summary.Members,
             Problems = summary.Problems,
+            Capacity = summary.Capacity,
             Roles = summary.RoleCounts,
             Singletons = summary.Holders,
             Unmeasured = summary.Unmeasured,

@@ -18,7 +18,7 @@ internal sealed class DrainProgress(string id)
     public string Remaining => _member switch
     {
         { Problem: { } problem } => $"{Name} doesn't report its calls: {problem}",
-        { InFlight: > 0 and { } calls } => $"{Name} still has {Wording.Count(calls, "call")}",
+        { InFlight: > 0 and { } calls } => $"{Name} still has {Wording.Count(calls, "call")}{NameCalls(_member)}",
         { } member when FindJob(member) is { } job => $"{Name} still runs the singleton {job}",
         _ => $"It isn't known yet that the calls of {Name} have ended",
     };
@@ -45,6 +45,11 @@ internal sealed class DrainProgress(string id)
         _idle = member is { IsDraining: true, InFlight: 0, Problem: null } && FindJob(member) is null ? _idle + (isReading ? 1 : 0) : 0;
         return _idle >= IdleReadings ? (true, $"{Name} has finished its calls") : null;
     }
+
+    /// <summary>Members before 0.4 report only the number of their calls.</summary>
+    private static string NameCalls(MemberInfo member) => member.Loads?.FindAll(static l => l.InFlight > 0) is [_, ..] loads
+        ? $": {string.Join(", ", loads.OrderByDescending(static l => l.InFlight).Select(static l => $"{l.Method} ({l.InFlight})"))}"
+        : "";
 
     private static string? FindJob(MemberInfo member) => member.Singletons?.Find(static s => s.FencingNumber is not null)?.Name;
 }

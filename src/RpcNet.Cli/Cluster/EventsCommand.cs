@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using RpcNet.Cli.Commands;
 using RpcNet.Hosting.Admin;
 
@@ -52,7 +51,7 @@ internal static class EventsCommand
             }
             else
             {
-                console.Output.WriteLine($"{e.Time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {e.Text}");
+                console.Output.WriteLine($"{Words.Clock(e.Time)}  {e.Text}");
             }
         }
     }

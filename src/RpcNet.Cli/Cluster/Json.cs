@@ -40,6 +40,7 @@ internal static class Json
         m.RpcNetVersion,
         m.Tags,
         m.Problem,
+        m.Loads,
     };
 
     public static object Of(AdminEvent e) => new { e.Time, Kind = e.Kind.ToString(), e.Member, e.Observer, e.Text };
@@ -72,6 +73,7 @@ internal static class Json
             Samples = traffic.Samples.Select(static s => new { s.Time, s.Member, s.Method, Status = s.Status.ToString(), Ms = s.Duration.TotalMilliseconds, s.Caller }),
             Callers = traffic.Callers?.Select(Of),
             traffic.UnmeasuredCallers,
+            summary.Capacity,
             view.Last.Cluster,
             view.Last.Environment,
             Roles = RolesOf(summary),
@@ -87,6 +89,7 @@ internal static class Json
         m.Method,
         Seconds = m.Interval.TotalSeconds,
         Calls = m.Calls.ToDictionary(static c => c.Key.ToString(), static c => c.Value),
+        m.Refused,
         P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
         P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
     };

@@ -41,7 +41,7 @@ internal static class MembersCommand
     }
 
     /// <summary>The members as a table, then what needs an explanation.</summary>
-    public static IEnumerable<string> Describe(ClusterView view)
+    public static IEnumerable<string> Describe(ClusterView view, int width = int.MaxValue)
     {
         var (members, now) = (Sort(view).ToList(), view.Last.Time);
         var table = new Table("MEMBER", "STATE", "SINCE", "CALLS", "RTT", "φ", "VERSION", "RPCNET", "ZONE", "ADDRESS", "TAGS");
@@ -52,7 +52,7 @@ internal static class MembersCommand
                 Words.StateOf(m),
                 m.GetConditionSince() is { } since ? Words.For(now - since) : null,
                 m.InFlight?.ToString(CultureInfo.InvariantCulture),
-                Words.Milliseconds(m.RoundTrip),
+                Words.Latency(m.RoundTrip),
                 m.Phi?.ToString("0.0", CultureInfo.InvariantCulture),
                 m.Version,
                 m.RpcNetVersion,
@@ -66,7 +66,7 @@ internal static class MembersCommand
             .Concat(members.Where(static m => m.Problem is not null).Select(static m => $"{m.Name} tells only a part: {m.Problem}"));
         var summary = new ClusterSummary(view);
         string?[] lines = [$"{Words.Title(view)}: {summary.Members}", summary.RoleCounts, summary.Holders, .. Words.Problems(summary), .. notes];
-        return [.. table.ToLines(), "", .. lines.OfType<string>()];
+        return [.. table.ToLines(width), "", .. lines.OfType<string>()];
     }
 
     /// <summary>What needs attention comes first.</summary>
@@ -90,11 +90,11 @@ internal static class MembersCommand
             }
             else if (console.IsTerminal)
             {
-                screen.Show(Describe(view));
+                screen.Show(Describe(view, screen.Width));
             }
             else
             {
-                var time = view.Last.Time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+                var time = Words.Clock(view.Last.Time);
                 screen.Show(changed.Where(m => before.Members.GetValueOrDefault(m.Id) is not { } old || Words.StateOf(old) != Words.StateOf(m) || old.Generation != m.Generation)
                     .Select(m => $"{time} {m.Name}{(m.Address is null ? "" : $" at {m.Address}")} is {Words.StateOf(m)}")
                     .Concat(gone.Select(m => $"{time} {m.Name} is gone")));

@@ -6,15 +6,23 @@ namespace RpcNet.Cli.Cluster;
 internal sealed class Table(params string[] headings)
 {
     private const int MaxCellLength = 1024;
+    private const int MinColumns = 2;
+    private const string Gap = "  ";
 
     private readonly List<string[]> _rows = [];
 
     public void Add(params string?[] cells) => _rows.Add([.. cells.Select(static c => OutputText.ToPrintable(c ?? "", MaxCellLength))]);
 
-    public IEnumerable<string> ToLines()
+    /// <summary>Leaves out the last columns if they don't fit into the width.</summary>
+    public IEnumerable<string> ToLines(int width)
     {
         var columns = Enumerable.Range(0, headings.Length).Where(c => _rows.Exists(r => r[c].Length > 0)).ToList();
         var widths = columns.ToDictionary(static c => c, c => Math.Max(headings[c].Length, _rows.Max(r => r[c].Length)));
-        return _rows.Prepend(headings).Select(row => string.Join("  ", columns.Select(c => row[c].PadRight(widths[c]))).TrimEnd());
+        while (columns.Count > MinColumns && columns.Sum(c => widths[c] + Gap.Length) - Gap.Length > width)
+        {
+            columns.RemoveAt(columns.Count - 1);
+        }
+
+        return _rows.Prepend(headings).Select(row => string.Join(Gap, columns.Select(c => row[c].PadRight(widths[c]))).TrimEnd());
     }
 }

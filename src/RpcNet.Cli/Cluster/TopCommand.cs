@@ -31,7 +31,7 @@ internal static class TopCommand
                 }
                 else
                 {
-                    screen.Show(Describe(view, traffic));
+                    screen.Show(Describe(view, traffic, screen.Width));
                 }
 
                 if (result.GetValue(once))
@@ -45,24 +45,36 @@ internal static class TopCommand
     }
 
     /// <summary>What needs action, a summary, and tables of the calls that members make and serve.</summary>
-    public static IEnumerable<string> Describe(ClusterView view, Traffic traffic)
+    public static IEnumerable<string> Describe(ClusterView view, Traffic traffic, int width)
     {
         var (summary, now) = (new ClusterSummary(view), view.Last.Time);
         string?[] lines =
         [
-            $"{Time(now)}  {Words.Title(view)}",
+            $"{Words.Clock(now)}  {Words.Title(view)}",
             .. Words.Problems(summary),
             .. view.Members.Values.Where(static m => m.State == MemberState.Failed).OrderByDescending(static m => m.Since)
-                .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Time(down.Since)} ({Words.For(now - down.Since)})"),
+                .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Words.Clock(down.Since)} ({Words.For(now - down.Since)})"),
             $"{summary.Calls}. {summary.Members}",
             summary.RoleCounts,
             summary.Holders,
             .. summary.Unmeasured?.Split(". ") ?? [],
-            .. traffic.Callers is [_, ..] callers ? ByMethod(callers).ToLines().Prepend("") : [],
-            .. ByMember(view, traffic).ToLines().Prepend(""),
-            .. traffic.Methods.Count == 0 ? [] : ByMethod(traffic.Methods).ToLines().Prepend(""),
+            .. summary.Capacity.Count == 0 ? [] : ByCapacity(summary).ToLines(width).Prepend(""),
+            .. traffic.Callers is [_, ..] callers ? ByMethod(callers).ToLines(width).Prepend("") : [],
+            .. ByMember(view, traffic).ToLines(width).Prepend(""),
+            .. traffic.Methods.Count == 0 ? [] : ByMethod(traffic.Methods).ToLines(width).Prepend(""),
         ];
         return lines.OfType<string>();
+    }
+
+    private static Table ByCapacity(ClusterSummary summary)
+    {
+        var table = new Table("CAPACITY OF", "REFUSED/S", "WAITING", "IN FLIGHT", "SLOTS", "OVERLOADED AT");
+        foreach (var c in summary.Capacity)
+        {
+            table.Add(c.Method, Words.Rate(c.RefusedPerSecond), $"{c.Waiting}", $"{c.InFlight}", $"{c.Slots}", Wording.List(c.OverloadedAt));
+        }
+
+        return table;
     }
 
     private static Table ByMember(ClusterView view, Traffic traffic)
@@ -94,7 +106,5 @@ internal static class TopCommand
         return table;
     }
 
-    private static string? Latency(CallTotals row, double share) => Words.Milliseconds(row.Percentile(share));
-
-    private static string Time(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+    private static string? Latency(CallTotals row, double share) => Words.Latency(row.Percentile(share));
 }

@@ -24,7 +24,7 @@ internal static class Words
         $"{(view.Last.Cluster is { } name ? $"Cluster {name}" : "The cluster")}{(view.Last.Environment is { } environment ? $" ({environment})" : "")}, "
         + $"as {view.GetName(view.Last.Observer)} sees it";
 
-    /// <summary>A line for each sentence, since a screen cuts long lines.</summary>
+    /// <summary>A line for each sentence.</summary>
     public static IEnumerable<string> Problems(ClusterSummary summary) =>
         summary.Problems.SelectMany(static p => p.Split(". ", 2).Select(static (line, i) => $"{(i == 0 ? "PROBLEM" : ""),-9}{line}"));
 
@@ -38,10 +38,19 @@ internal static class Words
         _ => Number(Math.Floor(time.TotalDays), "days"),
     };
 
-    public static string? Milliseconds(TimeSpan? time) => time is not { } value ? null
-        : $"{value.TotalMilliseconds.ToString(value.TotalMilliseconds < 1 ? "0.00" : value.TotalMilliseconds < 10 ? "0.0" : "0", CultureInfo.InvariantCulture)} ms";
+    /// <summary>A duration with at most three digits, such as "0.18 ms" or "2.5 s".</summary>
+    public static string? Latency(TimeSpan? time) => time?.TotalMilliseconds switch
+    {
+        null => null,
+        < 999.5 and var ms => Number(ms, "ms", ms < 1 ? "0.00" : ms < 10 ? "0.0" : "0"),
+        < 10_000 and var ms => Number(ms / 1000, "s", "0.0"),
+        _ => For(time!.Value),
+    };
+
+    public static string Clock(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 
     public static string Rate(double perSecond) => CallTotals.FormatRate(perSecond);
 
-    private static string Number(double value, string unit) => string.Create(CultureInfo.InvariantCulture, $"{value:0} {unit}");
+    private static string Number(double value, string unit, string format = "0") =>
+        $"{value.ToString(format, CultureInfo.InvariantCulture)} {unit}";
 }

@@ -193,6 +193,7 @@ public sealed class DirectorServer : IDirectorService
         if (!workers.TrueForAll(_registry.IsWorker))
         {
             _registry.StartWatchingAllMembers();
+            _registry.RememberCalled(expression.ToString());
         }
 
         if (workers.Count > most)

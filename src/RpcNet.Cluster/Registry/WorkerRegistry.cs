@@ -30,6 +30,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     private readonly TagExpression? _filter;
     private readonly IClusterMembership _membership;
     private readonly ConcurrentDictionary<string, EndpointSelector> _selectors = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TagExpression> _called = new(StringComparer.Ordinal);
     private readonly EndpointSelector _workers;
     private readonly EndpointSelector _members;
     private readonly SubchannelPool? _subchannels;
@@ -161,6 +162,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     {
         var expression = string.IsNullOrEmpty(tags) ? _workerTags : TagExpression.Parse(tags);
         AddSelector(expression);
+        RememberCalled(tags);
         StartWatchingLoad();
         var name = $"cluster:{expression}";
         return new RpcTarget(name, balancing => Endpoints.CreateSelector(name, e => Matches(expression, e), balancing), shareConnections ? _subchannels : null);
@@ -198,6 +200,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     {
         StartWatchingLoad();
         var selector = GetSelector(expression);
+        RememberCalled(expression);
         lease = selector.TrySelect(default, [], out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
         return lease is not null;
     }
@@ -214,6 +217,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     {
         StartWatchingLoad();
         var selector = GetSelector(expression);
+        RememberCalled(expression);
         RpcEndpoint[] excluded = exclude.IsEmpty ? [] : [.. exclude];
         return selector.TrySelect(default, excluded, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : throw selector.CreateFault(excluded);
     }
@@ -250,6 +254,19 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <exception cref="RpcFaultException">Unavailable: the member has been removed.</exception>
     internal SubchannelLease Use(Worker member) =>
         _subchannels?.Use(member) ?? throw new InvalidOperationException("The registry was created without a transport.");
+
+    /// <summary>Notes that this process, or a client of its director, calls the members with certain tags.</summary>
+    internal void RememberCalled(string? expression)
+    {
+        if (!string.IsNullOrEmpty(expression) && !_called.ContainsKey(expression) && _called.Count < MaxSelectors)
+        {
+            _called[expression] = TagExpression.Parse(expression);
+        }
+    }
+
+    /// <summary>Whether a member with these tags would get calls that no current member can take.</summary>
+    internal bool IsMissed(IReadOnlyDictionary<string, string> tags) => _called.Values.Append(_workerTags)
+        .Any(called => called.Matches(tags) && !_members.Endpoints.Any(member => Matches(called, member)));
 
     /// <summary>Narrows a tag expression to the workers.</summary>
     internal string AmongWorkers(string? tags) => TargetParts.AmongWorkers(tags, hasFilter: _filter is not null);

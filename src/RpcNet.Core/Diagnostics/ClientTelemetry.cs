@@ -95,7 +95,8 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
 
         if (host?.OutgoingCalls is { } observer && !BuiltInServices.Contains(method))
         {
-            observer.OnCallEnded(target, method, duration, RpcTelemetry.StatusOf(error), error);
+            var latency = RpcTelemetry.IsRefusal(error) ? (TimeSpan?)null : duration;
+            observer.OnCallEnded(target, method, latency, RpcTelemetry.StatusOf(error), error);
         }
     }
 }

@@ -36,7 +36,7 @@ internal static partial class RpcTelemetry
         "rpcnet.client.late_frames", "{frame}", "Frames that arrived after their call had ended.");
 
     private static readonly Counter<long> Refused = Meter.CreateCounter<long>(
-        "rpcnet.server.refused_calls", "{call}", "Calls refused before their handler ran.");
+        "rpcnet.server.refused_calls", "{call}", "Calls that were refused, so they didn't run.");
 
     private static readonly Counter<long> CompressionSavings = Meter.CreateCounter<long>(
         "rpcnet.compression.savings", "By", "Bytes saved by compression.");
@@ -49,12 +49,23 @@ internal static partial class RpcTelemetry
 
     public static void LateFrame(ILogger logger) => Add(LateFrames, 1, default, logger);
 
-    public static void CallRefused(RpcStatusCode status, ILogger logger) =>
-        Add(Refused, 1, [new("rpc.response.status_code", NameOf(status))], logger);
+    public static void CallRefused(RpcMethod? method, RpcStatusCode status, ILogger logger)
+    {
+        KeyValuePair<string, object?> code = new("rpc.response.status_code", NameOf(status));
+        Add(Refused, 1, method is null ? [code] : [code, new("rpc.method", method.FullName)], logger);
+    }
+
+    /// <summary>Whether a caller's error is a refusal. A caller whose deadline has passed did wait that long.</summary>
+    public static bool IsRefusal(Exception? error) =>
+        error is RpcFaultException { MayHaveExecuted: false, Status: not RpcStatusCode.DeadlineExceeded };
 
     /// <summary>Starts the span of an outgoing call. Returns null without a listener.</summary>
-    public static Activity? StartClient(RpcMethod method, in RpcPeer peer, ILogger logger) =>
-        Source.HasListeners() ? Start(method, PeerTags(method, peer), logger) : null;
+    public static Activity? StartClient(RpcMethod method, in RpcPeer peer, ILogger logger)
+    {
+        var tags = MethodTags(method);
+        AddServer(ref tags, peer);
+        return Source.HasListeners() ? Start(method, tags, logger) : null;
+    }
 
     /// <summary>
     /// Starts the activity of an incoming call, as a child of the caller's span. Without a listener, only a call with a trace or baggage
@@ -102,17 +113,22 @@ internal static partial class RpcTelemetry
     {
         var tags = Tags(method, StatusOf(error), isError: error is not null);
         AddServer(ref tags, peer);
-        Record(ClientDuration, duration, tags, logger);
+        if (IsRefusal(error))
+        {
+            tags.Add("rpcnet.refused", "true");
+        }
+
+        Record(ClientDuration, method, duration, tags, logger);
         End(activity, tags, error, logger);
     }
 
-    /// <summary>Ends the span of an incoming call and records its duration.</summary>
-    public static void EndServer(Activity? activity, RpcMethod method, TimeSpan duration, RpcFaultException? fault, ILogger logger)
+    /// <summary>Ends the span of an incoming call and records its duration. A refused call has no duration.</summary>
+    public static void EndServer(Activity? activity, RpcMethod method, TimeSpan? duration, RpcFaultException? fault, ILogger logger)
     {
         var isError = fault?.Status is RpcStatusCode.Unknown or RpcStatusCode.DeadlineExceeded or RpcStatusCode.Unimplemented
             or RpcStatusCode.Internal or RpcStatusCode.Unavailable or RpcStatusCode.DataLoss;
         var tags = Tags(method, StatusOf(fault), isError);
-        Record(ServerDuration, duration, tags, logger);
+        Record(ServerDuration, method, duration, tags, logger);
         End(activity, tags, isError ? fault : null, logger);
     }
 
@@ -128,11 +144,14 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static void Record(Histogram<double> histogram, TimeSpan duration, in TagList tags, ILogger logger)
+    private static void Record(Histogram<double> histogram, RpcMethod method, TimeSpan? duration, in TagList tags, ILogger logger)
     {
         try
         {
-            histogram.Record(duration.TotalSeconds, tags);
+            if (duration is { } measured && !BuiltInServices.Contains(method))
+            {
+                histogram.Record(measured.TotalSeconds, tags);
+            }
         }
         catch (Exception e)
         {
@@ -156,13 +175,6 @@ internal static partial class RpcTelemetry
     /// <summary>The tags at the start of a span, which samplers can use.</summary>
     private static TagList MethodTags(RpcMethod method) => [new("rpc.system.name", System), new("rpc.method", method.FullName)];
 
-    private static TagList PeerTags(RpcMethod method, in RpcPeer peer)
-    {
-        var tags = MethodTags(method);
-        AddServer(ref tags, peer);
-        return tags;
-    }
-
     private static void AddServer(ref TagList tags, in RpcPeer peer)
     {
         tags.Add("server.address", peer.Address);
@@ -175,9 +187,7 @@ internal static partial class RpcTelemetry
     private static TagList Tags(RpcMethod method, RpcStatusCode status, bool isError)
     {
         var name = NameOf(status);
-        var tags = default(TagList);
-        tags.Add("rpc.system.name", System);
-        tags.Add("rpc.method", method.FullName);
+        var tags = MethodTags(method);
         tags.Add("rpc.response.status_code", name);
         if (isError)
         {

@@ -51,6 +51,7 @@ public sealed partial class RpcServer : IConnectionHandler
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, memory / 4), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
+        LoadMetrics.Add(Dispatcher.Admission, [.. services.Methods]);
         _admissionLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         foreach (var serializer in options.Serializers)
         {

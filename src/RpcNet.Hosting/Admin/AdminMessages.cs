@@ -153,11 +153,27 @@ internal sealed record MemberInfo
     [Key(20)]
     public string? TopicProblem { get; init; }
 
+    /// <summary>The methods that are busy or have slots; null if there are none, or before 0.4.</summary>
+    [Key(21)]
+    public List<LoadInfo>? Loads { get; init; }
+
+    /// <summary>The roles that the member or its director's clients call, and whose members have gone.</summary>
+    [Key(22)]
+    public List<string>? MissedRoles { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
 
     public ExpectedMember Expect(string? cluster) => new(Id, cluster, NamesItself);
 }
+
+/// <summary>A method's <see cref="RpcNet.Server.Internal.MethodLoad"/> at one member.</summary>
+internal sealed record LoadInfo(
+    [property: Key(0)] string Method,
+    [property: Key(1)] int InFlight,
+    [property: Key(2)] int Waiting,
+    [property: Key(3)] int? Slots,
+    [property: Key(4)] bool IsOverloaded);
 
 /// <summary>What a member says about a job that runs on one member.</summary>
 internal sealed record SingletonInfo
@@ -227,6 +243,10 @@ internal sealed record MethodTraffic
     /// <summary>Why the last call failed that needs action, if the caller's side decided that.</summary>
     [Key(6)]
     public string? Reason { get; init; }
+
+    /// <summary>How many of <see cref="Calls"/> were refused, so they have no duration. 0 before 0.4.</summary>
+    [Key(7)]
+    public long Refused { get; init; }
 }
 
 /// <summary>A call that has ended, without its contents.</summary>
@@ -299,6 +319,12 @@ internal enum AdminEventKind
 
     /// <summary>Somebody drained, evicted or tagged a member.</summary>
     Action = 11,
+
+    /// <summary>A method of a member is overloaded, or has begun to refuse calls for lack of room.</summary>
+    Overloaded = 12,
+
+    /// <summary>The method has room again.</summary>
+    Relieved = 13,
 }
 
 /// <summary>Which member to act on.</summary>

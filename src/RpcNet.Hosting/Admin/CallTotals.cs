@@ -11,6 +11,9 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     public double Errors => SumRates(static status => status != RpcStatusCode.Ok);
 
+    /// <summary>The errors that are refusals.</summary>
+    public double Refused => _rows.Sum(static m => m.Refused / m.Interval.TotalSeconds);
+
     /// <summary>The errors that need action.</summary>
     public double Alarms => SumRates(NeedsAction);
 

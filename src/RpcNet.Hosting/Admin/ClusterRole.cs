@@ -3,16 +3,17 @@ namespace RpcNet.Hosting.Admin;
 /// <summary>The members with the same tag "role".</summary>
 /// <param name="Name">The tag's value; null stands for all members of a cluster without roles.</param>
 /// <param name="Members">The members, including failed ones. Empty if the last one has gone.</param>
-internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Members)
+/// <param name="IsMissed">Whether callers need the role if it has no members. Other roles can go for good, as a job does.</param>
+internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Members, bool IsMissed = false)
 {
-    /// <summary>The role that directors and the registry call by default.</summary>
+    /// <summary>The role that directors and the registry call by default. Members before 0.4 report no missed roles.</summary>
     private const string Worker = "worker";
 
     public int TakingCalls => Members.Count(static m => m.TakesCalls());
 
-    /// <summary>Whether the role's calls fail until somebody acts. Other roles than workers can go for good, as a job does.</summary>
+    /// <summary>Whether the role's calls fail until somebody acts.</summary>
     public bool NeedsAction => TakingCalls == 0
-        && (Members.Count == 0 ? Name == Worker : Members.All(static m => m.GetCondition() != MemberCondition.Starting));
+        && (Members.Count == 0 ? IsMissed : Members.All(static m => m.GetCondition() != MemberCondition.Starting));
 
     private string Subject => Name is null ? "member" : $"member with the role {Name}";
 
@@ -20,10 +21,11 @@ internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Membe
     public static List<ClusterRole> FindAll(ClusterView view)
     {
         var members = view.Members.Values.ToLookup(static m => MemberConditions.RoleOf(m.Tags), StringComparer.Ordinal);
+        var missed = view.Members.Values.SelectMany(static m => m.MissedRoles ?? []).ToHashSet(StringComparer.Ordinal);
         List<ClusterRole> roles =
         [
-            .. members.Select(static g => g.Key).Union(view.Last.FormerRoles ?? []).OfType<string>().Order(StringComparer.Ordinal)
-                .Select(name => new ClusterRole(name, [.. members[name]])),
+            .. members.Select(static g => g.Key).Union(view.Last.FormerRoles ?? []).Union(missed).OfType<string>().Order(StringComparer.Ordinal)
+                .Select(name => new ClusterRole(name, [.. members[name]], name == Worker || missed.Contains(name))),
         ];
         return roles.Count > 0 || view.Members.IsEmpty ? roles : [new ClusterRole(null, [.. view.Members.Values])];
     }

@@ -3,16 +3,19 @@ namespace RpcNet.Hosting.Admin;
 /// <summary>What the dashboard and the tool say about a cluster, in the same words. Sentences have no full stop at their end.</summary>
 internal sealed class ClusterSummary(ClusterView view)
 {
-    private const int MaxFailingTargets = 5;
+    private const int MaxProblemsOfAKind = 5;
 
     public IReadOnlyList<ClusterRole> Roles { get; } = ClusterRole.FindAll(view);
 
     public IReadOnlyList<SingletonSummary> Singletons { get; } = SingletonSummary.FindAll(view);
 
+    public IReadOnlyList<MethodCapacity> Capacity { get; } = MethodCapacity.FindAll(view);
+
     /// <summary>What needs action. What callers see comes first.</summary>
     public IEnumerable<string> Problems =>
     [
-        .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxFailingTargets),
+        .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxProblemsOfAKind),
+        .. Capacity.Where(static c => c.OverloadedAt.Count > 0).Select(static c => c.DescribeOverload()).Take(MaxProblemsOfAKind),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
         .. Singletons.Select(static s => s.Problem).OfType<string>(),
@@ -20,7 +23,7 @@ internal sealed class ClusterSummary(ClusterView view)
     ];
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
-    public string? Calls => view.Traffic is { } traffic ? $"Callers: {DescribeCallers(traffic)}. Servers: {Describe(new CallTotals(traffic.Methods))}" : null;
+    public string? Calls => view.Traffic is { } traffic ? $"Callers: {DescribeCallers(traffic)}. Servers: {DescribeServers(new CallTotals(traffic.Methods))}" : null;
 
     /// <summary>Such as "3 members, 1 failed, 2 draining".</summary>
     public string Members => string.Join(", ", view.Members.Values.Select(static m => m.GetCondition()).Where(static c => c != MemberCondition.Alive)
@@ -50,6 +53,9 @@ internal sealed class ClusterSummary(ClusterView view)
         { Callers: null } or { UnmeasuredCallers.Count: > 0 } => "unknown",
         _ => "no calls from members",
     };
+
+    private static string DescribeServers(CallTotals totals) =>
+        totals.Refused > 0 ? $"{Describe(totals)} ({totals.FormatShare(totals.Refused)} refused)" : Describe(totals);
 
     private static string Describe(CallTotals totals) =>
         $"{CallTotals.FormatRate(totals.Calls)} calls/s{(totals.Errors > 0 ? $", {totals.FormatShare(totals.Errors)} fail" : "")}";

@@ -6,7 +6,7 @@ internal static class Wording
     private const int MaxListed = 3;
 
     /// <summary>Such as "1 member" or "2 members".</summary>
-    public static string Count(int number, string noun) => $"{number} {noun}{(number == 1 ? "" : "s")}";
+    public static string Count(long number, string noun) => $"{number} {noun}{(number == 1 ? "" : "s")}";
 
     /// <summary>Such as "a", "a and b" or "a, b, c and 2 more".</summary>
     public static string List(IEnumerable<string> items) => items.ToList() switch

@@ -51,7 +51,7 @@ internal static class AdminRegistration
             .AddService<IMemberService>(p.GetRequiredService<MemberService>()));
         server.Served.Add(static (served, p) =>
         {
-            p.GetRequiredService<CallMeter>().Attach(served);
+            p.GetRequiredService<CallMeter>().Attach(served, p.GetRequiredService<Journal>());
             p.GetRequiredService<AdminService>().Attach(served);
         });
     }

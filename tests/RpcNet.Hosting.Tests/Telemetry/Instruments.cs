@@ -43,7 +43,7 @@ internal static class Instruments
 
     public static InstrumentSpec[] All { get; } =
     [
-        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address"]) { Optional = ["server.port", "error.type"] },
+        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address"]) { Optional = ["server.port", "error.type", "rpcnet.refused"] },
         new("rpc.server.call.duration", "Histogram", "s", Call) { Optional = ["error.type"] },
         new("rpcnet.client.connections", "UpDownCounter", "{connection}", "network.transport") { Optional = ["rpcnet.quic.failure"] },
         new("rpcnet.client.calls", "UpDownCounter", "{call}"),
@@ -54,7 +54,11 @@ internal static class Instruments
         new("rpcnet.server.calls", "UpDownCounter", "{call}"),
         new("rpcnet.server.lanes", "UpDownCounter", "{lane}"),
         new("rpcnet.server.lane.queue.size", "UpDownCounter", "By"),
-        new("rpcnet.server.refused_calls", "Counter", "{call}", "rpc.response.status_code"),
+        new("rpcnet.server.refused_calls", "Counter", "{call}", "rpc.response.status_code") { Optional = ["rpc.method"] },
+        new("rpcnet.server.method.calls", "UpDownCounter", "{call}", "rpc.method"),
+        new("rpcnet.server.method.waiting", "UpDownCounter", "{call}", "rpc.method"),
+        new("rpcnet.server.method.slots", "UpDownCounter", "{slot}", "rpc.method"),
+        new("rpcnet.server.method.overloaded", "UpDownCounter", "{server}", "rpc.method"),
         new("rpcnet.compression.savings", "Counter", "By"),
         new("rpcnet.cluster.members", "UpDownCounter", "{member}", "rpcnet.node", "rpcnet.state"),
         new("rpcnet.cluster.phi", "Gauge", "1", "rpcnet.node", "rpcnet.peer"),

@@ -19,6 +19,9 @@ export function svg(name, attributes = {}, ...children) {
   return element;
 }
 
+// The nodes of a text whose long names can wrap after their punctuation, instead of inside a word.
+export const wrappable = text => text.split(/(?<=[:/,?.])(?=\p{L})/u).flatMap(part => [part, el("wbr")]);
+
 const shown = new WeakMap();
 
 export function setText(node, text) {

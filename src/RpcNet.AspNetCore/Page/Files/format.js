@@ -17,7 +17,8 @@ export const rate = value => value === 0 || value >= 10 ? Math.round(value).toLo
 
 export function millis(value) {
   if (value === undefined || value === null) return "";
-  if (value >= 10000) return `${Math.round(value / 1000)} s`;
+  if (value >= 10000) return span(value);
+  if (value >= 999.5) return `${(value / 1000).toFixed(1)} s`;
   return `${value < 1 ? value.toFixed(2) : value < 10 ? value.toFixed(1) : Math.round(value)} ms`;
 }
 

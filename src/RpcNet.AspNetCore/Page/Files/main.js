@@ -3,7 +3,7 @@
 import { Actions } from "./actions.js";
 import { Cluster } from "./cluster.js";
 import { Console } from "./console.js";
-import { $, el, setText } from "./dom.js";
+import { $, el, setText, wrappable } from "./dom.js";
 import { span } from "./format.js";
 import { membersAt } from "./history.js";
 import { MembersTable } from "./members.js";
@@ -67,7 +67,9 @@ function showSummary() {
 function fillList(list, texts) {
   while (list.childElementCount > texts.length) list.lastElementChild.remove();
   while (list.childElementCount < texts.length) list.append(el("li"));
-  texts.forEach((text, i) => setText(list.children[i], text));
+  texts.forEach((text, i) => {
+    if (list.children[i].textContent !== text) list.children[i].replaceChildren(...wrappable(text));
+  });
 }
 
 // Says in words who gets no calls, and why.

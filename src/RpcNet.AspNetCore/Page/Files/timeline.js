@@ -1,6 +1,6 @@
 // The last hour: a slider over the events, and the events as a list.
 
-import { $, el, setText, svg } from "./dom.js";
+import { $, el, setText, svg, wrappable } from "./dom.js";
 import { clock, span } from "./format.js";
 
 const minute = 60 * 1000;
@@ -12,7 +12,7 @@ const windows = [{ length: 5 * minute, parts: 5 }, { length: 15 * minute, parts:
 const listed = 200;
 
 // Marks above the line are troubles, marks below it are ordinary.
-const troubles = new Set(["failed", "suspected", "ejected", "partition", "quorum"]);
+const troubles = new Set(["failed", "suspected", "ejected", "partition", "quorum", "overloaded"]);
 
 /**
  * Finds the events that still need action: the failure of a member that hasn't come back, and the loss of the quorum.
@@ -121,7 +121,7 @@ export class Timeline {
   #drawList(events) {
     const shown = events.slice(-listed).reverse();
     this.#list.replaceChildren(...shown.map(e => el("li", { class: this.#alarms.has(e) ? "alarm" : null },
-      el("button", { type: "button", "data-time": e.time, title: "Show the cluster as it was then" }, clock(e.time)), ` ${e.text}`)));
+      el("button", { type: "button", "data-time": e.time, title: "Show the cluster as it was then" }, clock(e.time)), el("span", {}, ...wrappable(` ${e.text}`)))));
     if (shown.length === 0) this.#list.append(el("li", { class: "none" }, "Nothing has happened in the last hour."));
   }
 

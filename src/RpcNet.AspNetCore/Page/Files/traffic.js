@@ -1,7 +1,7 @@
 // The calls that members make, by target, and those that they serve, by method.
 
 import { CallsChart, Sparkline } from "./charts.js";
-import { $, arrange, el, setAttribute, setText } from "./dom.js";
+import { $, arrange, el, setAttribute, setText, wrappable } from "./dom.js";
 import { millis, rate } from "./format.js";
 
 const kept = 50;
@@ -10,6 +10,7 @@ export class TrafficView {
   #chart = new CallsChart($("chart"));
   #rows = new Map();
   #targets = new Map();
+  #capacity = "";
   #services = new Map();
   #body = $("methods").tBodies[0];
 
@@ -20,6 +21,7 @@ export class TrafficView {
   show() {
     const { total, methods } = this.cluster.traffic;
     this.#showTargets();
+    this.#showCapacity();
     this.#chart.draw(this.cluster.total, this.cluster.now);
     setText($("latency"), total?.p50 ? `p50 ${millis(total.p50)}, p99 ${millis(total.p99)}` : "");
 
@@ -63,6 +65,23 @@ export class TrafficView {
     setText($("unmeasured"), summary.unmeasured ? `${summary.unmeasured}.` : "Measuring …");
   }
 
+  #showCapacity() {
+    const methods = this.cluster.summary.capacity.slice(0, kept);
+    const key = JSON.stringify(methods);
+    if (key === this.#capacity) return;
+    this.#capacity = key;
+    $("capacity").parentElement.hidden = methods.length === 0;
+    $("capacity").tBodies[0].replaceChildren(...methods.map(m => {
+      const isOverloaded = m.overloadedAt.length > 0;
+      return el("tr", {},
+        el("th", { scope: "row", title: m.method }, ...wrappable(m.method), isOverloaded ? el("strong", {}, " overloaded") : ""),
+        el("td", {}, m.inFlight),
+        el("td", {}, m.slots ?? ""),
+        el("td", {}, m.waiting),
+        el("td", { "data-alarm": isOverloaded }, rate(m.refusedPerSecond)));
+    }));
+  }
+
   #getHeader(service) {
     if (!this.#services.has(service)) {
       this.#services.set(service, el("tr", { class: "service" }, el("th", { scope: "rowgroup", colspan: 5 }, service)));
@@ -74,7 +93,7 @@ export class TrafficView {
     const cells = Array.from({ length: 4 }, () => el("td"));
     const [calls, chart] = [el("span"), new Sparkline()];
     cells[0].append(chart.element, calls);
-    const row = { element: el("tr", {}, el("th", { scope: "row", title: name }, text), ...cells), cells, calls, chart };
+    const row = { element: el("tr", {}, el("th", { scope: "row", title: name }, ...wrappable(text)), ...cells), cells, calls, chart };
     rows.set(name, row);
     return row;
   }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
-using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Serialization;
 
@@ -57,7 +56,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         if (GetRefusal(method, name, extension.Codec ?? MessagePackRpcSerializer.Default.CodecId, out var serializer) is { } refusal)
         {
-            Refuse(refusal);
+            Refuse(refusal, method);
             return false;
         }
 
@@ -80,9 +79,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     public sealed override ClaimsPrincipal CreateUser() => _isForwarded ? base.CreateUser() : Connection.CreateUser();
 
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
-    protected void Refuse(RpcFaultException refusal)
+    protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)
     {
-        RpcTelemetry.CallRefused(refusal.Status, Connection.Logger);
+        Connection.Server.Dispatcher.CountRefusal(method, this, refusal);
         WriteFault(refusal, FrameFlags.NotExecuted | (refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.SendLater : FrameFlags.None));
     }
 

@@ -7,17 +7,19 @@ internal sealed class CallCounts
 
     private readonly long[] _statuses = new long[MaxStatus + 1];
     private readonly long[] _durations = new long[DurationBuckets.Count];
+    private long _refused;
 
-    public void Add(RpcStatusCode status, TimeSpan duration)
+    public void Add(RpcStatusCode status, TimeSpan? duration)
     {
         Interlocked.Increment(ref _statuses[Math.Clamp((int)status, 0, MaxStatus)]);
-        Interlocked.Increment(ref _durations[DurationBuckets.BucketOf(duration)]);
+        Interlocked.Increment(ref duration is { } time ? ref _durations[DurationBuckets.BucketOf(time)] : ref _refused);
     }
 
     public MethodTraffic Read(string member, string method) => new()
     {
         Member = member,
         Method = method,
+        Refused = Volatile.Read(ref _refused),
         Calls = NotZero(_statuses).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Calls),
         Durations = NotZero(_durations).ToDictionary(static c => c.Index, static c => c.Calls),
     };

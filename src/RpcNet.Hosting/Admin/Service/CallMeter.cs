@@ -20,6 +20,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
 
     private readonly ConcurrentDictionary<RpcMethod, CallCounts> _methods = new(ReferenceEqualityComparer.Instance);
     private readonly RecentItems<(DateTimeOffset Time, RpcMethod Method, IPEndPoint Caller, TimeSpan Duration, RpcStatusCode Status)> _samples = new(MaxSamples);
+    private readonly List<OverloadEvents> _overloads = [];
     private readonly Lock _gate = new();
     private RpcServer? _server;
     private ITimer? _end;
@@ -29,7 +30,11 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
 
     public int InFlight => _server?.CallsInFlight ?? 0;
 
-    public void Attach(RpcServer server) => _server = server;
+    public void Attach(RpcServer server, Journal journal)
+    {
+        _server = server;
+        _overloads.AddRange(server.Services.Methods.Select(method => new OverloadEvents(method, journal, time)));
+    }
 
     /// <summary>Measures for a while.</summary>
     public void Keep()
@@ -43,26 +48,26 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         }
     }
 
-    public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan duration, RpcStatusCode status)
+    public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status)
     {
-        if (!_methods.TryGetValue(method, out var counts))
-        {
-            counts = _methods.GetOrAdd(method, static _ => new CallCounts());
-        }
-
-        counts.Add(status, duration);
+        _methods.GetOrAdd(method, static _ => new CallCounts()).Add(status, duration);
 
         // Failed calls are rarer and more interesting. A storm of them must not cost more than a moment of each interval.
         var interval = status == RpcStatusCode.Ok ? SampleInterval : SampleInterval / 10;
         var last = Volatile.Read(ref _sampledAt);
         if (time.GetElapsedTime(last) >= interval && Interlocked.CompareExchange(ref _sampledAt, time.GetTimestamp(), last) == last)
         {
-            _samples.Add((time.GetUtcNow(), method, caller, duration, status));
+            _samples.Add((time.GetUtcNow(), method, caller, duration ?? TimeSpan.Zero, status));
         }
     }
 
     /// <summary>The calls of each method since the process started, as far as they were measured.</summary>
     public List<MethodTraffic> Read(string member) => [.. _methods.Select(m => m.Value.Read(member, m.Key.FullName))];
+
+    public List<LoadInfo>? ReadLoads() => _server?.Services.Methods
+        .Where(static m => !m.IsBuiltIn && m.Load is not { InFlight: 0, Waiting: 0, Slots: null, IsOverloaded: false })
+        .Select(static m => new LoadInfo(m.Descriptor.FullName, m.Load.InFlight, m.Load.Waiting, m.Load.Slots, m.Load.IsOverloaded))
+        .ToList();
 
     public List<CallSample> ReadSamples(string member, ref long cursor) => _samples.ReadAfter(ref cursor).ConvertAll(s => new CallSample
     {
@@ -78,6 +83,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     {
         Stop();
         _end?.Dispose();
+        _overloads.ForEach(static events => events.Dispose());
     }
 
     private void Stop()

@@ -72,7 +72,13 @@ internal sealed class Changes(WatchRequest request)
             var calls = Subtract(method.Calls, previous?.Calls);
             if (calls.Count > 0)
             {
-                yield return method with { Interval = now.At - before.At, Calls = calls, Durations = Subtract(method.Durations, previous?.Durations) };
+                yield return method with
+                {
+                    Interval = now.At - before.At,
+                    Calls = calls,
+                    Durations = Subtract(method.Durations, previous?.Durations),
+                    Refused = method.Refused - (previous?.Refused ?? 0),
+                };
             }
         }
     }

@@ -93,6 +93,12 @@ internal sealed record MemberReport
     /// <inheritdoc cref="MemberInfo.TopicProblem"/>
     [Key(15)]
     public string? TopicProblem { get; init; }
+
+    [Key(16)]
+    public List<LoadInfo>? Loads { get; init; }
+
+    [Key(17)]
+    public List<string>? MissedRoles { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

@@ -19,7 +19,7 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
     /// <summary>When this member began to watch.</summary>
     public DateTimeOffset StartedAt { get; private set; } = DateTimeOffset.MaxValue;
 
-    public MemberHistory History { get; } = new();
+    public MemberHistory History { get; } = new(tags => registry.Value.IsMissed(tags));
 
     /// <summary>The members that this one has ejected.</summary>
     public List<Ejection> Ejections => [.. _ejections.Values];
@@ -43,6 +43,9 @@ internal sealed class Journal(Lazy<ClusterNode> node, Lazy<WorkerRegistry> regis
         Text = text,
         Tags = tags,
     });
+
+    /// <summary>Adds an event about this member. The text continues a sentence that begins with its name.</summary>
+    public void AddOwn(AdminEventKind kind, string text) => Add(kind, node.Value.Local.Id, $"{node.Value.Local.Name} {text}");
 
     /// <summary>Records events until the token is cancelled.</summary>
     public async Task RunAsync(CancellationToken stoppingToken)

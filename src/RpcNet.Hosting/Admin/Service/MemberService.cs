@@ -55,6 +55,8 @@ internal sealed class MemberService(
                 Incarnation = local.Incarnation,
             },
             FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
+            Loads = meter.ReadLoads(),
+            MissedRoles = journal.History.FindMissedRoles(time.GetUtcNow() - Journal.Retention),
             TopicProblem = Topics?.Problem,
             Singletons = Singletons.Count == 0 ? null
                 : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],

@@ -48,6 +48,7 @@ internal sealed class ObservedMember(ClusterMember member)
         _member = member;
         var report = Last?.Report;
         since = member.State == MemberState.Alive && report is not null ? report.StartedAt : since;
+        var live = member.State == MemberState.Failed ? null : report;
         var drain = report?.Drain;
         var isDraining = drain is not null && drain.Incarnation > member.Incarnation ? drain.IsDraining : MemberConditions.IsDraining(member.Tags);
         var info = Info with
@@ -70,11 +71,16 @@ internal sealed class ObservedMember(ClusterMember member)
             Version = report?.Version,
             RpcNetVersion = report?.RpcNetVersion,
             Problem = Problem,
-            TopicProblem = member.State == MemberState.Failed ? null : report?.TopicProblem,
-            Singletons = (Info.Singletons ?? []).SequenceEqual(report?.Singletons ?? []) ? Info.Singletons : report?.Singletons,
+            TopicProblem = live?.TopicProblem,
+            Singletons = KeepIfEqual(Info.Singletons, report?.Singletons),
+            Loads = KeepIfEqual(Info.Loads, live?.Loads),
+            MissedRoles = KeepIfEqual(Info.MissedRoles, live?.MissedRoles),
         };
         Info = info == Info ? Info : info;
     }
+
+    private static List<T>? KeepIfEqual<T>(List<T>? shown, List<T>? current) =>
+        (shown ?? []).SequenceEqual(current ?? []) ? shown : current;
 
     private static string Describe(IReadOnlyList<(string By, Ejection Ejection)> ejections) =>
         $"by {string.Join(", ", ejections.Take(3).Select(static e => e.By))}{(ejections.Count > 3 ? $" and {ejections.Count - 3} others" : "")}: {ejections[0].Ejection.Reason}";

@@ -16,7 +16,7 @@ internal sealed class OutgoingCallMeter : IOutgoingCallObserver
     private readonly ConcurrentDictionary<(string Target, string Method), Row> _rows = new();
     private int _count;
 
-    public void OnCallEnded(string target, RpcMethod method, TimeSpan duration, RpcStatusCode status, Exception? error)
+    public void OnCallEnded(string target, RpcMethod method, TimeSpan? duration, RpcStatusCode status, Exception? error)
     {
         if (!_rows.TryGetValue((target, method.FullName), out var row))
         {

@@ -38,6 +38,17 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             ? RunMeasuredAsync(call)
             : RunAsync(call);
 
+    /// <summary>Counts a call that didn't run. A door calls this only for the calls that it doesn't dispatch.</summary>
+    public void CountRefusal(ServerMethod? method, IncomingCall call, RpcFaultException refusal)
+    {
+        RpcTelemetry.CallRefused(method?.Descriptor, refusal.Status, logger);
+        if (method is { IsBuiltIn: false })
+        {
+            Observer?.OnCallEnded(method.Descriptor, call.RemoteEndPoint, duration: null, refusal.Status);
+            method.Load.CountRefusal(refusal.Status);
+        }
+    }
+
     /// <summary>The fault that the client gets for an exception. The log gets the rest.</summary>
     public RpcFaultException ToFault(IncomingCall call, Exception e)
     {
@@ -90,9 +101,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             return fault;
         }
 
-        var duration = time.GetElapsedTime(started);
+        TimeSpan? duration = fault is not null && call.Progress.IsRefusal(fault, method) ? null : time.GetElapsedTime(started);
         RpcTelemetry.EndServer(activity, method, duration, fault, logger);
-        if (!call.Method.IsBuiltIn)
+        if (duration is not null && !call.Method.IsBuiltIn)
         {
             Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, fault?.Status ?? RpcStatusCode.Ok);
         }
@@ -149,7 +160,13 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         catch (Exception e)
         {
             var fault = ToFault(call, e);
-            return DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
+            fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
+            if (call.Progress.IsRefusal(fault, call.Method.Descriptor))
+            {
+                CountRefusal(call.Method, call, fault);
+            }
+
+            return fault;
         }
         finally
         {

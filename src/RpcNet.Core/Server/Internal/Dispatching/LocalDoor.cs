@@ -1,5 +1,3 @@
-using RpcNet.Diagnostics;
-
 namespace RpcNet.Server.Internal;
 
 /// <summary>Takes the calls that another server of the same host has received, such as its web server. They count as the host's own.</summary>
@@ -20,7 +18,7 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
                 : call.TryBegin(dispatcher, _drainTimedOut.Token);
             if (refusal is not null)
             {
-                RpcTelemetry.CallRefused(refusal.Status, dispatcher.Logger);
+                dispatcher.CountRefusal(call.Method, call, refusal);
                 return refusal;
             }
 

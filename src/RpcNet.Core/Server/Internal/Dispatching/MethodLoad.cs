@@ -6,6 +6,13 @@ internal sealed class MethodLoad
 {
     private int _inFlight;
     private int _waiting;
+    private long _refused;
+
+    /// <summary>Raised for each call that finds no room, and when overload begins. Handlers must be quick.</summary>
+    public event Action? Full;
+
+    /// <summary>The calls that were refused with ResourceExhausted since the server started.</summary>
+    public long Refused => Volatile.Read(ref _refused);
 
     /// <summary>The calls that the server has taken and not answered yet.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
@@ -17,7 +24,27 @@ internal sealed class MethodLoad
     public int? Slots { get; set; }
 
     /// <summary>Whether overload control limits the method's calls.</summary>
-    public bool IsOverloaded { get; set; }
+    public bool IsOverloaded
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value)
+            {
+                Full?.Invoke();
+            }
+        }
+    }
+
+    public void CountRefusal(RpcStatusCode status)
+    {
+        if (status == RpcStatusCode.ResourceExhausted)
+        {
+            Interlocked.Increment(ref _refused);
+            Full?.Invoke();
+        }
+    }
 
     public int AddInFlight(int calls) => Interlocked.Add(ref _inFlight, calls);
 
