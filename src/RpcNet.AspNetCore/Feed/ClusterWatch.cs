@@ -130,9 +130,9 @@ internal sealed class ClusterWatch : IAsyncDisposable
             _events.AddRange(update.Events);
             Publish(isComplete ? DescribeAll() : Describe(update) with
             {
-                Members = update.Members.Select(PageMember.From),
+                Members = update.Members.Select(static m => new PageMember(m)),
                 Removed = update.Removed,
-                Events = update.Events.Select(PageEvent.From),
+                Events = update.Events.Select(static e => new PageEvent(e)),
             });
         }
     }
@@ -161,8 +161,8 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         IsComplete = true,
         Problem = _problem,
-        Members = _view.Members.Values.Select(PageMember.From),
-        Events = _events.Select(PageEvent.From),
+        Members = _view.Members.Values.Select(static m => new PageMember(m)),
+        Events = _events.Select(static e => new PageEvent(e)),
     };
 
     private PageUpdate Describe(ClusterUpdate update) => new()
@@ -170,8 +170,8 @@ internal sealed class ClusterWatch : IAsyncDisposable
         Time = update.Time.ToUnixTimeMilliseconds(),
         Observer = update.Observer,
         HasQuorum = update.HasQuorum,
-        Traffic = update.Traffic is null ? null : PageTraffic.From(update.Traffic),
-        Summary = PageSummary.From(_view),
+        Traffic = update.Traffic is null ? null : new PageTraffic(update.Traffic),
+        Summary = new PageSummary(_view),
     };
 
     private static string Serialize(PageUpdate update) => JsonSerializer.Serialize(update, PageJson.Default.PageUpdate);

@@ -3,42 +3,27 @@ using RpcNet.Hosting.Admin;
 namespace RpcNet.AspNetCore.Feed;
 
 /// <summary>What the page says about the whole cluster. <see cref="ClusterSummary"/> words it.</summary>
-internal sealed record PageSummary
+internal sealed class PageSummary(ClusterView view)
 {
-    public string? Cluster { get; init; }
+    private readonly ClusterSummary _summary = new(view);
 
-    public string? Environment { get; init; }
+    public string? Cluster { get; } = view.Last.Cluster;
 
-    public required string Text { get; init; }
+    public string? Environment { get; } = view.Last.Environment;
 
-    public required IEnumerable<string> Problems { get; init; }
+    public string Text => _summary.Calls is { } calls ? $"{calls}. {_summary.Members}" : _summary.Members;
 
-    public required IEnumerable<MethodCapacity> Capacity { get; init; }
+    public IEnumerable<string> Problems => _summary.Problems;
 
-    public string? Roles { get; init; }
+    public IEnumerable<MethodCapacity> Capacity => _summary.Capacity;
 
-    public string? Singletons { get; init; }
+    public string? Roles => _summary.RoleCounts;
 
-    public string? Unmeasured { get; init; }
+    public string? Singletons => _summary.Holders;
+
+    public string? Unmeasured => _summary.Unmeasured;
 
     /// <summary>What to tell a user before a member is drained or evicted, by its id.</summary>
-    public required Dictionary<string, string> Warnings { get; init; }
-
-    public static PageSummary From(ClusterView view)
-    {
-        var summary = new ClusterSummary(view);
-        return new PageSummary
-        {
-            Cluster = view.Last.Cluster,
-            Environment = view.Last.Environment,
-            Text = summary.Calls is { } calls ? $"{calls}. {summary.Members}" : summary.Members,
-            Problems = summary.Problems,
-            Capacity = summary.Capacity,
-            Roles = summary.RoleCounts,
-            Singletons = summary.Holders,
-            Unmeasured = summary.Unmeasured,
-            Warnings = summary.Roles.Where(static r => r.FindLast() is not null)
-                .ToDictionary(static r => r.FindLast()!.Id, static r => r.WarnOfLoss(r.FindLast()!), StringComparer.Ordinal),
-        };
-    }
+    public Dictionary<string, string> Warnings => _summary.Roles.Where(static r => r.FindLast() is not null)
+        .ToDictionary(static r => r.FindLast()!.Id, static r => r.WarnOfLoss(r.FindLast()!), StringComparer.Ordinal);
 }

@@ -31,90 +31,60 @@ internal sealed record PageUpdate
 }
 
 /// <summary>A member, with what a row shows.</summary>
-internal sealed record PageMember
+internal sealed class PageMember(MemberInfo member)
 {
-    public required string Id { get; init; }
+    public string Id => member.Id;
 
-    public required string Name { get; init; }
+    public string Name => member.Name;
 
     /// <summary>A <see cref="MemberCondition"/> in lower case.</summary>
-    public required string State { get; init; }
+    public string State => member.GetCondition().ToWord();
 
     /// <summary>When the member got into <see cref="State"/>; null if nobody knows.</summary>
-    public long? StateSince { get; init; }
+    public long? StateSince => member.GetConditionSince()?.ToUnixTimeMilliseconds();
 
     /// <summary>When its process started, unless it's failed or suspect.</summary>
-    public long Since { get; init; }
+    public long Since => member.Since.ToUnixTimeMilliseconds();
 
-    public string? Address { get; init; }
+    public string? Address => member.Address;
 
-    public bool IsDraining { get; init; }
+    public bool IsDraining => member.IsDraining;
 
-    public string? Ejected { get; init; }
+    public string? Ejected => member.Ejected;
 
-    public long? EjectedUntil { get; init; }
+    public long? EjectedUntil => member.EjectedUntil?.ToUnixTimeMilliseconds();
 
-    public double? Phi { get; init; }
+    public double? Phi => member.Phi;
 
-    public int? InFlight { get; init; }
+    public int? InFlight => member.InFlight;
 
-    public double? RoundTrip { get; init; }
+    public double? RoundTrip => member.RoundTrip?.TotalMilliseconds;
 
-    public string? Version { get; init; }
+    public string? Version => member.Version;
 
-    public string? RpcNetVersion { get; init; }
+    public string? RpcNetVersion => member.RpcNetVersion;
 
-    public string? Problem { get; init; }
+    public string? Problem => member.Problem;
 
-    public required Dictionary<string, string> Tags { get; init; }
-
-    public static PageMember From(MemberInfo member) => new()
-    {
-        Id = member.Id,
-        Name = member.Name,
-        State = member.GetCondition().ToWord(),
-        StateSince = member.GetConditionSince()?.ToUnixTimeMilliseconds(),
-        Since = member.Since.ToUnixTimeMilliseconds(),
-        Address = member.Address,
-        IsDraining = member.IsDraining,
-        Ejected = member.Ejected,
-        EjectedUntil = member.EjectedUntil?.ToUnixTimeMilliseconds(),
-        Phi = member.Phi,
-        InFlight = member.InFlight,
-        RoundTrip = member.RoundTrip?.TotalMilliseconds,
-        Version = member.Version,
-        RpcNetVersion = member.RpcNetVersion,
-        Problem = member.Problem,
-        Tags = member.Tags,
-    };
+    public Dictionary<string, string> Tags => member.Tags;
 }
 
 /// <summary>An event of the timeline.</summary>
-internal sealed record PageEvent
+internal sealed class PageEvent(AdminEvent e)
 {
-    public long Time { get; init; }
+    public long Time => e.Time.ToUnixTimeMilliseconds();
 
     /// <summary>An <see cref="AdminEventKind"/> in lower case.</summary>
-    public required string Kind { get; init; }
+    public string Kind => e.Kind.ToString().ToLowerInvariant();
 
-    public string? Member { get; init; }
+    public string? Member => e.Member;
 
-    public required string Observer { get; init; }
+    public string Observer => e.Observer;
 
-    public required string Text { get; init; }
+    public string Text => e.Text;
 
     /// <summary>The member's tags until then.</summary>
-    public Dictionary<string, string>? Tags { get; init; }
-
-    public static PageEvent From(AdminEvent e) => new()
-    {
-        Time = e.Time.ToUnixTimeMilliseconds(),
-        Kind = e.Kind.ToString().ToLowerInvariant(),
-        Member = e.Member,
-        Observer = e.Observer,
-        Text = e.Text,
-        Tags = e.Tags,
-    };
+    public Dictionary<string, string>? Tags => e.Tags;
 }
 
 /// <summary>The answer to a change of a member, or why it failed.</summary>
