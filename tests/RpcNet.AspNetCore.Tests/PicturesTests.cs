@@ -81,7 +81,6 @@ public sealed class PicturesTests(Browser browser)
         foreach (var width in (int[])[1360, 900, 700, 390, 320])
         {
             await tab.Page.SetViewportSizeAsync(width, 900);
-            await tab.Page.ScreenshotAsync(new() { Path = $"/tmp/ops-{width}.png", FullPage = true });
             Assert.Empty(await tab.Page.EvaluateAsync<string[]>("""
                 [...document.querySelectorAll("html, th, td")].filter(e => e.scrollWidth > e.clientWidth).map(e => `${innerWidth}: ${e.innerText}`)
                 """));

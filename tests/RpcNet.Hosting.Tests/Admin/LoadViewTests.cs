@@ -29,7 +29,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         await _cluster.DisposeAsync();
     }
 
-    [Theory(Timeout = 120_000)]
+    [Theory(Timeout = 30_000)]
     [InlineData("admission")]
     [InlineData("filter")]
     [InlineData("handler")]
@@ -66,7 +66,7 @@ public sealed class LoadViewTests : IAsyncDisposable
             EventsOf(await WatchAsync()));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact(Timeout = 30_000)]
     public async Task Overload_ShowsWithTheLongestQueue_UntilItEnds()
     {
         await StartAsync("a", "b");
@@ -90,7 +90,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         Assert.Empty(new ClusterSummary(await WatchAsync()).Problems);
     }
 
-    [Theory(Timeout = 120_000)]
+    [Theory(Timeout = 30_000)]
     [InlineData("front", "cluster:role=heavy", true)]
     [InlineData("front", "cluster:gpu=a", true)]
     [InlineData("outside", "director:front:61000?role=heavy", true)]
@@ -167,7 +167,7 @@ public sealed class LoadViewTests : IAsyncDisposable
             .AddDirector();
         if (target is not null)
         {
-            builder.Services.AddRpcClient<ITraced>(target);
+            builder.Services.AddRpcClient<ITraced>(target).Configure(static o => o.Retries.MaxAttempts = 1);
         }
     });
 }
