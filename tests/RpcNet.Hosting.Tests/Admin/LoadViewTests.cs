@@ -20,6 +20,7 @@ public sealed class LoadViewTests : IAsyncDisposable
     private readonly MeterListener _listener = new();
     private readonly ConcurrentQueue<(string Name, double Value, string? Method, bool IsRefused)> _measured = [];
     private string? _refuser;
+    private TaskCompletionSource<string>? _job;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -111,6 +112,21 @@ public sealed class LoadViewTests : IAsyncDisposable
         Assert.Equal(needsAction ? ["No member with the role heavy is left"] : [], new ClusterSummary(await WatchAsync()).Problems);
     }
 
+    [Fact(Timeout = 30_000)]
+    public async Task Calls_ThatWaitForASlot_AreNoRefusals()
+    {
+        _job = new TaskCompletionSource<string>();
+        await StartAsync("a", "b");
+        var calls = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => CallAsync("front", "unary")));
+        await _cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+        var view = await WatchAsync();
+        _job.SetResult("");
+        await _cluster.AdvanceUntilAsync(calls, TimeSpan.FromSeconds(5), Token);
+        Assert.Empty(Read("rpcnet.server.refused_calls"));
+        Assert.Empty(EventsOf(view));
+        Assert.InRange(Assert.Single(new ClusterSummary(view).Capacity).Waiting, 3, 6);
+    }
+
     private static IEnumerable<string> EventsOf(ClusterView view) =>
         view.Last.Events.Select(static e => e.Text).Where(static t => t.Contains(Ask, StringComparison.Ordinal));
 
@@ -155,8 +171,13 @@ public sealed class LoadViewTests : IAsyncDisposable
 
     private void AddMember(string name, string role, string? target = null) => _cluster.Add(name, builder =>
     {
+        if (_job is not null)
+        {
+            builder.Configuration[$"RpcNet:Server:ConcurrencyLimits:{Ask}:MaxCalls"] = "1";
+        }
+
         builder.Services.AddRpcNet()
-            .AddService<ITraced>(new Traced(_ => _refuser == "handler" ? throw CreateRefusal() : new("")))
+            .AddService<ITraced>(new Traced(_ => _refuser == "handler" ? throw CreateRefusal() : new(_job?.Task ?? Task.FromResult(""))))
             .AddFilter((context, next) => _refuser == "filter" ? throw CreateRefusal() : next(context))
             .AddCluster(o =>
             {
@@ -167,7 +188,7 @@ public sealed class LoadViewTests : IAsyncDisposable
             .AddDirector();
         if (target is not null)
         {
-            builder.Services.AddRpcClient<ITraced>(target).Configure(static o => o.Retries.MaxAttempts = 1);
+            builder.Services.AddRpcClient<ITraced>(target).Configure(o => o.Retries.MaxAttempts = _refuser is null ? 4 : 1);
         }
     });
 }

@@ -161,7 +161,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         {
             var fault = ToFault(call, e);
             fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
-            if (call.Progress.IsRefusal(fault, call.Method.Descriptor))
+            if (fault.SlotTicket == SlotTickets.None && call.Progress.IsRefusal(fault, call.Method.Descriptor))
             {
                 CountRefusal(call.Method, call, fault);
             }
