@@ -9,8 +9,8 @@ internal sealed class MethodCapacity(string method, IEnumerable<(string Member, 
 
     public long? Slots => loads.Sum(static l => (long?)l.Load.Slots) is > 0 and var slots ? slots : null;
 
-    /// <summary>The longest queue. A call can wait in the queues of several members, so their sum says nothing.</summary>
-    public int Waiting => loads.Max(static l => (int?)l.Load.Waiting) ?? 0;
+    /// <summary>A call that waits in the queues of several members counts at only one of them.</summary>
+    public int Waiting => loads.Sum(static l => l.Load.Waiting);
 
     public double RefusedPerSecond => served.Refused;
 

@@ -68,7 +68,7 @@ public sealed class LoadViewTests : IAsyncDisposable
     }
 
     [Fact(Timeout = 30_000)]
-    public async Task Overload_ShowsWithTheLongestQueue_UntilItEnds()
+    public async Task Overload_ShowsWithWhatWaits_UntilItEnds()
     {
         await StartAsync("a", "b");
         Load("a").Slots = 2;
@@ -79,7 +79,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(31), Token);
         var view = await WatchAsync();
         Assert.Equal([$"{Ask} is overloaded at a"], new ClusterSummary(view).Problems);
-        Assert.True(new ClusterSummary(view).Capacity is [{ Waiting: 3, Slots: 4 }]);
+        Assert.True(new ClusterSummary(view).Capacity is [{ Waiting: 5, Slots: 4 }]);
         Assert.Equal([$"a is overloaded with calls of {Ask} (3 waiting)"], EventsOf(view));
 
         _listener.RecordObservableInstruments();
@@ -124,7 +124,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         await _cluster.AdvanceUntilAsync(calls, TimeSpan.FromSeconds(5), Token);
         Assert.Empty(Read("rpcnet.server.refused_calls"));
         Assert.Empty(EventsOf(view));
-        Assert.InRange(Assert.Single(new ClusterSummary(view).Capacity).Waiting, 3, 6);
+        Assert.Equal(6, Assert.Single(new ClusterSummary(view).Capacity).Waiting);
     }
 
     private static IEnumerable<string> EventsOf(ClusterView view) =>
