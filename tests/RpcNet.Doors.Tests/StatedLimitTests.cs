@@ -82,11 +82,12 @@ public sealed class StatedLimitTests
     [Theory]
     [InlineData("doors.v1.Limitd/*", 1, "no such method")]
     [InlineData("rpcnet.*", 1, "no such method")]
+    [InlineData("*", null, "MaxCalls is missing")]
     [InlineData("*", 0, "ConcurrencyLimits:*:MaxCalls")]
-    public async Task Setting_ThatIsWrong_FailsTheStart(string pattern, int slots, string message) =>
+    public async Task Setting_ThatIsWrong_FailsTheStart(string pattern, int? slots, string message) =>
         Assert.Contains(message, (await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(pattern, slots))).Message);
 
-    private static Task<RpcTestHost> StartAsync(string? pattern, int slots) => RpcTestHost.StartAsync(builder =>
+    private static Task<RpcTestHost> StartAsync(string? pattern, int? slots) => RpcTestHost.StartAsync(builder =>
     {
         builder.Services.AddSingleton<Script>().AddRpcNet().AddService<ILimited, Limited>();
         if (pattern is not null)

@@ -132,6 +132,8 @@ internal static partial class RpcTelemetry
         End(activity, tags, isError ? fault : null, logger);
     }
 
+    public static void EndUnmeasured(Activity? activity, ILogger logger) => End(activity, default, null, logger);
+
     private static void Add(Counter<long> counter, long value, ReadOnlySpan<KeyValuePair<string, object?>> tags, ILogger logger)
     {
         try

@@ -6,9 +6,9 @@ namespace RpcNet.Hosting;
 public sealed class RpcNetConcurrencyLimitOptions
 {
     /// <summary>The most calls that run at a time. Set it to the number of jobs that the machine has room for.</summary>
-    /// <value>1 … 10,000,000. Required.</value>
+    /// <value>1 … 10,000,000; required, without a default.</value>
     [AllowedRange(1, 10_000_000)]
-    public int MaxCalls { get; set; }
+    public int? MaxCalls { get; set; }
 
     /// <summary>The most calls that wait for a slot at one server. Lower it to refuse calls instead of letting them wait.</summary>
     /// <value>0 … 10,000,000; default 1,000.</value>

@@ -166,6 +166,7 @@ internal sealed class RpcNetOptionsRules
         {
             var key = $"{_section}:Server:ConcurrencyLimits:{pattern}";
             CheckValues(limit, key);
+            _complaints.AddRange(limit.MaxCalls is null ? [$"{key}:MaxCalls is missing: set it to the number of slots."] : []);
             if (methods.Count > 0 && !methods.Exists(m => MethodPatterns.Matches(pattern, m)))
             {
                 _complaints.Add($"{key}: this application has no such method; it has {string.Join(", ", methods.Order().Take(10))}.");

@@ -32,7 +32,7 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
 
     private SlotQueue? FromSettings(RpcMethod method) =>
         MethodPatterns.Find(options.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false) is [.., var pattern]
-            ? Share(pattern, pattern, options.ConcurrencyLimits[pattern].MaxCalls, options.ConcurrencyLimits[pattern].MaxWaiting)
+            ? Share(pattern, pattern, options.ConcurrencyLimits[pattern].MaxCalls!.Value, options.ConcurrencyLimits[pattern].MaxWaiting)
             : null;
 
     private SlotQueue? FromAttributes(RpcMethod method, ServedCode? code)

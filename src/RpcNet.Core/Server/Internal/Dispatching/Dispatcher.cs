@@ -97,7 +97,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         if (fault is { SlotTicket: not SlotTickets.None })
         {
             // The call only waits. It's measured where it runs.
-            activity?.Dispose();
+            RpcTelemetry.EndUnmeasured(activity, logger);
             return fault;
         }
 
