@@ -17,6 +17,11 @@ internal static class Window
     /// <exception cref="TimeoutException">Workers did not end after the window.</exception>
     public static WindowResult Run(LoadClient client, WorkOrder order, Action<string> boundary)
     {
+        if (order.Kind == WorkKind.Overload)
+        {
+            return new OverloadWindow(client, order).Run(boundary);
+        }
+
         var work = new Workload(order.Kind == WorkKind.UnaryBesideStream ? 1 : order.Concurrency, order.CallsPerSecond);
         var stream = order.Kind == WorkKind.UnaryBesideStream ? new Workload(1) : work;
         var workers = Start(client, order, work, stream);

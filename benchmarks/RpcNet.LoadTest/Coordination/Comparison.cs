@@ -63,7 +63,8 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             var rows = scenario.Kind == WorkKind.Idle
                 ? await RunIdleAsync(scenario, able, concurrency, cancellationToken)
                 : await RunWindowsAsync(scenario, able, concurrency, cancellationToken);
-            rows.AddRange(systems.Except(able).Select(s => EmptyRow(scenario, s, concurrency) with { Note = "has no such work" }));
+            var unable = systems.Except(able).Where(static s => s.Kinds is not [WorkKind.Overload]);
+            rows.AddRange(unable.Select(s => EmptyRow(scenario, s, concurrency) with { Note = "has no such work" }));
 
             // Compared is the best of grpc's configurations, for the rate and for the processor time.
             var grpc = rows.Where(static r => r.System == "grpc" && r.CallsPerSecond > 0).ToList();
@@ -177,6 +178,12 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
     private async Task<WorkOrder> WarmUpAsync(ProcessPair pair, Scenario scenario, int concurrency, CancellationToken cancellationToken)
     {
         var order = scenario.CreateOrder(concurrency, options.Seconds);
+        if (scenario.Kind == WorkKind.Overload)
+        {
+            // Each window warms up by itself, so that the first one meets a server that has never been overloaded.
+            return order with { RampSeconds = Math.Max(order.RampSeconds, options.WarmUpSeconds) };
+        }
+
         if (scenario.StreamShare < 1)
         {
             // Half of a rate needs the rate: the stream alone, on this connection, now.

@@ -77,6 +77,8 @@ internal sealed record ResultRow
     /// <summary><see cref="CallsPerCpuSecond"/> relative to the best of grpc's in the same run; 0 where grpc has none.</summary>
     public double CpuRatioToGrpc { get; init; }
 
+    public OverloadResult? Overload { get; init; }
+
     /// <summary>Why there is no result, or the first error.</summary>
     public string? Note { get; init; }
 
@@ -110,6 +112,9 @@ internal sealed record ResultRow
             MegabytesPerSecond = Median(w => w.Client.Items / w.Client.Seconds * streamBytes / 1e6),
             SpreadPercent = rate == 0 ? 0 : (windows.Max(Rate) - windows.Min(Rate)) / rate * 100,
             Errors = windows.Sum(static w => w.Client.Errors) + windows.Count(w => Rate(w) == 0),
+            Overload = scenario.Kind == WorkKind.Overload
+                ? OverloadResult.Combine([.. windows.Select(static w => w.Client.Overload!)])
+                : null,
             Rounds = windows.Count,
             Note = windows.Select(static w => w.Client.FirstError).FirstOrDefault(static e => e is not null)
                 ?? (windows.Any(w => Rate(w) == 0) ? "a window in which nothing completed" : null),

@@ -1,3 +1,4 @@
+using RpcNet.LoadTest.Measuring;
 using RpcNet.LoadTest.Paths;
 
 namespace RpcNet.LoadTest.Coordination;
@@ -28,6 +29,9 @@ internal enum WorkKind
 
     /// <summary>Connections that do nothing.</summary>
     Idle,
+
+    /// <summary>More calls than the server can compute.</summary>
+    Overload,
 }
 
 /// <summary>One row group of the comparison.</summary>
@@ -35,7 +39,7 @@ internal enum WorkKind
 /// <param name="Title">What is done, for readers.</param>
 /// <param name="Kind">The work.</param>
 /// <param name="PayloadBytes">Bytes of each payload or message.</param>
-/// <param name="Concurrency">Calls, streams or connections at once; null takes the command line's.</param>
+/// <param name="Concurrency">Calls, streams or connections at once; null takes the command line's. Of an overload: the load as a multiple of the capacity.</param>
 /// <param name="StreamShare">Of <see cref="WorkKind.UnaryBesideStream"/>: the stream's part of its full rate.</param>
 internal sealed record Scenario(
     string Name, string Title, WorkKind Kind, int PayloadBytes, int[]? Concurrency = null, double StreamShare = 1)
@@ -45,8 +49,8 @@ internal sealed record Scenario(
 
     private const int KiB = 1024;
 
-    // Congestion control needs many round trips, and BBR has a cycle of several seconds.
-    private const double PathSeconds = 10;
+    // Congestion control needs many round trips, and BBR has a cycle of several seconds. An overload needs many deadlines.
+    private const double LongSeconds = 10;
 
     public static readonly IReadOnlyList<Scenario> All =
     [
@@ -70,6 +74,7 @@ internal sealed record Scenario(
         new("mixed", "Unary calls one at a time beside a saturating bulk stream", WorkKind.UnaryBesideStream, 100, [1]),
         new("mixed-half", "Unary calls one at a time beside bulk at half its rate", WorkKind.UnaryBesideStream, 100, [1], 0.5),
         new("idle", "Idle connections", WorkKind.Idle, 100, [10_000]),
+        new("overload", "Overload: calls that compute for 5 ms, deadline 1 s", WorkKind.Overload, 0, [3]),
         SmallCalls("loss-500", new(40, 1), 500),
         SmallCalls("loss-100", new(40, 1), 100),
         SmallCalls("loss-5000", new(40, 1), 5_000),
@@ -128,7 +133,8 @@ internal sealed record Scenario(
         OrderLines = OrderLines,
         CallsPerSecond = CallsPerSecond,
         Concurrency = concurrency,
-        Seconds = Path is null ? seconds : Math.Max(seconds, PathSeconds),
+        Steps = Kind == WorkKind.Overload ? Computation.StepsOfCall.Value : 0,
+        Seconds = Path is null && Kind != WorkKind.Overload ? seconds : Math.Max(seconds, LongSeconds),
         LateMs = Path is null ? 0 : Path.RoundTripMs + LateByMs,
     };
 

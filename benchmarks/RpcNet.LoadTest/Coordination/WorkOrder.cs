@@ -11,6 +11,9 @@ internal sealed record WorkOrder
 
     public int OrderLines { get; init; }
 
+    /// <summary>The steps that the handler computes for each call.</summary>
+    public int Steps { get; init; }
+
     /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
     public int CallsPerSecond { get; init; }
 

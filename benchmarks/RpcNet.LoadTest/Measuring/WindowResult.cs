@@ -25,6 +25,8 @@ internal sealed record WindowResult
 
     public string? FirstError { get; init; }
 
+    public OverloadResult? Overload { get; init; }
+
     public required ProcessReading Before { get; init; }
 
     public required ProcessReading After { get; init; }

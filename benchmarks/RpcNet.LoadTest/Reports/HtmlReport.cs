@@ -50,6 +50,7 @@ internal static class HtmlReport
     private static (double Value, string Unit) Measure(Scenario scenario, ResultRow row) => scenario switch
     {
         { Kind: WorkKind.Idle } => (row.BytesPerConnection / 1024, "KiB/connection"),
+        { Kind: WorkKind.Overload } => (row.Overload?.InTimePercent ?? 0, "% in time"),
         { Kind: WorkKind.UnaryBesideStream } => (row.P99Us, "µs p99"),
         { Path: not null, CallsPerSecond: > 0 } => (row.LatePercent, "% late"),
         { IsBulk: true } => (row.MegabytesPerSecond, "MB/s"),

@@ -30,6 +30,7 @@ internal static class Table
     private static string Unit(Scenario scenario) => scenario.Kind switch
     {
         WorkKind.Idle => "connections",
+        WorkKind.Overload => "times the capacity",
         WorkKind.Connect => "at once",
         _ when scenario.CallsPerSecond > 0 => "in flight at most",
         _ when scenario.IsStream => "streams",
@@ -39,6 +40,11 @@ internal static class Table
     private static string[] Header(Scenario scenario) => scenario switch
     {
         { Kind: WorkKind.Idle } => ["system", "engine", "KiB/connection", "of it managed", "server MiB", "connects/s", "errors"],
+        { Kind: WorkKind.Overload } =>
+        [
+            "system", "engine", "capacity, calls/s", "of it in time", "spread", "p50 ms", "p99 ms", "refused early",
+            "failed from 1 s after", "errors",
+        ],
         { HasTcpFlow: true } => ["system", "engine", "MB/s", "spread", "the download's MB/s", "errors"],
         { Path: not null, CallsPerSecond: > 0 } =>
             ["system", "engine", "calls/s", $"over {Scenario.LateByMs} ms late", "p50 ms", "p90 ms", "p99 ms", "errors"],
@@ -76,6 +82,11 @@ internal static class Table
             [
                 r.System, r.Engine, Small(r.BytesPerConnection / 1024), Small(r.HeapBytesPerConnection / 1024), Number(r.WorkingSetMiB),
                 Number(r.CallsPerSecond), errors,
+            ],
+            _ when r.Overload is { } o =>
+            [
+                r.System, r.Engine, Number(o.Capacity), $"{o.InTimePercent:0} %", $"{r.SpreadPercent:0} %", Small(r.P50Us / 1000),
+                Small(r.P99Us / 1000), $"{o.RefusedPercent:0} %", $"{o.FailedAfterPercent:0.0} %", errors,
             ],
             { HasTcpFlow: true } =>
                 [r.System, r.Engine, Small(r.MegabytesPerSecond), $"{r.SpreadPercent:0} %", Small(r.TcpMegabytesPerSecond), errors],

@@ -18,6 +18,9 @@ internal abstract class LoadClient : IAsyncDisposable
     /// <summary>Echoes the order whenever a call is due.</summary>
     public virtual Task OrderAsync(Order order, Workload workload) => throw new NotSupportedException();
 
+    /// <summary>Makes one call whose handler runs <see cref="Computation"/>.</summary>
+    public virtual Task ComputeAsync(int steps, TimeSpan timeout) => throw new NotSupportedException();
+
     /// <summary>Reads messages of the server.</summary>
     public virtual Task ReceiveAsync(int payloadBytes, long bytesPerSecond, int worker, Workload workload) => throw new NotSupportedException();
 

@@ -43,12 +43,13 @@ internal sealed record LoadSystem(
         [WorkKind.Unary, WorkKind.Receive, WorkKind.Connect, WorkKind.UnaryBesideStream, WorkKind.Idle];
 
 #if PEER_GRPC
-    private static readonly WorkKind[] GrpcOnRpcNetKinds = [WorkKind.Unary, WorkKind.Order, WorkKind.Receive, WorkKind.Send, WorkKind.Exchange];
+    private static readonly WorkKind[] GrpcOnRpcNetKinds =
+        [WorkKind.Unary, WorkKind.Order, WorkKind.Receive, WorkKind.Send, WorkKind.Exchange, WorkKind.Overload];
 #endif
 
 #if PEER_STREAMJSONRPC
     // A stream given as an argument ends when the method has returned, though its result be a stream.
-    private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order])];
+    private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order, WorkKind.Overload])];
 #endif
 
 #if PEER_ORLEANS
@@ -71,7 +72,8 @@ internal sealed record LoadSystem(
         }).OrderByDescending(static s => s.Name, StringComparer.Ordinal),
 #if PEER_GRPC
         .. GrpcConfiguration.All.Select(static c =>
-            new LoadSystem("grpc", c.Name, AllKinds, null, () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
+            new LoadSystem(
+                "grpc", c.Name, c.HasLimiter ? [WorkKind.Overload] : AllKinds, null, () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
             {
                 CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
             }),

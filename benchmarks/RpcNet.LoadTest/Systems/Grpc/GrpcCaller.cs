@@ -28,6 +28,9 @@ internal abstract class GrpcCaller : LoadClient
         }
     }
 
+    public override Task ComputeAsync(int steps, TimeSpan timeout) =>
+        Client.ComputeAsync(new Number { Value = steps }, deadline: DateTime.UtcNow + timeout).ResponseAsync;
+
     public override async Task OrderAsync(Order order, Workload workload)
     {
         var message = OrderMessage.From(order);

@@ -14,5 +14,9 @@ internal sealed record GrpcConfiguration(string Name, int MaxStreams, bool HasSe
         // What grpc-dotnet's documentation recommends for many calls at once.
         new("HTTP/2-connections", 100, true),
         new("HTTP/2-1024-streams", 1024, false),
+        new("HTTP/2-limiter", 1024, false) { HasLimiter = true },
     ];
+
+    /// <summary>Whether ASP.NET Core's concurrency limiter is on, tuned for the overload scenario.</summary>
+    public bool HasLimiter { get; init; }
 }

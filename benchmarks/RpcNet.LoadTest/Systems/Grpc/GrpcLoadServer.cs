@@ -1,7 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Threading.RateLimiting;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -36,7 +39,19 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
             grpc.MaxReceiveMessageSize = RpcNetLoadServer.Limits.MessageBytes;
             grpc.MaxSendMessageSize = RpcNetLoadServer.Limits.MessageBytes;
         });
+        if (configuration.HasLimiter)
+        {
+            // Without spare threads, calls would wait in the thread pool, where the limiter doesn't see them.
+            ThreadPool.SetMinThreads(4 * Environment.ProcessorCount, 1);
+            builder.Services.AddRateLimiter(TuneLimiter);
+        }
+
         _application = builder.Build();
+        if (configuration.HasLimiter)
+        {
+            _application.UseRateLimiter();
+        }
+
         _application.MapGrpcService<Service>();
         await _application.StartAsync();
         return new Uri(_application.Urls.First()).Port;
@@ -52,11 +67,23 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
         }
     }
 
+    // One call for each core, and a queue of 100 ms.
+    private static void TuneLimiter(RateLimiterOptions options) =>
+        options.GlobalLimiter = PartitionedRateLimiter.Create<HttpContext, int>(static _ =>
+            RateLimitPartition.GetConcurrencyLimiter(0, static _ => new ConcurrencyLimiterOptions
+            {
+                PermitLimit = Environment.ProcessorCount,
+                QueueLimit = 20 * Environment.ProcessorCount,
+            }));
+
     internal sealed class Service : Echo.EchoBase
     {
         public override Task<Message> Unary(Message request, ServerCallContext context) => Task.FromResult(request);
 
         public override Task<OrderMessage> Order(OrderMessage request, ServerCallContext context) => Task.FromResult(request);
+
+        public override Task<Number> Compute(Number request, ServerCallContext context) =>
+            Task.FromResult(new Number { Value = Computation.Run(request.Value) });
 
         public override async Task Receive(
             GrpcContract.StreamOrder request, IServerStreamWriter<Message> responseStream, ServerCallContext context)

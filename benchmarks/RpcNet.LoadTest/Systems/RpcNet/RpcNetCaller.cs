@@ -31,6 +31,8 @@ internal abstract class RpcNetCaller : LoadClient
         }
     }
 
+    public override Task ComputeAsync(int steps, TimeSpan timeout) => _calls.WithTimeout(timeout).ComputeAsync(steps).AsTask();
+
     public override async Task OrderAsync(Order order, Workload workload)
     {
         while (await workload.NextCallAsync() is { } due)
