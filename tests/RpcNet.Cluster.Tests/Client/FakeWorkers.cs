@@ -118,10 +118,9 @@ internal sealed class FakeWorkers : IAsyncDisposable
         {
             owner.Calls.Enqueue(_name);
             owner.LastTimeout = timeout;
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            using var timer = timeout is { } limit
-                ? owner.Time.CreateTimer(static s => ((CancellationTokenSource)s!).Cancel(), deadline, limit < TimeSpan.Zero ? TimeSpan.Zero : limit, Timeout.InfiniteTimeSpan)
-                : null;
+            var rest = timeout < TimeSpan.Zero ? TimeSpan.Zero : timeout;
+            using var expiry = new CancellationTokenSource(rest ?? Timeout.InfiniteTimeSpan, owner.Time);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, expiry.Token);
             try
             {
                 return (TResponse)(object)await owner.Answer(_name, method, (int)(object)request!, deadline.Token);
