@@ -7,20 +7,19 @@ namespace RpcNet.AspNetCore.Problems;
 /// <summary>Logs the faults whose messages an HTTP caller doesn't get. Thread-safe.</summary>
 internal sealed partial class ProblemLog(ILogger logger, TimeProvider time)
 {
-    private readonly LogLimiter _unavailable = new(time, TimeSpan.FromSeconds(1));
-    private readonly LogLimiter _exhausted = new(time, TimeSpan.FromSeconds(1));
+    // An outage or an overload hits many requests at once.
+    private readonly Dictionary<RpcStatusCode, LogLimiter> _limiters = new()
+    {
+        [RpcStatusCode.Unavailable] = LogLimiter.ForCalls(time),
+        [RpcStatusCode.ResourceExhausted] = LogLimiter.ForCalls(time),
+        [RpcStatusCode.DeadlineExceeded] = LogLimiter.ForCalls(time),
+        [RpcStatusCode.Cancelled] = LogLimiter.ForCalls(time),
+    };
 
     public void Write(RpcFaultException fault)
     {
-        // An outage or a limit hits many requests at once.
-        var limiter = fault.Status switch
-        {
-            RpcStatusCode.Unavailable => _unavailable,
-            RpcStatusCode.ResourceExhausted => _exhausted,
-            _ => null,
-        };
         var suppressed = 0L;
-        if (limiter?.ShouldLog(out suppressed) == false)
+        if (_limiters.GetValueOrDefault(fault.Status)?.ShouldLog(out suppressed) == false)
         {
             return;
         }

@@ -8,6 +8,18 @@ internal sealed class LogLimiter(TimeProvider time, TimeSpan interval)
     private long _next = long.MinValue;
     private long _suppressed;
 
+    /// <summary>Creates the limiter of a message that overload can cause for each call: four a minute.</summary>
+    public static LogLimiter ForCalls(TimeProvider time) => new(time, TimeSpan.FromSeconds(15));
+
+    /// <summary>Writes one message in each interval, with the number of those that were suppressed before it.</summary>
+    public void Log(Action<long> write)
+    {
+        if (ShouldLog(out var suppressed))
+        {
+            write(suppressed);
+        }
+    }
+
     /// <summary>Returns whether to log a message now: one in each interval.</summary>
     /// <param name="suppressed">The number of messages that were suppressed since the last one.</param>
     public bool ShouldLog(out long suppressed)

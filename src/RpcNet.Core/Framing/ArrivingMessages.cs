@@ -33,7 +33,7 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
     private readonly Dictionary<IPAddress, ArrivalShare> _networks = [];
     private readonly HashSet<Arrival> _arriving = [];
     private readonly LinkedList<Arrival> _waiting = new();
-    private readonly LogLimiter _log = new(time, TimeSpan.FromSeconds(1));
+    private readonly LogLimiter _log = LogLimiter.ForCalls(time);
     private ITimer? _timer;
 
     private enum Room
@@ -241,10 +241,7 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
 
     private void Log(Arrival arrival, string reason)
     {
-        if (_log.ShouldLog(out var suppressed))
-        {
-            LogRefused(logger, arrival.Connection.RemoteEndPoint, reason, maxBytes, suppressed);
-        }
+        _log.Log(count => LogRefused(logger, arrival.Connection.RemoteEndPoint, reason, maxBytes, count));
     }
 
     [LoggerMessage(1112, LogLevel.Warning,

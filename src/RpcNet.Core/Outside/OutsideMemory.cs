@@ -44,7 +44,7 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private readonly Lock _gate = new();
     private readonly HashSet<Reservation> _granted = [];
     private readonly List<Waiter> _waiting = [];
-    private readonly LogLimiter _log = new(time, TimeSpan.FromSeconds(1));
+    private readonly LogLimiter _log = LogLimiter.ForCalls(time);
     private long _arriving;
     private long _forwarded;
 
@@ -154,11 +154,7 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     /// <summary>Returns the fault for a request that gets no memory. Its message is meant for the caller.</summary>
     public RpcFaultException Refuse(string reason)
     {
-        if (_log.ShouldLog(out var suppressed))
-        {
-            LogRefused(logger, reason, _maxArriving, _maxForwarded, suppressed);
-        }
-
+        _log.Log(count => LogRefused(logger, reason, _maxArriving, _maxForwarded, count));
         return new RpcFaultException(RpcStatusCode.Unavailable, $"The server has no room for the request: {reason}. Try again later.")
         {
             MayHaveExecuted = false,

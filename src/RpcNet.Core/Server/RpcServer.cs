@@ -52,7 +52,7 @@ public sealed partial class RpcServer : IConnectionHandler
         Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, memory / 4), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
         LoadMetrics.Add(Dispatcher.Admission, [.. services.Methods]);
-        _admissionLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
+        _admissionLog = LogLimiter.ForCalls(_time);
         foreach (var serializer in options.Serializers)
         {
             _serializers[serializer.CodecId] = serializer;
@@ -144,11 +144,7 @@ public sealed partial class RpcServer : IConnectionHandler
         var address = connection.RemoteEndPoint.Address;
         if (_admission.TryEnter(address) is { } reason)
         {
-            if (_admissionLog.ShouldLog(out var suppressed))
-            {
-                LogConnectionRefused(_logger, connection.RemoteEndPoint, reason, suppressed);
-            }
-
+            _admissionLog.Log(count => LogConnectionRefused(_logger, connection.RemoteEndPoint, reason, count));
             await connection.CloseAsync(RpcErrorCode.LimitExceeded, CancellationToken.None).ConfigureAwait(false);
             return;
         }

@@ -12,7 +12,7 @@ namespace RpcNet.Grpc.Gateway;
 /// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
 internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, CancellationToken stopped)
 {
-    private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(1));
+    private readonly LogLimiter _failures = LogLimiter.ForCalls(time);
 
     /// <summary>Cancelled when the host has waited long enough for calls.</summary>
     public CancellationToken Stopped => stopped;
@@ -59,10 +59,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
                 return new Status(status.StatusCode, "Deadline Exceeded");
         }
 
-        if (_failures.ShouldLog(out var suppressed))
-        {
-            GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, suppressed);
-        }
+        _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
 
         // The gateway only forwards methods that a server has listed, so the servers that have it are down.
         return status.StatusCode is StatusCode.Unavailable or StatusCode.Unimplemented

@@ -11,6 +11,7 @@ namespace RpcNet.Server.Internal;
 /// <remarks>All members can be called concurrently.</remarks>
 internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider time, ILogger logger)
 {
+    private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
     private volatile ICallObserver? _observer;
 
     /// <summary>A door passes it before it dispatches a call.</summary>
@@ -69,11 +70,20 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
                 return DeadlineFault(call) ?? new RpcFaultException(RpcStatusCode.Cancelled, $"{method} was cancelled.");
             case RpcSerializationException failure:
-                LogHandlerFailed(logger, method, e);
+                LogHandlerFailed(logger, method, suppressed: 0, e);
                 var summary = $"The result of {method} can't be serialized";
                 return new RpcFaultException(RpcStatusCode.Internal, details || failure.IsCycle ? RpcSerializationException.Explain(e, summary) : summary + ".");
             default:
-                LogHandlerFailed(logger, method, e);
+                // Under overload, every call can time out or be given up. Other exceptions are all worth reading.
+                if (e is TimeoutException || call.CancellationToken.IsCancellationRequested)
+                {
+                    _timeoutLog.Log(count => LogHandlerFailed(logger, method, count, e));
+                }
+                else
+                {
+                    LogHandlerFailed(logger, method, suppressed: 0, e);
+                }
+
                 return new RpcFaultException(
                     call.Method.FailureStatus,
                     details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. See the server's log for the reason.");
@@ -174,8 +184,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
     }
 
-    [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed")]
-    private static partial void LogHandlerFailed(ILogger logger, string method, Exception exception);
+    [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed ({Suppressed} similar messages suppressed)")]
+    private static partial void LogHandlerFailed(ILogger logger, string method, long suppressed, Exception exception);
 
     [LoggerMessage(1105, LogLevel.Error, "A handler's cancellation callback failed")]
     public static partial void LogCancellationFailed(ILogger logger, Exception exception);
