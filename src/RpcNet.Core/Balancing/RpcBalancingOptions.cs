@@ -17,12 +17,19 @@ public sealed class RpcBalancingOptions
     public Func<ILoadBalancer>? CreateBalancer { get; set; }
 
     /// <summary>
-    /// The most calls in flight at one server. With the default, further calls wait until their connection has room. With any other value,
-    /// they fail immediately with ResourceExhausted when all servers are at the limit. Lower it for servers that do heavy work and shouldn't queue calls.
+    /// The most calls in flight at one server. Lower it for servers that do heavy work and shouldn't queue calls.
+    /// <see cref="WaitWhenFull"/> says what further calls do.
     /// </summary>
     /// <value>1 … 1,000,000; default 1,024, as many as a connection admits.</value>
     [AllowedRange(1, 1_000_000)]
     public int MaxCallsPerServer { get; set; } = DefaultMaxCalls;
+
+    /// <summary>
+    /// Whether a call waits for its turn, until its deadline, when all servers have <see cref="MaxCallsPerServer"/> calls.
+    /// If false, it fails immediately with ResourceExhausted.
+    /// </summary>
+    /// <value>Default null: calls wait if the limit is 1,024, and fail with any other limit.</value>
+    public bool? WaitWhenFull { get; set; }
 
     /// <summary>
     /// The time in which a new server's share of the calls grows from a tenth to its full share. Raise it for servers that fill caches
@@ -62,6 +69,7 @@ public sealed class RpcBalancingOptions
             Strategy = Strategy,
             CreateBalancer = CreateBalancer,
             MaxCallsPerServer = Choose(static o => o.MaxCallsPerServer),
+            WaitWhenFull = WaitWhenFull ?? cluster.WaitWhenFull,
             SlowStart = Choose(static o => o.SlowStart),
             FailuresBeforeEjection = Choose(static o => o.FailuresBeforeEjection),
             EjectionTime = Choose(static o => o.EjectionTime),

@@ -77,6 +77,12 @@ public class RpcEndpoint
     /// <summary>Whether the server has ever answered a call of this process.</summary>
     internal bool HasAnswered { get; private set; }
 
+    /// <summary>The timestamp of the last call that was <see cref="CallOutcome.Answered"/>.</summary>
+    internal long? AnsweredAt { get; private set; }
+
+    /// <summary>The timestamp of the last call for which the server was <see cref="CallOutcome.Busy"/>.</summary>
+    internal long? BusyAt { get; private set; }
+
     /// <summary>The calls in progress that load balancing uses. May be negative for a moment.</summary>
     internal int Load => Volatile.Read(ref _load);
 
@@ -135,9 +141,9 @@ public class RpcEndpoint
     /// <summary>Records the outcome of a call, and returns how many in a row were <see cref="CallOutcome.Failed"/>.</summary>
     internal int Record(TimeSpan? duration, CallOutcome outcome, long now, long frequency)
     {
-        // A fast failure must not count as a fast response.
+        // A fast failure must not count as a fast response. A penalty for being full would outlast the cause.
         var least = outcome == CallOutcome.Answered ? 0.001 : Math.Clamp(Ewma.Milliseconds * 4, 100, 60_000);
-        if (duration is not null || outcome != CallOutcome.Answered)
+        if (outcome == CallOutcome.Answered ? duration is not null : outcome != CallOutcome.Busy)
         {
             Ewma.Observe(Math.Max(duration?.TotalMilliseconds ?? 0, least), now, PeakEwma.Decay.TotalSeconds * frequency);
         }
@@ -147,6 +153,8 @@ public class RpcEndpoint
             return Interlocked.Increment(ref _failuresInARow);
         }
 
+        AnsweredAt = outcome == CallOutcome.Answered ? now : AnsweredAt;
+        BusyAt = outcome == CallOutcome.Busy ? now : BusyAt;
         HasAnswered = true;
         ForgetFailures();
         return 0;

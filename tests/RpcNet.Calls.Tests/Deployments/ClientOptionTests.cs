@@ -103,6 +103,42 @@ public sealed class ClientOptionTests : TargetTests
 
     [Theory]
     [MemberData(nameof(All))]
+    public async Task WaitWhenFull_True_CallsTakeTurnsUntilTheirDeadline(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1);
+        var client = d.Client(kind, static o => o.Balancing = new() { MaxCallsPerServer = 2, WaitWhenFull = true });
+        var running = await d.BeginAsync(client, new Job(Milliseconds: 2000), 3);
+        var fault = await d.FaultAsync(() => client.WithTimeout(TimeSpan.FromSeconds(1)).RunAsync(new Job()));
+        Assert.Equal((RpcStatusCode.DeadlineExceeded, false, 2), (fault.Status, fault.MayHaveExecuted, d.Runs.Count));
+        await d.FinishAsync(running);
+
+        // A turn comes after about 60 ms, unless callers overtake or the line only moves on a timer.
+        var hurried = client.WithTimeout(TimeSpan.FromMilliseconds(kind is TargetKind.Names ? 1000 : 140));
+        await d.AdvanceAsync(10);
+        await d.RunAsync(() => Task.WhenAll(JobKinds.Select(async job =>
+        {
+            for (var i = 0; i < 15; i++)
+            {
+                await hurried.RunAsync(new Job(job, Milliseconds: 10));
+                Assert.InRange(d.Workers[0].Running, 0, 2);
+            }
+
+            return job;
+        })));
+    }
+
+    [Fact]
+    public async Task WaitWhenFull_FalseWithTheDefaultLimit_ShedsCalls()
+    {
+        await using var d = await Deployment.StartAsync(1);
+        var client = d.Client(TargetKind.Address, static o => o.Balancing = new() { WaitWhenFull = false });
+        var running = await d.BeginAsync(client, new Job(Milliseconds: 2000), 1024);
+        Assert.Equal(RpcStatusCode.ResourceExhausted, (await d.FaultAsync(() => client.RunAsync(new Job()))).Status);
+        await d.FinishAsync(running);
+    }
+
+    [Theory]
+    [MemberData(nameof(All))]
     public async Task MaxCallsPerServer_Reached_ShedsCalls(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);

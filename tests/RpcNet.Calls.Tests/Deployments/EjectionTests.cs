@@ -57,6 +57,37 @@ public sealed class EjectionTests : TargetTests
         }
     }
 
+    [Theory]
+    [InlineData(TargetKind.Cluster, JobKind.Write)]
+    [InlineData(TargetKind.Director, JobKind.Download)]
+    [InlineData(TargetKind.Names, JobKind.Upload)]
+    [InlineData(TargetKind.Service, JobKind.Converse)]
+    public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job)
+    {
+        await using var d = await Deployment.StartAsync(3);
+        var client = d.Client(kind);
+        var calls = 0;
+        d.OnJob = (worker, _, _) =>
+            worker == d.Workers[0] && Interlocked.Increment(ref calls) % 2 == 0 ? throw new IOException() : Task.CompletedTask;
+        Assert.InRange((await OfferAsync()).Count(static o => o == "Internal"), 1, 16);
+
+        d.OnJob = static (_, _, _) => Task.CompletedTask;
+        Assert.InRange((await OfferAsync())[300..].Count(o => o == d.Workers[0].Name), 25, 45);
+
+        Task<string[]> OfferAsync() => d.RunAsync(() => Task.WhenAll(Enumerable.Range(0, 400).Select(async i =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(i * 200), d.Cluster.Time);
+            try
+            {
+                return await client.RunAsync(new Job(job, Milliseconds: 5000));
+            }
+            catch (RpcFaultException e)
+            {
+                return e.Status.ToString();
+            }
+        })));
+    }
+
     private static IEnumerable<RpcEndpoint> Ejected(RpcChannel channel) =>
         channel.Endpoints.Where(static e => e.State == RpcEndpointState.Ejected && !e.Address.Address.Equals(NamingTransport.Unused));
 }

@@ -76,6 +76,34 @@ public class ClusterClientTests
     }
 
     [Fact]
+    public async Task Unary_WaitsWhenFull_StartsInOrderAsSoonAsACallEnds()
+    {
+        var release = new TaskCompletionSource();
+        ConcurrentQueue<int> started = [];
+        await using var workers = await FakeWorkers.StartAsync(1, time: new FakeTimeProvider(), registry: static o =>
+        {
+            o.MaxCallsPerServer = 1;
+            o.WaitWhenFull = true;
+        });
+        workers.Answer = async (worker, _, request, _) =>
+        {
+            started.Enqueue(request);
+            await release.Task;
+            return worker;
+        };
+        using var cancellation = new CancellationTokenSource();
+        var calls = Enumerable.Range(0, 6).Select(i => workers.WriteAsync(i, token: i == 2 ? cancellation.Token : Token).AsTask()).ToList();
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls[2]);
+
+        release.SetResult();
+
+        await Eventually.True(() => calls.TrueForAll(static c => c.IsCompleted));
+        Assert.Equal([0, 1, 3, 4, 5], started);
+        workers.AssertNothingInFlight();
+    }
+
+    [Fact]
     public async Task Unary_RefusedByALimit_IsRetriedWithinTheBudget()
     {
         await using var workers = await FakeWorkers.StartAsync(

@@ -6,10 +6,10 @@ internal enum CallOutcome
     /// <summary>The endpoint works, even if the response is a status such as NotFound.</summary>
     Answered,
 
-    /// <summary>
-    /// The endpoint refused the call because the caller isn't authorized or the endpoint is full. If all endpoints refuse, the caller is at
-    /// fault; if only this one does, the endpoint is.
-    /// </summary>
+    /// <summary>The endpoint had no room, and didn't run the call. Ejecting it would waste the room that it has.</summary>
+    Busy,
+
+    /// <summary>The endpoint refused the caller or the request. It's at fault only if the others accept them.</summary>
     Refused,
 
     /// <summary>The endpoint answered with an error, or too late. It's at fault only if the others do better with the same method.</summary>

@@ -9,7 +9,6 @@ internal sealed class CallStatistics
 
     private int _calls;
     private int _failures;
-    private int _refusals;
     private int _errorsInARow;
     private string? _lastErrorKey;
 
@@ -17,7 +16,7 @@ internal sealed class CallStatistics
     public MeanWindow Durations { get; } = new();
 
     /// <summary>The calls of the current window.</summary>
-    public CallCounts Counts => new(Volatile.Read(ref _calls), Volatile.Read(ref _failures), Volatile.Read(ref _refusals));
+    public CallCounts Counts => new(Volatile.Read(ref _calls), Volatile.Read(ref _failures));
 
     /// <summary>Errors since the last success. Repeated errors with one affinity key count once, since no other server sees that key.</summary>
     public int ErrorsInARow => Volatile.Read(ref _errorsInARow);
@@ -49,10 +48,7 @@ internal sealed class CallStatistics
                 LastSuccessStartedAt = startedAt;
                 ErrorShare = ErrorShare < Weight / 100 ? 0 : ErrorShare * (1 - Weight);
                 break;
-            case CallOutcome.Refused:
-                Interlocked.Increment(ref _refusals);
-                break;
-            default:
+            case CallOutcome.Error or CallOutcome.Failed:
                 Interlocked.Increment(ref _failures);
                 ErrorShare += (1 - ErrorShare) * Weight;
                 _lastErrorKey = affinityKey;
@@ -70,7 +66,6 @@ internal sealed class CallStatistics
     {
         Volatile.Write(ref _calls, 0);
         Volatile.Write(ref _failures, 0);
-        Volatile.Write(ref _refusals, 0);
     }
 }
 
@@ -81,10 +76,7 @@ internal readonly record struct Moment(long Timestamp, long Errors)
 }
 
 /// <summary>The outcomes of the calls of a window.</summary>
-internal readonly record struct CallCounts(int Calls, int Failures, int Refusals)
-{
-    public double RefusedShare => (double)Refusals / Calls;
-}
+internal readonly record struct CallCounts(int Calls, int Failures);
 
 /// <summary>
 /// The geometric mean of the durations in a window. Unlike the arithmetic mean, it hardly changes because of a few long calls. When all
@@ -97,10 +89,13 @@ internal sealed class MeanWindow
     private long _logs;
     private int _count;
 
-    public void Add(TimeSpan duration)
+    public void Add(TimeSpan? duration)
     {
-        Interlocked.Add(ref _logs, (long)(Math.Log2(Math.Max(1, duration.Ticks)) * Scale));
-        Interlocked.Increment(ref _count);
+        if (duration is { Ticks: var ticks })
+        {
+            Interlocked.Add(ref _logs, (long)(Math.Log2(Math.Max(1, ticks)) * Scale));
+            Interlocked.Increment(ref _count);
+        }
     }
 
     /// <summary>

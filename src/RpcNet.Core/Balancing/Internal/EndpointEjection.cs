@@ -4,6 +4,9 @@ namespace RpcNet.Balancing;
 internal enum EjectionCause
 {
     Failing,
+
+    /// <summary>It gives errors that the others don't.</summary>
+    Errors,
     Slow,
 
     /// <summary>It can't be reached, and the resolver doesn't notice such things.</summary>

@@ -36,7 +36,13 @@ internal sealed class EndpointSelector
     /// <summary>Whether calls can wait at a connection, as a channel's can. Then the default limit is left to the connection.</summary>
     public bool HasQueues { get; set; }
 
-    private int MaxCalls => HasQueues && Health.Options.MaxCallsPerServer == RpcBalancingOptions.DefaultMaxCalls ? int.MaxValue : Health.Options.MaxCallsPerServer;
+    /// <summary>Whether a call that finds all endpoints at the limit waits at its channel.</summary>
+    public bool WaitsWhenFull => HasQueues && Health.Options.WaitWhenFull == true && MaxCalls < int.MaxValue;
+
+    private int MaxCalls =>
+        HasQueues && Health.Options is { MaxCallsPerServer: RpcBalancingOptions.DefaultMaxCalls, WaitWhenFull: not false }
+            ? int.MaxValue
+            : Health.Options.MaxCallsPerServer;
 
     /// <summary>All matching endpoints in any state, ordered by id.</summary>
     public ImmutableArray<RpcEndpoint> Endpoints => Health.Snapshot.All;
@@ -48,8 +54,9 @@ internal sealed class EndpointSelector
     /// <param name="request">The information about the call.</param>
     /// <param name="exclude">Endpoints to skip, because the call has already tried them.</param>
     /// <param name="endpoint">The selected endpoint.</param>
+    /// <param name="kind">See <see cref="TargetHealth.Record"/>.</param>
     /// <returns>False when no endpoint can take the call.</returns>
-    public bool TrySelect(in SelectionRequest request, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint)
+    public bool TrySelect(in SelectionRequest request, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint, object? kind = null)
     {
         var snapshot = Health.Snapshot;
         var candidates = snapshot.Without(exclude);
@@ -59,8 +66,9 @@ internal sealed class EndpointSelector
             return false;
         }
 
-        endpoint = candidates[_pool.IsFixed ? 0 : _balancer.Select(candidates, request)];
-        if (snapshot.Established is { } established && exclude.IsEmpty && !Admits(endpoint, snapshot, request))
+        var preferred = kind is null ? candidates : Health.Narrow(candidates, kind);
+        endpoint = preferred[_pool.IsFixed ? 0 : _balancer.Select(preferred, request)];
+        if (snapshot.Established is { } established && preferred == snapshot.Candidates && !Admits(endpoint, snapshot, request))
         {
             endpoint = established[_balancer.Select(established, request)];
         }
@@ -131,7 +139,11 @@ internal sealed class EndpointSelector
             return true;
         }
 
-        _pool.OnAllFull(this);
+        if (!WaitsWhenFull)
+        {
+            _pool.OnAllFull(this);
+        }
+
         return false;
     }
 

@@ -9,7 +9,7 @@ internal readonly record struct Outlier(RpcEndpoint Endpoint, string Reason, Eje
 /// Compares how a target's endpoints do with one method, over the same time. So an error that all of them give, or a method that is slow
 /// everywhere, makes none an outlier.
 /// </summary>
-internal sealed class OutlierDetector
+internal sealed class OutlierDetector(EndpointPauses pauses)
 {
     /// <summary>The calls that endpoints need on average before their shares of failures are compared.</summary>
     private const int MinCalls = 50;
@@ -20,6 +20,9 @@ internal sealed class OutlierDetector
     /// <summary>Standard deviations. Endpoints are compared every second, so three would be reached by chance every few minutes.</summary>
     private const double Significance = 5;
 
+    /// <summary>With fewer, the normal distribution makes chance look significant.</summary>
+    private const int MinFailures = 10;
+
     /// <summary>A window stays open up to this many calls for each endpoint while a difference isn't significant yet.</summary>
     private const int MaxCalls = 2000;
 
@@ -29,13 +32,7 @@ internal sealed class OutlierDetector
     private const int MinTimedCalls = 5;
 
     /// <summary>
-    /// An endpoint is ejected when its share of refused calls exceeds the others' by this much. Neither callers nor peaks explain such a
-    /// difference.
-    /// </summary>
-    private const double ExcessRefusedShare = 0.5;
-
-    /// <summary>
-    /// The calls that another endpoint needs to be part of the comparison. The number is small because an endpoint that refuses immediately
+    /// The calls that another endpoint needs to be part of the comparison. The number is small because an endpoint that fails immediately
     /// gets most of the calls, and the others take long to reach a higher one.
     /// </summary>
     private const int MinComparedCalls = 5;
@@ -44,6 +41,8 @@ internal sealed class OutlierDetector
 
     private readonly ConcurrentDictionary<RpcEndpoint, CallStatistics> _statistics = new(ReferenceEqualityComparer.Instance);
     private long _errors;
+
+    public EndpointPauses Pauses => pauses;
 
     /// <summary>Counts a call between two timestamps, and returns its endpoint's statistics.</summary>
     public CallStatistics Record(RpcEndpoint endpoint, CallOutcome outcome, string? affinityKey, long startedAt, long now)
@@ -57,7 +56,7 @@ internal sealed class OutlierDetector
     /// <summary>Forgets an endpoint's calls, and starts a new window for the others.</summary>
     public void Forget(RpcEndpoint endpoint)
     {
-        _statistics.TryRemove(endpoint, out _);
+        _statistics[endpoint] = new CallStatistics();
         StartWindow();
     }
 
@@ -65,16 +64,19 @@ internal sealed class OutlierDetector
     public bool OthersSucceed(CallStatistics failing)
     {
         var (succeeding, troubled) = (0, 0);
+        var cleanCalls = 0;
         foreach (var (endpoint, other) in _statistics)
         {
             if (other != failing && endpoint.State == RpcEndpointState.Ready)
             {
                 troubled += other.IsClean ? 0 : 1;
+                cleanCalls += other.IsClean ? other.Counts.Calls : 0;
                 succeeding += other.IsClean && other.LastSuccessStartedAt.IsAtOrAfter(failing.FirstErrorAt) ? 1 : 0;
             }
         }
 
-        return succeeding > 0 && succeeding >= troubled;
+        // If others have errors too, a few answers may be luck.
+        return succeeding > 0 && succeeding >= troubled && cleanCalls >= MinComparedCalls * troubled;
     }
 
     /// <summary>Ends an interval and returns the outliers. The caller serializes access.</summary>
@@ -87,6 +89,7 @@ internal sealed class OutlierDetector
             if (endpoint.State == RpcEndpointState.Gone)
             {
                 _statistics.TryRemove(endpoint, out _);
+                pauses.Remove(endpoint);
             }
             else if (statistics.Counts is { Calls: >= MinComparedCalls } counts)
             {
@@ -99,7 +102,6 @@ internal sealed class OutlierDetector
         if (windows.Count > 1 && calls >= MinCalls)
         {
             isDecided = FindFailing(windows, outliers);
-            FindRefusing(windows, outliers);
         }
 
         if (isDecided || calls >= MaxCalls)
@@ -124,7 +126,7 @@ internal sealed class OutlierDetector
     {
         var isDecided = true;
         var (allCalls, allFailures) = (windows.Sum(static w => (long)w.Counts.Calls), windows.Sum(static w => (long)w.Counts.Failures));
-        foreach (var (endpoint, (calls, failures, _)) in windows)
+        foreach (var (endpoint, (calls, failures)) in windows)
         {
             var share = (double)failures / calls;
             var others = (double)(allFailures - failures) / (allCalls - calls);
@@ -135,35 +137,17 @@ internal sealed class OutlierDetector
 
             var pooled = (double)allFailures / allCalls;
             var deviation = Math.Sqrt(pooled * (1 - pooled) * ((1.0 / calls) + (1.0 / (allCalls - calls))));
-            if (calls < MinCalls || share - others < Significance * deviation)
+            if (calls < MinCalls || failures < MinFailures || share - others < Significance * deviation)
             {
                 isDecided = false;
                 continue;
             }
 
             outliers.Add(new(endpoint, FormattableString.Invariant(
-                $"{share:P1} of its last {calls} calls failed, {others:P1} of the others'"), EjectionCause.Failing));
+                $"{share:P1} of its last {calls} calls failed, {others:P1} of the others'"), EjectionCause.Errors));
         }
 
         return isDecided;
-    }
-
-    /// <summary>
-    /// Finds endpoints that refuse calls while the others accept them. If all endpoints refuse a caller, the caller is at fault.
-    /// </summary>
-    private static void FindRefusing(List<(RpcEndpoint Endpoint, CallCounts Counts)> windows, List<Outlier> outliers)
-    {
-        // Each endpoint has the same weight, however many calls it got.
-        var shares = windows.Sum(static w => w.Counts.RefusedShare);
-        foreach (var (endpoint, counts) in windows)
-        {
-            var others = (shares - counts.RefusedShare) / (windows.Count - 1);
-            if (counts.Calls >= MinCalls && counts.RefusedShare - others >= ExcessRefusedShare)
-            {
-                outliers.Add(new(endpoint, FormattableString.Invariant(
-                    $"it refused {counts.RefusedShare:P0} of its last {counts.Calls} calls, the others {others:P0} of theirs"), EjectionCause.Failing));
-            }
-        }
     }
 
     private void FindSlow(List<Outlier> outliers)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Balancing;
 
@@ -20,11 +21,14 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     private const double MaxSlowShare = 0.1;
 
     private const int MaxKinds = 1024;
+    private const int MaxRelapses = 3;
 
     private static readonly TimeSpan MaxEjectionTime = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<object, OutlierDetector> _detectors = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<RpcEndpoint, EndpointEjection> _ejections = [];
+    private readonly LogLimiter _refusalLog = LogLimiter.ForCalls(pool.Time);
     private volatile EndpointSnapshot _snapshot = new([], static e => e.State, static _ => null);
     private long _changedAt;
 
@@ -39,6 +43,8 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
 
     /// <summary>The number of selectors that use this object. Guarded by the pool's lock.</summary>
     public int Users { get; set; }
+
+    public bool Includes(RpcEndpoint endpoint) => filter?.Invoke(endpoint) ?? true;
 
     /// <summary>Records the outcome of a call.</summary>
     /// <param name="endpoint">The endpoint that the call went to.</param>
@@ -55,26 +61,48 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
             Readmit(endpoint);
         }
 
-        if (options.FailuresBeforeEjection == 0 || _snapshot.All.Length < 2 || DetectorOf(kind) is not { } detector)
+        if (_snapshot.All.Length < 2 || DetectorOf(kind) is not { } detector)
         {
             return;
         }
 
         var statistics = detector.Record(endpoint, outcome, affinityKey, now - (long)((duration?.TotalSeconds ?? 0) * frequency), now);
-        if (outcome == CallOutcome.Answered && duration is { } time)
+        var limit = options.FailuresBeforeEjection;
+        switch (outcome)
         {
-            statistics.Durations.Add(time);
-        }
-        else if (outcome == CallOutcome.Error && statistics.ErrorsInARow >= options.FailuresBeforeEjection && detector.OthersSucceed(statistics))
-        {
-            failures = statistics.ErrorsInARow;
-        }
+            case CallOutcome.Answered:
+                detector.Pauses.OnAnswer(endpoint);
+                statistics.Durations.Add(duration);
+                break;
+            case CallOutcome.Busy when affinityKey is null:
+                detector.Pauses.OnBusy(endpoint, _snapshot.Candidates);
+                break;
+            case var _ when limit == 0 || endpoint.ListedState != RpcEndpointState.Ready:
+                break;
+            case CallOutcome.Failed when failures >= limit:
+                Eject(endpoint, $"{failures} consecutive calls failed");
+                break;
+            case CallOutcome.Error:
 
-        if (failures >= options.FailuresBeforeEjection && endpoint.ListedState == RpcEndpointState.Ready)
-        {
-            Eject(endpoint, $"{failures} consecutive calls failed");
+            // All calls with one key may go to the same server. It then refuses more than the others, but it isn't faulty.
+            case CallOutcome.Refused when affinityKey is null:
+                var relapses = detector.Pauses.OnError(endpoint, _snapshot.Candidates, affinityKey, limit);
+                if (outcome == CallOutcome.Error && statistics.ErrorsInARow >= limit && detector.OthersSucceed(statistics))
+                {
+                    Eject(endpoint, $"{statistics.ErrorsInARow} consecutive calls failed", EjectionCause.Errors);
+                }
+                else if (relapses >= MaxRelapses)
+                {
+                    Eject(endpoint, "it keeps failing or refusing calls that the others answer", EjectionCause.Errors);
+                }
+
+                break;
         }
     }
+
+    /// <inheritdoc cref="EndpointPauses.Narrow"/>
+    public EndpointSet Narrow(EndpointSet candidates, object kind) =>
+        candidates.Count > 1 && _detectors.TryGetValue(kind, out var known) ? known.Pauses.Narrow(candidates) : candidates;
 
     /// <summary>Ejects an endpoint for a while, within the limit on ejections.</summary>
     public void Eject(RpcEndpoint endpoint, string reason, EjectionCause cause = EjectionCause.Failing) =>
@@ -88,7 +116,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     {
         var before = _snapshot.Candidates;
         _changedAt = before.Count > 0 ? pool.Time.GetTimestamp() : _changedAt;
-        _snapshot = new EndpointSnapshot([.. filter is null ? endpoints : endpoints.Where(filter)], e => e.StateWith(EjectionOf(e)), WarmingSince);
+        _snapshot = new EndpointSnapshot([.. endpoints.Where(Includes)], e => e.StateWith(EjectionOf(e)), WarmingSince);
         if (!_detectors.IsEmpty)
         {
             // What an endpoint did before it was away says nothing, and the others' windows must cover the same time as its own.
@@ -108,14 +136,14 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
             {
                 _ejections.Remove(endpoint);
             }
-            else if (pool.Time.GetTimestamp() >= ejection.Until)
+            else if (pool.Time.GetTimestamp() >= ejection.Until || IsNeeded(endpoint, ejection.Cause))
             {
                 Readmit(endpoint, notices);
             }
         }
 
         notices.Any |= _snapshot.WarmingSince.Keys.Any(e => WarmingSince(e) is null);
-        foreach (var outlier in _detectors.SelectMany(static d => d.Value.Evaluate()))
+        foreach (var outlier in _detectors.SelectMany(static d => d.Value.Evaluate()).Where(_ => options.FailuresBeforeEjection > 0))
         {
             Eject(outlier, notices);
         }
@@ -123,14 +151,21 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
 
     private OutlierDetector? DetectorOf(object kind) =>
         _detectors.TryGetValue(kind, out var known) ? known
-        : _detectors.Count < MaxKinds ? _detectors.GetOrAdd(kind, static _ => new OutlierDetector())
+        : _detectors.Count < MaxKinds ? _detectors.GetOrAdd(kind, new OutlierDetector(new(pool.Time, pool.Random)))
         : null;
+
+    /// <summary>Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.</summary>
+    private bool IsNeeded(RpcEndpoint endpoint, EjectionCause cause) => cause is EjectionCause.Errors or EjectionCause.Slow
+        && IsRecent(endpoint.AnsweredAt)
+        && _snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt));
+
+    private bool IsRecent(long? timestamp) => timestamp is { } at && pool.Time.GetElapsedTime(at) < Lately;
 
     private void Eject(Outlier outlier, EndpointNotices notices)
     {
         var (endpoint, reason, cause) = outlier;
         var all = _snapshot.All;
-        if (endpoint.State == RpcEndpointState.Gone || EjectionOf(endpoint) is not null || all.Length < 2)
+        if (endpoint.State == RpcEndpointState.Gone || EjectionOf(endpoint) is not null || all.Length < 2 || IsNeeded(endpoint, cause))
         {
             return;
         }
@@ -141,7 +176,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         if ((cause != EjectionCause.Unreachable && ejected + 1 > MaxEjectedShare * all.Length)
             || (cause == EjectionCause.Slow && slow + 1 > Math.Max(1, MaxSlowShare * all.Length)))
         {
-            RoutingLog.EjectionRefused(logger, endpoint.Name, reason, ejected, all.Length);
+            _refusalLog.Log(count => RoutingLog.EjectionRefused(logger, endpoint.Name, reason, ejected, all.Length, count));
             return;
         }
 

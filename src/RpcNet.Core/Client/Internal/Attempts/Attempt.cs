@@ -18,9 +18,12 @@ internal readonly record struct Attempt(
 
     public ISubchannel Subchannel => Lease!.Subchannel;
 
+    public CallLine? Line { get; init; }
+
     public void Dispose()
     {
         Lease?.Dispose();
         Endpoint?.Leave();
+        Line?.OnAttemptEnded();
     }
 }

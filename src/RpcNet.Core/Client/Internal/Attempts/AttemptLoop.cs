@@ -54,7 +54,9 @@ internal sealed class AttemptLoop(ClientCall call)
                         // Cleared first, because picking can throw.
                         attempt.Dispose();
                         attempt = default;
-                        attempt = Pick();
+                        attempt = step.Kind == StepKind.WaitInLine
+                            ? await _channel.Picker.Line!.WaitAsync(call, HasServers).ConfigureAwait(false)
+                            : Pick();
                     }
 
                     step = Decide(attempt, hasWaitedForIt: step.Kind == StepKind.WaitForCandidate);
@@ -137,6 +139,14 @@ internal sealed class AttemptLoop(ClientCall call)
 
         // Outside of the lock, because balancers and event handlers are the application's code.
         return call.Pick(excluded);
+    }
+
+    private bool HasServers()
+    {
+        lock (_gate)
+        {
+            return _channel.Selector.Candidates.Without(Failover.Excluded).Count > 0;
+        }
     }
 
     private Step Decide(in Attempt attempt, bool hasWaitedForIt)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
+using RpcNet.Diagnostics;
 
 namespace RpcNet.Client.Internal;
 
@@ -9,6 +10,9 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
 {
     private readonly EndpointPool _pool = selector.Pool;
     private readonly ConcurrentDictionary<RpcMethod, LatencyHistogram> _latencies = new(ReferenceEqualityComparer.Instance);
+    private readonly LogLimiter _retriedLog = LogLimiter.ForCalls(selector.Pool.Time);
+    private readonly LogLimiter _repeatedLog = LogLimiter.ForCalls(selector.Pool.Time);
+    private readonly LogLimiter _refusedLog = LogLimiter.ForCalls(selector.Pool.Time);
 
     public UnimplementedMethods Unimplemented { get; } = new();
 
@@ -22,6 +26,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => CallOutcome.Failed,
         { Status: RpcStatusCode.Unavailable or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss } => CallOutcome.Error,
         { Status: RpcStatusCode.DeadlineExceeded } => CallOutcome.Error,
+        { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false } => CallOutcome.Busy,
         { Status: RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated or RpcStatusCode.ResourceExhausted } => CallOutcome.Refused,
         _ => CallOutcome.Answered,
     };
@@ -90,8 +95,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             }
         }
 
-        // All calls with one key may go to the same server. It then refuses more calls than the others, but it isn't faulty.
-        Record(call, attempt, outcome == CallOutcome.Refused && call.Options?.AffinityKey is not null ? CallOutcome.Answered : outcome);
+        Record(call, attempt, outcome);
     }
 
     /// <param name="passedOver">The server that the call leaves for another one, if it does.</param>
@@ -144,7 +148,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     {
         if (!isHedge)
         {
-            RoutingLog.RetryRefused(logger, method.FullName, reason);
+            _refusedLog.Log(count => RoutingLog.RetryRefused(logger, method.FullName, reason, count));
         }
 
         RoutingMetrics.RetriesRefused.Add(1);
@@ -171,11 +175,11 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         RoutingMetrics.Retries.Add(1);
         if (hasOtherServer)
         {
-            RoutingLog.Retried(logger, method.FullName, endpoint.Name, endpoint.Address, reason);
+            _retriedLog.Log(count => RoutingLog.Retried(logger, method.FullName, endpoint.Name, endpoint.Address, reason, count));
         }
         else
         {
-            RoutingLog.Repeated(logger, method.FullName, reason);
+            _repeatedLog.Log(count => RoutingLog.Repeated(logger, method.FullName, reason, count));
         }
 
         _pool.OnDecision(RoutingDecisionKind.Retried, endpoint, method.FullName, reason);

@@ -47,6 +47,7 @@ internal class ClientCall : ICallOwner
     public CallTraits Traits => new(Method, Timeout, Channel.Retries.MaxAttempts, WaitsForReady)
     {
         WaitsForBusyServers = Channel.WaitsForBusyServers,
+        WaitsWhenFull = Channel.Picker.Line is not null,
         Advisor = Advisor,
     };
 
@@ -92,6 +93,7 @@ internal class ClientCall : ICallOwner
 
     public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded) => _invoker!.OnlyServer is { } only
         ? Channel.Picker.Pick(only)
+        : Channel.Picker.Line?.IsAheadOf(this) == true && excluded.IsEmpty ? default
         : Channel.Picker.Pick(Method, Options?.AffinityKey, excluded);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>

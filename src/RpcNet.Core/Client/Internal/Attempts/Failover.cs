@@ -221,6 +221,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // Created before the check. Otherwise a server that comes in between would be reported as full.
         var shortage = servers.CreateShortageFault(Excluded);
+        if (call.WaitsWhenFull && shortage.Status == RpcStatusCode.ResourceExhausted)
+        {
+            return new Step(StepKind.WaitInLine, "all servers have reached MaxCallsPerServer");
+        }
+
         if (HasUntriedServer)
         {
             return new Step(StepKind.Pick, "a server has come");

@@ -8,6 +8,8 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
     /// <inheritdoc cref="RetryState.WaitsForBusyServers"/>
     public bool WaitsForBusyServers { get; init; }
 
+    public bool WaitsWhenFull { get; init; }
+
     public IRetryAdvisor? Advisor { get; init; }
 }
 

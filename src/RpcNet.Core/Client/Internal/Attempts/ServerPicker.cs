@@ -10,6 +10,8 @@ internal sealed class ServerPicker(
     private readonly SubchannelLease? _fixed =
         selector.Pool.IsFixed ? new(subchannels.Use(selector.Endpoints[0]).Subchannel, isCounted: false) : null;
 
+    public CallLine? Line { get; } = selector.WaitsWhenFull ? new() : null;
+
     public bool IsResolving => !selector.Pool.Attempted.IsCompleted;
 
     public EndpointSnapshot Snapshot => selector.Health.Snapshot;
@@ -22,9 +24,9 @@ internal sealed class ServerPicker(
         var request = new SelectionRequest(affinityKey);
         ReadOnlySpan<RpcEndpoint> lastChoice = _fixed is null ? unimplemented.Of(method) : null;
         RpcEndpoint server = null!;
-        var isSelected = (lastChoice.Length > 0 && selector.TrySelect(request, [.. excluded, .. lastChoice], out server))
-            || selector.TrySelect(request, excluded, out server);
-        return isSelected ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(server)) : default;
+        var isSelected = (lastChoice.Length > 0 && selector.TrySelect(request, [.. excluded, .. lastChoice], out server, method))
+            || selector.TrySelect(request, excluded, out server, method);
+        return isSelected ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(server)) { Line = Line } : default;
     }
 
     /// <summary>Returns an attempt at the server that the caller has chosen.</summary>

@@ -20,6 +20,9 @@ internal enum StepKind
     /// <summary>Wait until connecting has ended at any server that the call has passed over.</summary>
     WaitForConnection,
 
+    /// <summary>Get a candidate through the <see cref="CallLine"/>.</summary>
+    WaitInLine,
+
     /// <summary>Wait for the target's first list of servers.</summary>
     WaitForResolver,
 
