@@ -41,7 +41,7 @@ public sealed class Worker : RpcEndpoint
     /// <summary>Same as <see cref="InFlight"/>.</summary>
     public int ActiveConnections => InFlight;
 
-    internal override bool IsLogged => _registry.IsWorker(this);
+    internal override bool IsLogged => _registry.IsTarget(this);
 
     internal ClusterMember Member => ((ResolvedMember)Resolved).Member;
 

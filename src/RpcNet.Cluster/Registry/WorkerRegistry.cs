@@ -273,6 +273,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     internal bool IsWorker(RpcEndpoint endpoint) => _workerTags.Matches(endpoint.Tags);
 
+    /// <summary>Whether the member is a worker, or this process has asked for members with its tags.</summary>
+    internal bool IsTarget(RpcEndpoint endpoint) => _selectors.Any(s => s.Value.Health.Includes(endpoint));
+
     /// <summary>
     /// Called when clients of this director couldn't reach a worker. The worker is ejected once enough clients have reported it.
     /// </summary>

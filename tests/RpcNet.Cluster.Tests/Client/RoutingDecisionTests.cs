@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using RpcNet.Balancing;
 using RpcNet.Client;
 
@@ -137,6 +138,41 @@ public sealed class RoutingDecisionTests : IDisposable
         Assert.Equal([RoutingDecisionKind.Selected, RoutingDecisionKind.Shed], Kinds());
         AssertCounted("rpcnet.client.shed");
         Assert.Contains(_log.Lines, static l => l.Id == 4011);
+    }
+
+    [Fact]
+    public async Task Refusals_ForAMinute_AreLoggedAFewTimesWithCounts()
+    {
+        var time = new FakeTimeProvider();
+        await using var workers = await FakeWorkers.StartAsync(5, time: time, loggers: _log);
+        workers.Answer = static (_, _, _, _) =>
+            throw new RpcFaultException(RpcStatusCode.ResourceExhausted, "full") { MayHaveExecuted = false };
+        for (var i = 0; i < 120; i++)
+        {
+            await Assert.ThrowsAsync<RpcFaultException>(async () => await workers.WriteAsync());
+            time.Advance(TimeSpan.FromSeconds(0.5));
+        }
+
+        Assert.InRange(_log.Lines.Count(static l => l.Id == 4041), 2, 4);
+        Assert.Equal(4, _log.Lines.Count(static l => l.Id == 4042));
+        Assert.Contains("(29 similar", _log.Lines.Last(static l => l.Id == 4042).Text);
+    }
+
+    [Fact]
+    public async Task Ejection_InAnotherRoleThatIsCalled_IsReported()
+    {
+        await using var workers = await StartAsync(0);
+        workers.Membership.JoinMany(3, "role=heavy");
+        workers.Membership.Join("front", 9, "role=front");
+        await Eventually.True(() => workers.Registry.Members.Length == 5);
+        using var lease = workers.Registry.Select("role=heavy");
+
+        workers.Registry.ReportFailure(lease.Worker, "broken");
+
+        Assert.Contains(RoutingDecisionKind.Ejected, Kinds());
+        AssertCounted("rpcnet.worker.ejections");
+        Assert.Contains(_log.Lines, static l => l.Id == 4002 && l.Text.Contains("Ejected", StringComparison.Ordinal));
+        Assert.DoesNotContain(_log.Lines, static l => l.Text.Contains("front", StringComparison.Ordinal));
     }
 
     public void Dispose() => _listener.Dispose();
