@@ -66,7 +66,10 @@ public sealed class BlockedPoolTests : IAsyncDisposable
 
         using var pool = new BlockedPool();
 
-        Assert.True(pool.WaitFor(() => tokens.All(static t => t.IsCancellationRequested) && calls.All(static c => c.IsCompleted)));
+        var haveEnded = pool.WaitFor(() => tokens.All(static t => t.IsCancellationRequested) && calls.All(static c => c.IsCompleted));
+
+        var handlers = string.Join(", ", tokens.Select(static t => t.IsCancellationRequested));
+        Assert.True(haveEnded, $"Handlers cancelled: {handlers}. Calls: {string.Join(", ", calls.Select(static c => c.Status))}.");
     }
 
     [Theory]
