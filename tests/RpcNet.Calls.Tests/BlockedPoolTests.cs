@@ -64,6 +64,8 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         var calls = Start(client);
         await Eventually.True(() => tokens.Count == calls.Length || calls[^1].IsCompleted);
 
+        // If a write ends just as its call starts to await it, .NET queues the call to the pool, out of a deadline's reach.
+        await Eventually.True(static () => ThreadPool.PendingWorkItemCount == 0);
         using var pool = new BlockedPool();
 
         var haveEnded = pool.WaitFor(() => tokens.All(static t => t.IsCancellationRequested) && calls.All(static c => c.IsCompleted));
