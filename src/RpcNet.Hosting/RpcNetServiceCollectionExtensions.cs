@@ -205,6 +205,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 EnableDetailedErrors = serving.EnableDetailedErrors,
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
+                OverloadControl = options.Server.OverloadControl,
                 CallerKey = options.Server.CallerKey,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),

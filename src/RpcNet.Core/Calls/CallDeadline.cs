@@ -20,8 +20,8 @@ internal readonly struct CallDeadline
     /// <summary>Reads the clock, because a timer may be late.</summary>
     public bool HasPassed => Remaining == TimeSpan.Zero;
 
-    public static CallDeadline After(TimeSpan? timeout, TimeProvider time) =>
-        timeout is { } limit && Timestamps.After(limit, time) is not long.MaxValue and var end ? new(time, end) : default;
+    public static CallDeadline After(TimeSpan? timeout, TimeProvider time, long? now = null) =>
+        timeout is { } limit && Timestamps.After(limit, time, now) is not long.MaxValue and var end ? new(time, end) : default;
 
     /// <summary>Returns the timestamp on a clock, which may not be the call's; <see cref="long.MaxValue"/> for none.</summary>
     public long On(TimeProvider time) =>

@@ -19,6 +19,7 @@ internal struct FrameExtension
     public string? Method;
     public bool IsForwarded;
     public long Ticket;
+    public uint? Sent;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
     public const int BaggageOverhead = 4;
@@ -26,10 +27,8 @@ internal struct FrameExtension
     /// <summary>100 years. Prevents overflows when the deadline is calculated.</summary>
     private const long MaxTimeoutMicroseconds = 100L * 365 * 24 * 3600 * 1_000_000;
 
-    /// <summary>Most requests have only a timeout of 32 bits, which follows these bytes. They need no MessagePack reader or writer.</summary>
-    private static ReadOnlySpan<byte> TimeoutPrefix => [MessagePackCode.MinFixMap | 1, ExtensionKey.TimeoutMicroseconds, MessagePackCode.UInt32];
-
-    private static int TimeoutOnlyBytes => TimeoutPrefix.Length + sizeof(uint);
+    /// <summary>Most requests have only a timeout and a time, each a key and a uint32. They need no MessagePack reader or writer.</summary>
+    private const int NumberBytes = 2 + sizeof(uint);
 
     public readonly ReadOnlyMemory<byte> Details => Fault?.Details ?? default;
 
@@ -46,17 +45,20 @@ internal struct FrameExtension
         + (Fault?.Count ?? 0)
         + (Codec is null ? 0 : 1)
         + (Method is null ? 0 : 1)
+        + (Sent is null ? 0 : 1)
         + (Ticket == 0 ? 0 : 1)
         + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
     {
-        if (TimeoutMicroseconds is > ushort.MaxValue and <= uint.MaxValue and var timeout && Count == 1)
+        if (TimeoutMicroseconds is > ushort.MaxValue and <= uint.MaxValue and var timeout && Count == (Sent is null ? 1 : 2))
         {
-            var span = output.GetSpan(TimeoutOnlyBytes);
-            TimeoutPrefix.CopyTo(span);
-            BinaryPrimitives.WriteUInt32BigEndian(span[TimeoutPrefix.Length..], (uint)timeout);
-            output.Advance(TimeoutOnlyBytes);
+            var entries = Sent is null ? 1 : 2;
+            var span = output.GetSpan(1 + (2 * NumberBytes));
+            span[0] = (byte)(MessagePackCode.MinFixMap | entries);
+            WriteNumber(span[1..], ExtensionKey.TimeoutMicroseconds, (uint)timeout);
+            WriteNumber(span[(1 + NumberBytes)..], ExtensionKey.Sent, Sent ?? 0);
+            output.Advance(1 + (entries * NumberBytes));
         }
         else
         {
@@ -67,13 +69,26 @@ internal struct FrameExtension
     /// <exception cref="RpcProtocolException">The extension is malformed.</exception>
     public static FrameExtension Read(ReadOnlyMemory<byte> bytes)
     {
+        const byte Map = MessagePackCode.MinFixMap;
+        const byte Number = MessagePackCode.UInt32;
         var span = bytes.Span;
-        if (span.Length == TimeoutOnlyBytes && span.StartsWith(TimeoutPrefix))
+        return span switch
         {
-            return new FrameExtension { TimeoutMicroseconds = BinaryPrimitives.ReadUInt32BigEndian(span[TimeoutPrefix.Length..]) };
-        }
+            [] => default,
+            [Map | 1, ExtensionKey.TimeoutMicroseconds, Number, _, _, _, _] => new() { TimeoutMicroseconds = ReadNumber(span[1..]) },
+            [Map | 2, ExtensionKey.TimeoutMicroseconds, Number, _, _, _, _, ExtensionKey.Sent, Number, _, _, _, _] =>
+                new() { TimeoutMicroseconds = ReadNumber(span[1..]), Sent = ReadNumber(span[(1 + NumberBytes)..]) },
+            _ => ReadMap(bytes),
+        };
+    }
 
-        return span.IsEmpty ? default : ReadMap(bytes);
+    private static uint ReadNumber(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadUInt32BigEndian(entry[2..]);
+
+    private static void WriteNumber(Span<byte> entry, byte key, uint value)
+    {
+        entry[0] = key;
+        entry[1] = MessagePackCode.UInt32;
+        BinaryPrimitives.WriteUInt32BigEndian(entry[2..], value);
     }
 
     private readonly void WriteMap(IBufferWriter<byte> output)
@@ -104,6 +119,12 @@ internal struct FrameExtension
         {
             writer.Write(ExtensionKey.Forwarded);
             writer.Write(true);
+        }
+
+        if (Sent is { } sent)
+        {
+            writer.Write(ExtensionKey.Sent);
+            writer.Write(sent);
         }
 
         if (Ticket != 0)
@@ -171,6 +192,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.Forwarded:
                 result.IsForwarded = reader.ReadBoolean();
+                break;
+            case ExtensionKey.Sent:
+                result.Sent = reader.ReadUInt32();
                 break;
             case ExtensionKey.Ticket:
                 result.Ticket = reader.ReadInt64();

@@ -17,7 +17,8 @@ internal readonly record struct PeerSettings(
     PauseSettings Pauses = default,
     bool ReadsArgumentForms = false,
     bool ReadsForwarded = false,
-    MemberHashes Member = default)
+    MemberHashes Member = default,
+    uint? Clock = null)
 {
     public const int MaxBytes = 4096;
 
@@ -52,6 +53,7 @@ internal readonly record struct PeerSettings(
             (SettingKey.ReadsForwarded, 1, ReadsForwarded),
             (SettingKey.ClusterHash, Member.Cluster, Member != default),
             (SettingKey.NodeHash, Member.Node, Member != default),
+            (SettingKey.Clock, Clock ?? 0, Clock is not null),
         ];
         var sent = Array.FindAll(settings, static setting => setting.IsSent);
         var writer = new MessagePackWriter(output);
@@ -121,6 +123,9 @@ internal readonly record struct PeerSettings(
                         break;
                     case SettingKey.NodeHash:
                         settings = settings with { Member = settings.Member with { Node = reader.ReadInt64() } };
+                        break;
+                    case SettingKey.Clock:
+                        settings = settings with { Clock = reader.ReadUInt32() };
                         break;
                     default:
                         reader.Skip(new SerializationContext());

@@ -40,6 +40,7 @@ internal static class ExtensionKey
     public const int Baggage = 12;
     public const int Forwarded = 13;
     public const int Ticket = 14;
+    public const int Sent = 15;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>
@@ -67,6 +68,7 @@ internal static class SettingKey
     public const int ReadsForwarded = 13;
     public const int ClusterHash = 14;
     public const int NodeHash = 15;
+    public const int Clock = 16;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

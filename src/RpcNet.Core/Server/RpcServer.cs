@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
@@ -61,11 +62,14 @@ public sealed partial class RpcServer : IConnectionHandler
         services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
         var unfiltered = new FilterPipelines([]);
+        var lastSlump = new StrongBox<double>(double.NegativeInfinity);
         foreach (var method in services.Methods)
         {
             var guard = options.CreateGuard?.Invoke(method)
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
+            var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.Slots: null };
+            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastSlump) : null;
         }
 
         if (services.Methods.Any(static m => m.FindSlots is not null))

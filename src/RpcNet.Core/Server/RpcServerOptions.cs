@@ -18,6 +18,13 @@ public sealed class RpcServerOptions
     public int MaxConcurrentCalls { get; init; } = 65_536;
 
     /// <summary>
+    /// Whether an overloaded method refuses the calls that it can't answer in time, so that the others succeed. Turn it off
+    /// if you shed load yourself.
+    /// </summary>
+    /// <value>Default true.</value>
+    public bool OverloadControl { get; init; } = true;
+
+    /// <summary>
     /// The number of connections. One client address can have half of them. Further clients are refused, and use another server if they know
     /// one. Raise it if a server has more clients than that and their connections are mostly idle.
     /// </summary>

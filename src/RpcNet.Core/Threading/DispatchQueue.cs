@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 
 namespace RpcNet.Threading;
 
@@ -9,7 +10,8 @@ namespace RpcNet.Threading;
 /// <remarks>
 /// Items can block. Before an item runs, the queue requests another thread if more items are waiting, so they don't wait for each other.
 /// </remarks>
-internal sealed class DispatchQueue : IThreadPoolWorkItem
+/// <param name="clock">With one, a thread returns to the pool after a millisecond, so that long items don't starve the I/O.</param>
+internal sealed class DispatchQueue(TimeProvider? clock = null) : IThreadPoolWorkItem
 {
     /// <summary>The number of items that a thread runs before it returns to the pool, so that other work isn't delayed.</summary>
     private const int MaxRun = 128;
@@ -32,6 +34,9 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
         Request();
     }
 
+    /// <summary>Code that awaits the queue continues as one of its items.</summary>
+    public Turn GetAwaiter() => new(this);
+
     /// <summary>Makes the waiting items run soon, even if the pool is blocked.</summary>
     public void Hurry(TimeProvider time)
     {
@@ -46,6 +51,7 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
         // Reset first: an item that arrives after the last TryDequeue must request a thread again.
         Interlocked.Exchange(ref _requested, 0);
         var clean = ExecutionContext.Capture()!;
+        var until = clock?.GetTimestamp() + (clock?.TimestampFrequency / 1000);
         for (var i = 0; i < MaxRun && _items.TryDequeue(out var item); i++)
         {
             if (!_items.IsEmpty)
@@ -55,6 +61,10 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
 
             item.Execute();
             ExecutionContext.Restore(clean);
+            if ((i < 4 || i % 4 == 0) && !_items.IsEmpty && clock?.GetTimestamp() > until)
+            {
+                break;
+            }
         }
 
         if (!_items.IsEmpty)
@@ -69,6 +79,23 @@ internal sealed class DispatchQueue : IThreadPoolWorkItem
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
+    }
+
+    internal sealed class Turn(DispatchQueue queue) : INotifyCompletion, IThreadPoolWorkItem
+    {
+        private Action? _continuation;
+
+        public bool IsCompleted { get; private set; }
+
+        public void GetResult() => IsCompleted = true;
+
+        public void OnCompleted(Action continuation)
+        {
+            _continuation = continuation;
+            queue.EnqueueToPool(this);
+        }
+
+        public void Execute() => _continuation!();
     }
 }
 

@@ -36,7 +36,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     private readonly Lock _gate = new();
     private readonly Queue<IThreadPoolWorkItem> _items = new();
     private readonly Queue<IThreadPoolWorkItem> _sends = new();
-    private readonly DispatchQueue _pool = new();
+    private readonly DispatchQueue _pool = new(TimeProvider.System);
     private TimeSpan _usualTime;
     private int _credit = 1;
     private bool _isRunning;

@@ -6,12 +6,19 @@ namespace RpcNet.Hosting;
 public sealed class RpcNetServerOptions
 {
     /// <summary>
-    /// The most calls in flight on all connections of a server. Further calls fail with ResourceExhausted before they run. Lower it to protect
-    /// a service that slows down under load.
+    /// The most calls in flight on all connections of a server, without RpcNet's own. Further calls fail with
+    /// ResourceExhausted before they run. Lower it if calls take much memory.
     /// </summary>
     /// <value>1 … 10,000,000; default 65,536.</value>
     [AllowedRange(1, 10_000_000)]
     public int MaxConcurrentCalls { get; set; } = 65_536;
+
+    /// <summary>
+    /// Whether an overloaded method refuses the calls that it can't answer in time, so that the others succeed. Turn it off
+    /// if you shed load yourself.
+    /// </summary>
+    /// <value>Default true.</value>
+    public bool OverloadControl { get; set; } = true;
 
     /// <summary>
     /// How many calls of some methods run at a time. The key is a method such as "docs.v1.Documents/Convert", or the

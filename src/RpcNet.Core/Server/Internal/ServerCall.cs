@@ -19,6 +19,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 {
     private ReadOnlyMemory<byte> _request;
     private FrameFlags _requestFlags;
+    private long? _sentAt;
     private bool _isForwarded;
     private volatile bool _hasReturned;
 
@@ -68,13 +69,19 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         SlotTicket = extension.Ticket;
         _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
+        NoteArrival(Connection.Time);
         Deadline = extension.TimeoutMicroseconds is { } timeout
-            ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time)
+            ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time, ArrivedAt)
             : default;
+        _sentAt = extension.Sent is { } sent ? Connection.ClientClock?.ToTimestamp(sent, ArrivedAt) : null;
         _hasReturned = false;
         Progress = CallProgress.Admitting;
         return true;
     }
+
+    public sealed override Task WaitIfStaleAsync(long now) => _sentAt is { } sentAt
+        ? Connection.ClientClock!.WaitIfStaleAsync(this, sentAt, now)
+        : Task.CompletedTask;
 
     public sealed override ClaimsPrincipal CreateUser() => _isForwarded ? base.CreateUser() : Connection.CreateUser();
 

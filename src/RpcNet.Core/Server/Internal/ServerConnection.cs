@@ -31,6 +31,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Transport = transport;
         Time = time;
         Logger = logger;
+        Dispatch = new DispatchQueue(time);
         Deadlines = new DeadlineMonitor(time, Expire);
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
         Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
@@ -49,8 +50,11 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     public DeadlineMonitor Deadlines { get; }
 
-    /// <summary>Runs the calls of the lanes.</summary>
-    public DispatchQueue Dispatch { get; } = new();
+    /// <summary>Runs the calls.</summary>
+    public DispatchQueue Dispatch { get; }
+
+    /// <summary>Null unless both sides have the system's clock.</summary>
+    public ClientClock? ClientClock { get; private set; }
 
     public ConnectionCalls Calls { get; }
 
@@ -180,6 +184,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 SendsAccepted = true,
                 ReadsArgumentForms = true,
                 ReadsForwarded = true,
+                Clock = WireClock.Read(Time),
                 Pauses = _pauses!.Settings,
                 Member = MemberHashes.Of(Server.Host?.ClusterName, Server.Host?.MemberId),
             };

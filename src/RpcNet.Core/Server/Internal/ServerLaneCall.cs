@@ -28,6 +28,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     /// <summary>Set under the lane's lock. Such a call isn't pooled again, since its cancellation may still be running.</summary>
     public bool CancelRequested { get; set; }
 
+    public override bool HasCallerLeft => CancelRequested || Connection.CallsEnded.IsCancellationRequested;
+
     protected override int MaxDecompressedBytes => Connection.Limits.InlinePayloadBytes;
 
     public static ServerLaneCall Rent(ServerLane lane, uint callId)
@@ -82,7 +84,11 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     public void Execute() => _ = RunAsync();
 
     /// <summary>Cancels the handler's token on another thread, since that runs user code.</summary>
-    public void QueueCancel() => UrgentWork.Queue(Cancel, Connection.Time);
+    public void QueueCancel()
+    {
+        NoteCancellation(Connection.Time);
+        UrgentWork.Queue(Cancel, Connection.Time);
+    }
 
     public override void RequestCancel() => _lane.Cancel(_callId);
 

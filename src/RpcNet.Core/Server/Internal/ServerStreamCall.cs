@@ -27,6 +27,8 @@ internal sealed class ServerStreamCall : ServerCall
 
     public override CancellationToken CancellationToken => _cancellation.Token;
 
+    public override bool HasCallerLeft => _cancellation.IsCancellationRequested || _stream.WritesClosed.IsFaulted;
+
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
 
     // The timer counts whole milliseconds, so it can fire slightly before the deadline.
@@ -74,14 +76,9 @@ internal sealed class ServerStreamCall : ServerCall
         }
 
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await connection.Dispatch;
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
         call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
-        if (call.Method.FindSlots is null)
-        {
-            await call.AcceptAsync().ConfigureAwait(false);
-        }
-
         await call.RunAsync().ConfigureAwait(false);
     }
 
@@ -288,6 +285,7 @@ internal sealed class ServerStreamCall : ServerCall
     {
         try
         {
+            NoteCancellation(Connection.Time);
             Connection.RunCancellation(_cancellation);
         }
         catch (ObjectDisposedException)

@@ -257,6 +257,12 @@ internal sealed partial class ClientConnection
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,
         };
+        if (timeout is { } left && setup.Deadline.Exists && _peer.Clock is not null && _time == TimeProvider.System)
+        {
+            // This saves reading the clock again.
+            extension.Sent = WireClock.Read(setup.Deadline.On(_time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond);
+        }
+
         var activity = Activity.Current;
         if (activity is { IdFormat: ActivityIdFormat.W3C })
         {
@@ -267,6 +273,14 @@ internal sealed partial class ClientConnection
         var start = buffer.Count;
         if (!extension.IsEmpty)
         {
+            extension.Write(buffer);
+        }
+
+        if (extension.Sent is not null && buffer.Count - start > MaxExtensionBytes)
+        {
+            // The time never takes the room of the application's metadata.
+            extension.Sent = null;
+            buffer.Truncate(start);
             extension.Write(buffer);
         }
 

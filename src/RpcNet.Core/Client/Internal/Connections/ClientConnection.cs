@@ -301,7 +301,12 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _accepting = AcceptStreamsAsync();
-        var settings = PeerSettings.From(Limits, _options.Compression) with { HostId = _options.HostId, Pauses = Pauses.Settings };
+        var settings = PeerSettings.From(Limits, _options.Compression) with
+        {
+            HostId = _options.HostId,
+            Pauses = Pauses.Settings,
+            Clock = WireClock.Read(_time),
+        };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;

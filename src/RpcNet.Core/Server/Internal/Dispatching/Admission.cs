@@ -6,6 +6,9 @@ namespace RpcNet.Server.Internal;
 /// <remarks>All members can be called concurrently.</remarks>
 internal sealed class Admission(int maxConcurrentCalls)
 {
+    /// <summary>RpcNet's own calls have their own room, so they neither take nor lose the application's.</summary>
+    private const int MinBuiltInCalls = 65_536;
+
     private CallCounters _calls;
     private volatile int _maxConcurrentCalls = maxConcurrentCalls;
     private volatile string? _drainReason;
@@ -18,7 +21,7 @@ internal sealed class Admission(int maxConcurrentCalls)
     }
 
     /// <summary>Without the calls to RpcNet's own services.</summary>
-    public int CallsInFlight => Math.Max(0, Volatile.Read(ref _calls.InFlight) - Volatile.Read(ref _calls.BuiltIn));
+    public int CallsInFlight => Volatile.Read(ref _calls.InFlight);
 
     /// <summary>Null until the server drains.</summary>
     public string? DrainReason => _drainReason;
@@ -42,30 +45,25 @@ internal sealed class Admission(int maxConcurrentCalls)
     /// <summary>Counts a call, or returns why there's no room for it.</summary>
     public RpcFaultException? TryEnter(ServerMethod method)
     {
-        if (Interlocked.Increment(ref _calls.InFlight) <= _maxConcurrentCalls)
+        var limit = method.IsBuiltIn ? Math.Max(MinBuiltInCalls, _maxConcurrentCalls) : _maxConcurrentCalls;
+        var calls = Interlocked.Increment(ref CounterOf(method));
+        if (calls <= limit)
         {
-            if (method.IsBuiltIn)
-            {
-                Interlocked.Increment(ref _calls.BuiltIn);
-            }
-
             method.Load.AddInFlight(1);
             return null;
         }
 
-        Interlocked.Decrement(ref _calls.InFlight);
-        return new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server has {_maxConcurrentCalls} calls in flight, which is its limit.");
+        Interlocked.Decrement(ref CounterOf(method));
+        return new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server has {limit} calls in flight, which is its limit.");
     }
 
     public void Leave(ServerMethod method)
     {
         method.Load.AddInFlight(-1);
-        Interlocked.Decrement(ref _calls.InFlight);
-        if (method.IsBuiltIn)
-        {
-            Interlocked.Decrement(ref _calls.BuiltIn);
-        }
+        Interlocked.Decrement(ref CounterOf(method));
     }
+
+    private ref int CounterOf(ServerMethod method) => ref method.IsBuiltIn ? ref _calls.BuiltIn : ref _calls.InFlight;
 
     /// <summary>
     /// Every call changes these counters, on any processor. They have cache lines of their own, so that this doesn't slow down reading the

@@ -68,7 +68,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
                 return fault;
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
-                return DeadlineFault(call) ?? new RpcFaultException(RpcStatusCode.Cancelled, $"{method} was cancelled.");
+                return DeadlineFault(call) ?? CancelledFault(call);
             case RpcSerializationException failure:
                 LogHandlerFailed(logger, method, suppressed: 0, e);
                 var summary = $"The result of {method} can't be serialized";
@@ -93,6 +93,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
         call.CancellationToken.IsCancellationRequested && call.Deadline.HasPassed ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
+
+    private static RpcFaultException CancelledFault(IncomingCall call) =>
+        new(RpcStatusCode.Cancelled, $"{call.Method.Descriptor.FullName} was cancelled.");
 
     private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
 
@@ -121,39 +124,62 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         return fault;
     }
 
+    /// <summary>The fault of a call that must not start, because nobody waits for it.</summary>
+    private RpcFaultException? AbandonedFault(IncomingCall call, long now) =>
+        now >= call.Deadline.On(time) ? Faults.DeadlineExceeded(call.Method.Descriptor, mayHaveExecuted: false)
+        : call.HasCallerLeft ? CancelledFault(call)
+        : null;
+
     /// <summary>Creates the scope and the context, authorizes the caller, then runs the filters and the handler.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call)
     {
+        var method = call.Method;
+        var now = time.GetTimestamp();
+        var isCounted = false;
         SlotClaim? slot = null;
+        RpcFaultException? fault;
         try
         {
-            call.Scope = call.BorrowScope() ?? options.CreateScope?.Invoke();
             try
             {
-                var method = call.Method;
-                var context = call.Context = method.CreateContext(call);
-                if (call.Metadata is { } metadata)
+                await call.WaitIfStaleAsync(now).ConfigureAwait(false);
+                fault = AbandonedFault(call, now);
+                if (fault is null)
                 {
-                    context.RequestMetadata = metadata;
+                    var context = CreateContext(call);
+                    if (method.Guard is { } guard)
+                    {
+                        await guard.AdmitCallerAsync(context).ConfigureAwait(false);
+                    }
+
+                    await call.ReceiveRequestAsync().ConfigureAwait(false);
+                    method.ReadRequest(context);
+                    if (method.FindSlots?.Invoke(context) is { } queue)
+                    {
+                        slot = await Slots!.EnterAsync(queue, call).ConfigureAwait(false);
+                    }
+                    else if (method.Overload is { IsActive: true } gate)
+                    {
+                        fault = await gate.EnterAsync(call).ConfigureAwait(false);
+                    }
+
+                    fault ??= AbandonedFault(call, slot is null && call.OverloadEntry is null ? now : time.GetTimestamp());
                 }
 
-                RpcContextAccessor.Current = context;
-                if (method.Guard is { } guard)
+                if (fault is null)
                 {
-                    await guard.AdmitCallerAsync(context).ConfigureAwait(false);
-                }
-
-                await call.ReceiveRequestAsync().ConfigureAwait(false);
-                method.ReadRequest(context);
-                if (method.FindSlots is { } findSlots)
-                {
-                    slot = findSlots(context) is { } queue ? await Slots!.EnterAsync(queue, call).ConfigureAwait(false) : null;
                     await call.AcceptAsync().ConfigureAwait(false);
-                }
+                    call.Progress = CallProgress.Filtering;
+                    var running = method.Pipeline(call.Context!);
+                    isCounted = !running.IsCompleted && call.OverloadEntry is null;
+                    if (isCounted)
+                    {
+                        method.Overload?.CountUngated();
+                    }
 
-                call.Progress = CallProgress.Filtering;
-                await method.Pipeline(context).ConfigureAwait(false);
+                    await running.ConfigureAwait(false);
+                }
             }
             finally
             {
@@ -164,24 +190,37 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     await scope.DisposeAsync().ConfigureAwait(false);
                 }
             }
-
-            return DeadlineFault(call) ?? ExpirationFault(call);
         }
         catch (Exception e)
         {
-            var fault = ToFault(call, e);
-            fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
-            if (fault.SlotTicket == SlotTickets.None && call.Progress.IsRefusal(fault, call.Method.Descriptor))
-            {
-                CountRefusal(call.Method, call, fault);
-            }
-
-            return fault;
+            fault = ToFault(call, e);
         }
         finally
         {
             slot?.Dispose();
         }
+
+        fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
+        method.Overload?.Leave(call, now, isCounted, fault);
+        if (fault is { SlotTicket: SlotTickets.None } && call.Progress.IsRefusal(fault, method.Descriptor))
+        {
+            CountRefusal(method, call, fault);
+        }
+
+        return fault;
+    }
+
+    private ServerCallContext CreateContext(IncomingCall call)
+    {
+        call.Scope = call.BorrowScope() ?? options.CreateScope?.Invoke();
+        call.Context = call.Method.CreateContext(call);
+        if (call.Metadata is { } metadata)
+        {
+            call.Context.RequestMetadata = metadata;
+        }
+
+        RpcContextAccessor.Current = call.Context;
+        return call.Context;
     }
 
     [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed ({Suppressed} similar messages suppressed)")]

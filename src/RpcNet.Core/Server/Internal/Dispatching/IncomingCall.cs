@@ -27,6 +27,19 @@ internal abstract class IncomingCall
     /// <summary>None once the call has ended.</summary>
     public CallDeadline Deadline { get; protected set; }
 
+    /// <summary>Whether the call was cancelled. The handler's token can learn of that later.</summary>
+    public abstract bool HasCallerLeft { get; }
+
+    public long ArrivedAt { get; private set; }
+
+    /// <summary>A timestamp; <see cref="long.MaxValue"/> until the call is cancelled.</summary>
+    public long CancelledAt { get; private set; } = long.MaxValue;
+
+    /// <summary>The method's calls in flight when this one arrived, including itself.</summary>
+    public int Crowd { get; private set; }
+
+    public OverloadEntry? OverloadEntry { get; set; }
+
     public abstract IPEndPoint RemoteEndPoint { get; }
 
     /// <summary>Equal for the calls of one process, as far as the door can tell.</summary>
@@ -99,6 +112,9 @@ internal abstract class IncomingCall
     /// <summary>Returns the scope that the door's own server has for the caller's request; null for none.</summary>
     public virtual IRpcServiceScope? BorrowScope() => null;
 
+    /// <summary>Gives a cancellation time to arrive, if the request has been on its way for long.</summary>
+    public virtual Task WaitIfStaleAsync(long now) => Task.CompletedTask;
+
     /// <summary>Waits for the bytes of the request, if the door leaves them unread until the caller is authorized.</summary>
     /// <exception cref="RpcFaultException">They don't arrive, or there's no room for them.</exception>
     public virtual ValueTask ReceiveRequestAsync() => ValueTask.CompletedTask;
@@ -128,6 +144,14 @@ internal abstract class IncomingCall
     /// <summary>Cancels the handler at the deadline. A lane instead watches all of its calls with one timer.</summary>
     protected void WatchDeadline() => _deadlineWatch = Deadline.Watch(static call => call.Cancel(), this);
 
+    protected void NoteArrival(TimeProvider time)
+    {
+        ArrivedAt = time.GetTimestamp();
+        Crowd = Method.Load.InFlight;
+    }
+
+    protected void NoteCancellation(TimeProvider time) => CancelledAt = Math.Min(CancelledAt, time.GetTimestamp());
+
     protected void StopWatchingDeadline() => _deadlineWatch?.Dispose();
 
     protected IAsyncEnumerable<T> UntilExpired<T>(IAsyncEnumerable<T> items) => Expiration?.Guard(items) ?? items;
@@ -142,6 +166,7 @@ internal abstract class IncomingCall
         Caller = null;
         _service = null;
         Expiration = null;
+        OverloadEntry = null;
         Method = null!;
         Metadata = null;
         Trace = default;

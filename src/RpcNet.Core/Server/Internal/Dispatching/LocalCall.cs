@@ -18,6 +18,8 @@ internal abstract class LocalCall : IncomingCall
 
     public sealed override CancellationToken CancellationToken => _cancellation.Token;
 
+    public sealed override bool HasCallerLeft => _callerLeft.IsCancellationRequested || _cancellation.IsCancellationRequested;
+
     public sealed override bool IsForwarded => true;
 
     /// <summary>Starts the call, or returns why there's no room for it. Only a call that has started needs <see cref="End"/>.</summary>
@@ -72,6 +74,7 @@ internal abstract class LocalCall : IncomingCall
     {
         try
         {
+            NoteCancellation(_dispatcher.Time);
             _cancellation.Cancel();
         }
         catch (AggregateException e)
@@ -84,6 +87,7 @@ internal abstract class LocalCall : IncomingCall
     {
         var refusal = _dispatcher.Admission.TryEnter(Method);
         _isAdmitted = refusal is null;
+        NoteArrival(_dispatcher.Time);
         if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
             Deadline = Deadline.HasPassed ? Deadline : CallDeadline.After(timeout, _dispatcher.Time);

@@ -1,3 +1,5 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Server.Internal;
 
 /// <summary>Takes the calls that another server of the same host has received, such as its web server. They count as the host's own.</summary>
@@ -5,6 +7,7 @@ namespace RpcNet.Server.Internal;
 internal sealed class LocalDoor(Dispatcher dispatcher)
 {
     private readonly RunningCalls _running = new();
+    private readonly DispatchQueue _turns = new(dispatcher.Time);
     private readonly CancellationTokenSource _drainTimedOut = new();
 
     /// <summary>Runs a call and lets it send its response. Returns the fault to send instead.</summary>
@@ -24,6 +27,8 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
 
             try
             {
+                // Calls that lack a thread then wait here, where overload control sees them, and not in the web server.
+                await _turns;
                 if (await dispatcher.DispatchAsync(call).ConfigureAwait(false) is { } fault)
                 {
                     return fault;

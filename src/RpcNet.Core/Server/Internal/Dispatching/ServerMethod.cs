@@ -17,6 +17,9 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Returns the queue in which a call gets its slot; null without a stated limit.</summary>
     public Func<RpcCallContext, SlotQueue?>? FindSlots { get; set; }
 
+    /// <summary>Null for a method without overload control.</summary>
+    public OverloadGate? Overload { get; set; }
+
     /// <summary>Runs the filters, then the handler. Composed once, not for each call.</summary>
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
 

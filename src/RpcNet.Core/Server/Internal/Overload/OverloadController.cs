@@ -1,0 +1,188 @@
+namespace RpcNet.Server.Internal;
+
+/// <summary>
+/// Decides whether a method's calls start, wait or are refused. On a suspicion of overload, calls only wait for a limit.
+/// They're refused once the limit has proved to get more answers (docs/internals/overload.md).
+/// </summary>
+/// <remarks>It has no task, lock, clock or logger. Times are seconds.</remarks>
+/// <param name="countUngated">Counts the running calls that started while the controller wasn't active.</param>
+internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
+{
+    private const double LongestGap = 1.5;
+
+    private readonly OverloadDetector _detector = new(mayProbe);
+    private readonly LinkedList<OverloadEntry> _waiting = [];
+    private readonly CallerShares _shares = new();
+    private int _started;
+    private double _gapUntil;
+    private double _lastFull;
+    private double _lastBacklogEnd;
+
+    /// <summary>Null during a gap, in which no call starts. Behind a gap, calls get through a full queue in time.</summary>
+    private AdaptiveLimit? _limit;
+
+    /// <summary>Whether more calls have waited than can be served. The newest ones start first then.</summary>
+    private bool _isBehind;
+
+    /// <summary>Why the controller is active. While it's null, calls start without <see cref="OnArrived"/>.</summary>
+    public Slump? Cause { get; private set; }
+
+    /// <summary>Whether even the quickest answers must be reported.</summary>
+    public bool IsWatchful => (Cause ?? _detector.Slump) is not null;
+
+    public int? Limit => _limit is null ? null : (int)Math.Ceiling(_limit.Calls);
+
+    public bool IsOverloaded => _isBehind && _limit is { IsProven: true };
+
+    private bool IsRefusing => IsOverloaded && _limit!.IsExceeded;
+
+    private int Running => _started + countUngated();
+
+    public void OnArrived(double now, OverloadEntry call)
+    {
+        _limit?.OnArrival();
+        var hasRoom = _waiting.Count == 0 && Running < Limit;
+        var isLight = _shares.WeightOf(call.Caller) < (IsRefusing ? 1 : 0.5) && _started < 1.5 * Limit;
+        _shares.Add(call.Caller, 1);
+        if (Cause is null || hasRoom || isLight || call.Timeout > Cause.SafeTimeout)
+        {
+            Start(now, call);
+            return;
+        }
+
+        _lastFull = now;
+        call.Place = _waiting.AddLast(call);
+        Advance(now);
+    }
+
+    /// <summary>Takes the end of any call, also of one that waited or was refused.</summary>
+    /// <param name="call">Null if it never came to <see cref="OnArrived"/>.</param>
+    /// <param name="otherSlump">See <see cref="OverloadDetector.SuspectsOverload"/>.</param>
+    public void OnEnded(double now, OverloadEntry? call, in CallEnd end, double otherSlump)
+    {
+        if (call is { StartedAt: { } startedAt })
+        {
+            _started--;
+            _shares.Add(call.Caller, -1);
+            _limit?.OnEnded(now, startedAt, call.Crowd, end);
+        }
+        else if (call is { Place: not null })
+        {
+            _shares.Add(Take(call).Caller, -1);
+        }
+
+        if (_limit is null)
+        {
+            _detector.OnEnded(now, end, call is { IsProbe: true });
+            if (end.GaveUp is not null)
+            {
+                Suspect(now, otherSlump);
+            }
+        }
+        else if (call is null && !_limit.IsMeasuring)
+        {
+            _lastBacklogEnd = now;
+            Cause!.Add(now, end);
+        }
+
+        Advance(now);
+    }
+
+    /// <summary>Acts on the time. Call it at least every sixteenth of the patience while there's a <see cref="Cause"/>.</summary>
+    public void Advance(double now)
+    {
+        if (_limit is not null)
+        {
+            ApplyLimit(now, _limit, Cause!);
+        }
+        else if (Cause is not null && (now >= _gapUntil || _detector.Slump != Cause))
+        {
+            for (var i = 0; i < OverloadDetector.Probes && _waiting.Last is { Value: var newest }; i++)
+            {
+                newest.IsProbe = true;
+                Start(now, Take(newest));
+            }
+
+            LetGo(now);
+        }
+    }
+
+    private void Suspect(double now, double otherSlump)
+    {
+        if (_detector.SuspectsOverload(now, otherSlump))
+        {
+            Cause = _detector.Slump!;
+            _detector.Reset();
+            _limit = new AdaptiveLimit(Cause);
+            _lastFull = now;
+            _lastBacklogEnd = now;
+        }
+        else if (_detector.NeedsProbe(now))
+        {
+            Cause = _detector.Slump!;
+            _detector.Rest(now, Cause.Patience);
+            _gapUntil = now + Math.Min(Cause.Patience / 4, LongestGap);
+        }
+    }
+
+    private void ApplyLimit(double now, AdaptiveLimit limit, Slump cause)
+    {
+        if (!limit.IsMeasuring && (countUngated() < Limit || now - _lastBacklogEnd > cause.Patience))
+        {
+            limit.StartMeasuring(now, cause.Goodput(now));
+        }
+
+        _lastFull = _waiting.Count > 0 ? now : _lastFull;
+        limit.Update(now, isFull: now - _lastFull < cause.Patience / 4);
+        if (limit.HasFailed)
+        {
+            _detector.Rest(now, cause.Patience, limit.IsProven);
+        }
+
+        // A proven limit stays for a while, because overload often comes in waves.
+        if (limit.HasFailed || now - _lastFull > (limit.IsProven ? 5 : 1) * cause.Patience)
+        {
+            LetGo(now);
+            return;
+        }
+
+        var calls = _started + _waiting.Count;
+        _isBehind = calls > (_isBehind ? limit.Calls / 2 : limit.Servable);
+        while (_waiting.Count > 0 && Running < Limit)
+        {
+            Start(now, Take((_isBehind ? _waiting.Last : _waiting.First)!.Value));
+        }
+
+        while (IsRefusing && _waiting.First is { Value: var refused })
+        {
+            _shares.Add(Take(refused).Caller, -1);
+            refused.OnDecided(false);
+        }
+    }
+
+    private void LetGo(double now)
+    {
+        Cause = null;
+        _limit = null;
+        _isBehind = false;
+        while (_waiting.First is { Value: var oldest })
+        {
+            Start(now, Take(oldest));
+        }
+    }
+
+    private OverloadEntry Take(OverloadEntry call)
+    {
+        _waiting.Remove(call.Place!);
+        call.Place = null;
+        return call;
+    }
+
+    private void Start(double now, OverloadEntry call)
+    {
+        _started++;
+        call.StartedAt = now;
+        call.Crowd = Running;
+        call.OnDecided(true);
+    }
+}

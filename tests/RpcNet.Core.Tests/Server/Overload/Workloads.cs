@@ -1,0 +1,232 @@
+namespace RpcNet.Core.Tests.Server.Overload;
+
+/// <summary>Draws a server and its callers from a seed. All durations are multiples of the callers' patience.</summary>
+internal sealed class Workloads
+{
+    public static readonly string[] Overloaded =
+    [
+        "pool", "processor", "mild", "rising", "mixed methods", "chain", "closed loop", "after a stall", "stall within",
+        "slower", "faster", "waves", "patient caller", "impatient caller",
+    ];
+
+    public static readonly string[] Healthy =
+    [
+        "busy", "bursts", "one large burst", "long polls", "broadcast polls", "queue polls", "uneven queue polls", "outage",
+        "slow dependency", "slowing dependency", "long tail", "impatient", "cache hits",
+    ];
+
+    private readonly bool _cancels;
+    private readonly int _size;
+    private readonly double _work;
+    private readonly double _spread;
+    private readonly Notices _notices;
+    private readonly double _load;
+
+    public Workloads(string name, int seed, bool isControlled = true)
+    {
+        World = new Simulation(seed, isControlled);
+        Patience = World.OneOf(0.5, 2, 10);
+        _cancels = World.OneOf(false, true) && name != "patient caller";
+        _size = World.OneOf(2, 4, 8);
+        _work = Patience / World.OneOf(10, 20);
+        _spread = World.OneOf(0, 0.5);
+        _notices = World.OneOf(Notices.Always, Notices.WhileWaiting, Notices.Never);
+        _load = World.Between(2, 5);
+        if (Overloaded.Contains(name))
+        {
+            Overload(name);
+        }
+        else
+        {
+            Load(name);
+        }
+
+        World.Run();
+    }
+
+    public Simulation World { get; }
+
+    public double Patience { get; }
+
+    public double Capacity => _size / _work;
+
+    public double End => 60 * Patience;
+
+    public int Count(Outcome outcome) => World.Calls.Count(c => c.Outcome == outcome);
+
+    /// <summary>Answers in time as a share of the capacity, in the last third of the run.</summary>
+    public double Goodput =>
+        World.Calls.Count(c => c.Outcome == Outcome.Answered && c.ArrivedAt > End * 2 / 3 && c.ArrivedAt < End) / (Capacity * End / 3);
+
+    public override string ToString() =>
+        $"patience {Patience}, cancels {_cancels}, pool {_size}, work {_work}±{_spread}, notices {_notices}, load {_load:0.0}";
+
+    private SimulatedPool Pool(int turns = 1, Func<double>? factor = null) =>
+        new(World, _size, _notices, c => _work * (1 + (_spread * ((2 * c.Size) - 1))) * (factor?.Invoke() ?? 1), turns);
+
+    private SimulatedMethod Method(Action<SimulatedCall> handler) => new(World, handler);
+
+    /// <summary>A method whose latency doesn't depend on its load.</summary>
+    private SimulatedMethod Elastic(Func<double, double, double> latency) => Method(c =>
+    {
+        c.IgnoresCancellation = _notices == Notices.Never;
+        World.After(Patience * latency(World.Now / Patience, c.Size), () => c.End());
+    });
+
+    private void Offer(SimulatedMethod method, double load, double from = 0, double until = 60, string caller = "main", double patience = 1) =>
+        World.Repeat(load * Capacity, from * Patience, until * Patience, () => World.Call(method, patience * Patience, _cancels, caller));
+
+    private void Loops(SimulatedMethod method, double callers)
+    {
+        var stagger = World.OneOf(0, Patience);
+        for (var i = 0; i < callers; i++)
+        {
+            World.After(World.Between(0, stagger), () => World.Loop(method, Patience, _cancels, End));
+        }
+    }
+
+    private void Overload(string name)
+    {
+        var pool = name switch
+        {
+            "processor" => Pool(turns: 5),
+            "slower" => Pool(factor: () => World.Now < End / 3 ? 0.55 : 1),
+            "faster" => Pool(factor: () => World.Now < End / 3 ? 2 : 1),
+            _ => Pool(),
+        };
+        var method = Method(pool.Handle);
+        switch (name)
+        {
+            case "mild":
+                Offer(method, 1.3);
+                return;
+            case "rising":
+                Offer(method, 1.05, until: 20);
+                Offer(method, _load, from: 20);
+                return;
+            case "mixed methods":
+                var methods = World.OneOf(2, 3, 6);
+                for (var i = 0; i < methods; i++)
+                {
+                    Offer(Method(pool.Handle), _load / methods);
+                }
+
+                Offer(Elastic((_, _) => 0.01), 0.02, caller: "spared");
+                return;
+            case "chain":
+                Offer(Method(outer => Forward(outer, method)), _load);
+                return;
+            case "closed loop":
+                Loops(method, _load * Capacity * Patience);
+                return;
+            case "waves":
+                for (var start = 0; start < 60; start += 4)
+                {
+                    Offer(method, _load, start, start + 2);
+                    Offer(method, 0.8, start + 2, start + 4);
+                }
+
+                return;
+            case "after a stall" or "stall within":
+                var stall = name == "stall within" ? 12 * Patience : 0;
+                World.After(stall, () => pool.Resize(-_size));
+                World.After(stall + (World.Between(1, 3) * Patience), () => pool.Resize(_size));
+                break;
+            case "patient caller":
+                Offer(method, 0.5, caller: "spared", patience: 30);
+                break;
+            case "impatient caller":
+                Offer(method, 0.2, caller: "impatient", patience: 0.01);
+                break;
+        }
+
+        Offer(method, _load);
+        Offer(method, 0.06, caller: "light");
+        Offer(method, 0.6, 60, 70);
+    }
+
+    private void Forward(SimulatedCall outer, SimulatedMethod back)
+    {
+        SimulatedCall inner = null!;
+        inner = new SimulatedCall(World.Now, "front", outer.Size)
+        {
+            OnOutcome = () => outer.End(inner.Outcome == Outcome.Refused ? Outcome.Failed : inner.Outcome),
+        };
+        back.Receive(inner, outer.ArrivedAt + Patience - World.Now, _cancels);
+    }
+
+    private void Load(string name)
+    {
+        var pool = Pool();
+        var method = Method(pool.Handle);
+        var waiting = new Queue<SimulatedCall>();
+        var pollers = World.OneOf(10, 50, 150);
+        var slow = World.Between(0.7, 1.2);
+        var spread = World.Between(0.1, 1);
+        switch (name)
+        {
+            case "busy":
+                Offer(method, 0.8);
+                break;
+            case "bursts":
+                for (var start = 0; start < 60; start += 3)
+                {
+                    Offer(method, 80, start, start + 0.01);
+                }
+
+                Offer(method, 0.2);
+                break;
+            case "one large burst":
+                Offer(method, 10 * _load, 5, 5.1);
+                Offer(method, 0.5);
+                break;
+            case "long polls":
+                var wait = World.OneOf(1, 5, 100);
+                Loops(Elastic((time, size) => time % 20 < 1 ? 0.05 : -wait * Math.Log(size)), pollers);
+                break;
+            case "broadcast polls":
+                Loops(Method(waiting.Enqueue), pollers);
+                World.Repeat(World.Between(0.1, 1) / Patience, 0, End, () => Answer(waiting, pollers));
+                break;
+            case "queue polls" or "uneven queue polls":
+                Loops(Method(waiting.Enqueue), pollers);
+                var length = name == "queue polls" ? End : World.Between(2, 8) * Patience;
+                for (var start = 0.0; start < End; start += length)
+                {
+                    World.Repeat(World.Between(0.01, 0.6) * pollers / Patience, start, start + length, () => Answer(waiting, 1));
+                }
+
+                break;
+            case "outage":
+                var over = World.Between(6, 20);
+                Offer(Elastic((time, _) => 0.05 + (time > 5 ? Math.Max(0, over - time) : 0)), 1);
+                break;
+            case "slow dependency":
+                Offer(Elastic((time, size) => time is < 5 or > 50 ? 0.05 : slow + (spread * (size - 0.5))), 1);
+                break;
+            case "slowing dependency":
+                Offer(Elastic((time, size) => Math.Min(time / 5, 1) * (slow + (spread * (size - 0.5)))), 1);
+                break;
+            case "long tail":
+                Offer(Elastic((_, size) => 0.3 * spread / size), 1);
+                break;
+            case "impatient":
+                method = Elastic((_, size) => 0.1 + (0.1 * spread * size));
+                Offer(method, 1, patience: 0.1 * slow);
+                Offer(method, 0.1);
+                break;
+            case "cache hits":
+                Offer(Method(c => (c.Size < 0.3 ? _ => c.End() : (Action<SimulatedCall>)pool.Handle)(c)), _load);
+                break;
+        }
+    }
+
+    private static void Answer(Queue<SimulatedCall> waiting, int calls)
+    {
+        while (calls > 0 && waiting.TryDequeue(out var call))
+        {
+            calls -= call.HasEnded ? 0 : 1;
+            call.End();
+        }
+    }
+}
