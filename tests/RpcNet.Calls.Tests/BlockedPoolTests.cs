@@ -51,6 +51,30 @@ public sealed class BlockedPoolTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Engines))]
+    public async Task Calls_ThatEndedWhileThePoolWasBlocked_NeverStart(string engine)
+    {
+        await ServeAsync(engine);
+        var client = await CreateClientAsync(TargetKind.Address, "connected");
+        var starts = 0;
+        using (var pool = new BlockedPool())
+        {
+            var calls = Start(client);
+            Assert.True(pool.WaitFor(() => calls.All(static c => c.IsCompleted)));
+            _exchange.OnCall = (_, _) =>
+            {
+                Interlocked.Increment(ref starts);
+                return default;
+            };
+        }
+
+        var later = Start(client);
+        await Task.WhenAll(later).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.InRange(starts, 1, later.Length);
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
     public async Task Handlers_ThePoolIsBlocked_AreCancelledAtTheirDeadline(string engine)
     {
         await ServeAsync(engine);

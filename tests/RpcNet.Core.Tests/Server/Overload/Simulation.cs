@@ -44,7 +44,9 @@ internal sealed class Simulation(int seed, bool isControlled)
     {
         if (Now < until)
         {
-            Call(method, patience, cancels, then: () => After(patience / 50, () => Loop(method, patience, cancels, until)));
+            var start = Now;
+            Call(method, patience, cancels, then: () =>
+                After(patience / (Now == start ? 2 : 50), () => Loop(method, patience, cancels, until)));
         }
     }
 

@@ -136,7 +136,7 @@ internal sealed class Workloads
                 Offer(method, 0.5, caller: "spared", patience: 30);
                 break;
             case "impatient caller":
-                Offer(method, 0.2, caller: "impatient", patience: 0.01);
+                Offer(method, 0.05, caller: "impatient", patience: 0.01);
                 break;
         }
 

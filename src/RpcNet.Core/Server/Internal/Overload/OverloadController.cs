@@ -15,6 +15,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
     private readonly CallerShares _shares = new();
     private int _started;
     private double _gapUntil;
+    private double _limitedAt;
     private double _lastFull;
     private double _lastBacklogEnd;
 
@@ -95,7 +96,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
         {
             ApplyLimit(now, _limit, Cause!);
         }
-        else if (Cause is not null && (now >= _gapUntil || _detector.Slump != Cause))
+        else if (Cause is not null && (now >= _gapUntil || _detector.Slump != Cause || Running == 0))
         {
             for (var i = 0; i < OverloadDetector.Probes && _waiting.Last is { Value: var newest }; i++)
             {
@@ -114,6 +115,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
             Cause = _detector.Slump!;
             _detector.Reset();
             _limit = new AdaptiveLimit(Cause);
+            _limitedAt = now;
             _lastFull = now;
             _lastBacklogEnd = now;
         }
@@ -127,7 +129,9 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
     private void ApplyLimit(double now, AdaptiveLimit limit, Slump cause)
     {
-        if (!limit.IsMeasuring && (countUngated() < Limit || now - _lastBacklogEnd > cause.Patience))
+        // Light and patient callers have joined the backlog, so it can last longer than the calls from before the limit.
+        var hasBacklog = Running >= Limit && now - _lastBacklogEnd < _lastBacklogEnd - _limitedAt + cause.Patience;
+        if (!limit.IsMeasuring && !hasBacklog)
         {
             limit.StartMeasuring(now, cause.Goodput(now));
         }

@@ -55,10 +55,14 @@ internal sealed class OverloadDetector(bool mayProbe)
             return false;
         }
 
-        var hasEvidence = now < _mixedUntil
-            ? Slump.GiveUps >= 48 && Slump.ShowsWaste(now)
-            : (Slump.GiveUps >= 8 && Slump.ShowsWaste(now)) || Slump.BeganWith(otherSlump) || (_wasOverloaded && Slump.IsDeep(now));
-        return (hasEvidence && now >= _restUntil) || (_answeredProbes >= Probes - 1 && Slump.IsDeep(now));
+        if (now < _mixedUntil)
+        {
+            return now >= _restUntil && Slump.GiveUps >= 48 && Slump.ShowsWaste(now);
+        }
+
+        var hasEvidence = (Slump.GiveUps >= 8 && Slump.ShowsWaste(now)) || (_wasOverloaded && Slump.IsDeep(now));
+        var hasPassedProbe = _answeredProbes >= Probes - 1 && Slump.IsDeep(now);
+        return (hasEvidence && now >= _restUntil) || hasPassedProbe || Slump.BeganWith(otherSlump);
     }
 
     /// <summary>Whether only an experiment can tell a full queue from a method that has nothing to answer.</summary>
