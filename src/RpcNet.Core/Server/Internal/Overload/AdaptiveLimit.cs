@@ -16,6 +16,8 @@ internal sealed class AdaptiveLimit
     private double _since = double.PositiveInfinity;
     private double _lastOnTarget;
     private double _callsOnTarget;
+    private double _lastArrival;
+    private double _arrivalRate;
     private long _answers;
     private int _steadyRounds;
     private Round _round;
@@ -53,7 +55,15 @@ internal sealed class AdaptiveLimit
         _round = new Round { Since = now };
     }
 
-    public void OnArrival() => _round.Arrivals++;
+    /// <summary>Whether the latest call came after an unusual pause, so that the load may have fallen.</summary>
+    public bool IsInLull { get; private set; }
+
+    public void OnArrival(double now)
+    {
+        IsInLull = (now - _lastArrival) * _arrivalRate > 1.5;
+        _lastArrival = now;
+        _round.Arrivals++;
+    }
 
     /// <param name="crowd">The running calls when the call started, including itself.</param>
     public void OnEnded(double now, double startedAt, int crowd, in CallEnd end)
@@ -93,6 +103,7 @@ internal sealed class AdaptiveLimit
             IsExceeded = false;
         }
 
+        _arrivalRate = _round.Arrivals / elapsed;
         var expected = _goodputBefore * (now - _since);
         IsProven |= _steadyRounds >= 2 && _answers > (1.2 * expected) + (3 * Math.Sqrt(_answers));
         HasFailed |= !IsProven && isFull && now - _since > (_answers > expected ? 10 : 2) * _patience;

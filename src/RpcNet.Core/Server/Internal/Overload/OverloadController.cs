@@ -37,11 +37,14 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
     private bool IsRefusing => IsOverloaded && _limit!.IsExceeded;
 
+    /// <summary>A few calls can wait even under overload, and still be answered in time.</summary>
+    private bool IsRoomFull => _waiting.Count > Limit / 4;
+
     private int Running => _started + countUngated();
 
     public void OnArrived(double now, OverloadEntry call)
     {
-        _limit?.OnArrival();
+        _limit?.OnArrival(now);
         var hasRoom = _waiting.Count == 0 && Running < Limit;
         var isLight = _shares.WeightOf(call.Caller) < (IsRefusing ? 1 : 0.5) && _started < 1.5 * Limit;
         _shares.Add(call.Caller, 1);
@@ -53,6 +56,11 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
         _lastFull = now;
         call.Place = _waiting.AddLast(call);
+        if (IsRefusing && (!_limit!.IsInLull || IsRoomFull))
+        {
+            Refuse(call);
+        }
+
         Advance(now);
     }
 
@@ -154,14 +162,19 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
         _isBehind = calls > (_isBehind ? limit.Calls / 2 : limit.Servable);
         while (_waiting.Count > 0 && Running < Limit)
         {
-            Start(now, Take((_isBehind ? _waiting.Last : _waiting.First)!.Value));
+            Start(now, Take((_isBehind && IsRoomFull ? _waiting.Last : _waiting.First)!.Value));
         }
 
-        while (IsRefusing && _waiting.First is { Value: var refused })
+        while (IsRefusing && IsRoomFull)
         {
-            _shares.Add(Take(refused).Caller, -1);
-            refused.OnDecided(false);
+            Refuse(_waiting.First!.Value);
         }
+    }
+
+    private void Refuse(OverloadEntry call)
+    {
+        _shares.Add(Take(call).Caller, -1);
+        call.OnDecided(false);
     }
 
     private void LetGo(double now)
