@@ -32,7 +32,7 @@ public sealed class TelemetryAllocationTests
             }
 
             RpcTelemetry.LateFrame(NullLogger.Instance);
-            RpcTelemetry.CallRefused(RpcStatusCode.ResourceExhausted, NullLogger.Instance);
+            RpcTelemetry.CallRefused(Method, RpcStatusCode.ResourceExhausted, NullLogger.Instance);
         }
     }
 }
