@@ -139,6 +139,19 @@ public sealed class SlotTests : TargetTests
     }
 
     [Fact]
+    public async Task Waiter_WhoseChannelIsFullAtAnotherWorker_UsesItsTicket()
+    {
+        await using var d = await Deployment.StartAsync(2, Limit(1));
+        var client = d.Client(TargetKind.Names, static o => o.Balancing = new() { MaxCallsPerServer = 1, WaitWhenFull = true });
+        var slow = await d.BeginAsync(client, new Job(Milliseconds: 8000));
+        var quick = await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 2000));
+        var waiting = d.Cluster.RunAsync(() => client.RunAsync(new Job()));
+
+        Assert.Equal((await d.FinishAsync(quick)).Single(), await d.FinishAsync(waiting));
+        Assert.False(slow.IsCompleted);
+    }
+
+    [Fact]
     public async Task Slot_GrantedToAPausedCaller_GoesToTheNext()
     {
         await using var d = await Deployment.StartAsync(1, Limit(1));

@@ -221,7 +221,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // Created before the check. Otherwise a server that comes in between would be reported as full.
         var shortage = servers.CreateShortageFault(Excluded);
-        if (call.WaitsWhenFull && shortage.Status == RpcStatusCode.ResourceExhausted)
+
+        // In the line, a call with tickets would miss its slot.
+        if (call.WaitsWhenFull && !Places.Exist && shortage.Status == RpcStatusCode.ResourceExhausted)
         {
             return new Step(StepKind.WaitInLine, "all servers have reached MaxCallsPerServer");
         }
