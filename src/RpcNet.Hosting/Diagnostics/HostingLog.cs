@@ -96,6 +96,13 @@ internal static partial class HostingLog
     [LoggerMessage(2035, LogLevel.Warning, "The certificate '{Subject}' lacks the client authentication usage, so it can't identify this process in its calls. Use one that has the usage, or set {Key} to the name of one")]
     public static partial void ClientUsageMissing(ILogger logger, string subject, string key);
 
+    [LoggerMessage(
+        2036,
+        LogLevel.Warning,
+        "[RpcConcurrencyLimit] of {Service} doesn't apply to {Method}, because RpcNet can't tell whether that class "
+            + "gets the calls. If it does, move the attribute to the contract, or set RpcNet:Server:ConcurrencyLimits")]
+    public static partial void LimitIgnored(ILogger logger, string service, string method);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 
