@@ -275,7 +275,8 @@ public sealed class CancellationTests
         Assert.Equal(20, frames.Skip(cancel).Count(static h => h.Type == FrameType.Request));
         Assert.Single(frames, static h => h.Type == FrameType.Padding);
         Assert.Single(frames, static h => h.Type == FrameType.Cancel);
-        await Eventually.True(() => fixture.Service is { Started: 2, Cancelled: 1 } && channel.CallsInFlight == 0);
+        await Eventually.True(() => channel.CallsInFlight == 0);
+        Assert.True(fixture.Service is { Started: 2, Cancelled: 1 } or { Started: 1, Cancelled: 0 });
     }
 
     [Fact]

@@ -93,8 +93,7 @@ public sealed class HostileClientTests
         }
 
         await lane.WriteAsync(bytes.ToArray(), endStream: false);
-        await Eventually.True(() => fixture.Service.Started == 500);
-        await Eventually.True(() => fixture.Server.CallsInFlight == 167);
+        await Eventually.True(() => fixture.Service.Running == 167 && fixture.Server.CallsInFlight == 167);
         fixture.Service.Gate.SetResult(0);
         var reader = await client.AcceptAsync(StreamType.Lane);
         await reader.ReadVarIntAsync(default);
