@@ -9,6 +9,7 @@ internal sealed class Slump
     /// <summary>An answer is quick if it takes less than this share of the callers' patience.</summary>
     private const double QuickShare = 0.6;
 
+    private readonly bool _wasAnswering;
     private double _lastGiveUp;
     private int _giveUps;
     private int _atDeadline;
@@ -33,6 +34,7 @@ internal sealed class Slump
         _countedSince = now;
         _countedCrowd = first.Crowd;
         _crowd = first.Crowd;
+        _wasAnswering = history.Last.Number > 0 && now - history.Last.Time < Patience;
 
         // While a queue grows, answers keep coming, each later than the one before and with more calls ahead of it.
         var quick = history.LastBelow(QuickShare * Patience);
@@ -108,7 +110,7 @@ internal sealed class Slump
         Capacity > 0 && _answers >= 8 && now - _countedSince > Patience && !HasLongCount(now) && Goodput(now) > 0.8 * Capacity;
 
     /// <summary>Whether the slump began with that of another method, which probably waits for the same resource.</summary>
-    public bool BeganWith(double other) => Math.Abs(Since - other) < Patience && _giveUps > 2 * _answers;
+    public bool BeganWith(double other) => _wasAnswering && Math.Abs(Since - other) < Patience && _giveUps > 2 * _answers;
 
     /// <summary>Whether nearly all callers have been giving up for a while.</summary>
     public bool IsDeep(double now) => now - Since > Patience && _giveUps > 16 + (4.0 * _answers);
