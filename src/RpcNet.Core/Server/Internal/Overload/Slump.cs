@@ -10,6 +10,8 @@ internal sealed class Slump
     private const double QuickShare = 0.6;
 
     private readonly bool _wasAnswering;
+    private readonly bool _hadSlowed;
+    private readonly int _firstCrowd;
     private double _lastGiveUp;
     private int _giveUps;
     private int _atDeadline;
@@ -39,6 +41,8 @@ internal sealed class Slump
         // While a queue grows, answers keep coming, each later than the one before and with more calls ahead of it.
         var quick = history.LastBelow(QuickShare * Patience);
         var answers = history.Last.Number - quick.Number;
+        _hadSlowed = _wasAnswering && answers > 0;
+        _firstCrowd = first.Crowd;
         var hasKeptAnswering = answers >= 2 && now - quick.Time > Patience / 3 && now - history.Last.Time < Patience / 2;
         var hasGrown = quick.Number > 0 && first.Crowd > 1.2 * quick.Crowd;
         Capacity = hasKeptAnswering && hasGrown ? answers / (now - quick.Time) : 0;
@@ -100,9 +104,12 @@ internal sealed class Slump
         // The square root is the standard deviation of a count.
         var expected = Capacity * (now - _countedSince);
         var hasCollapsed = _answers < (0.8 * expected) - (2.5 * Math.Sqrt(expected)) && !HasLongCount(now);
+
+        // With few answers, the capacity is unknown. But a limit can't lose much once they have all but stopped.
+        var hasChoked = _hadSlowed && _crowd > 2 * _firstCrowd && _giveUps > 32 * (_answers + 2.0) && now - Since > 2 * Patience;
         var lacksThreads = 2 * _withoutThread > _giveUps;
         var worksForNobody = _rowLength >= 32 && _rowLast > Patience + Math.Max(_rowFirst, Patience);
-        return now - Since >= Patience / 16 && (hasCollapsed || lacksThreads || worksForNobody);
+        return now - Since >= Patience / 16 && (hasCollapsed || hasChoked || lacksThreads || worksForNobody);
     }
 
     /// <summary>Whether answers come as often as before, as when long polls wait in line for messages.</summary>
