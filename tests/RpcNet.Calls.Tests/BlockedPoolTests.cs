@@ -5,6 +5,7 @@ using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
 using RpcNet.Server;
 using RpcNet.Testing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Ngtcp2;
 
@@ -118,6 +119,18 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             await using var echo = await blobs.EchoAsync(new Pipe().Reader.AsStream());
             await echo!.CopyToAsync(Stream.Null);
         }
+    }
+
+    [Fact]
+    public async Task PoolDelay_ThePoolIsBlocked_GrowsUntilItIsFree()
+    {
+        var delay = new PoolDelay(TimeProvider.System);
+        using (var pool = new BlockedPool())
+        {
+            Assert.True(pool.WaitFor(() => delay.Measure() > TimeSpan.FromMilliseconds(200)));
+        }
+
+        await Eventually.True(() => delay.Measure() < TimeSpan.FromMilliseconds(50));
     }
 
     /// <summary>This engine receives on a thread of its own, so responses arrive and then wait for the pool.</summary>

@@ -8,6 +8,7 @@ using RpcNet.Framing;
 using RpcNet.Lifetime;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
@@ -62,14 +63,15 @@ public sealed partial class RpcServer : IConnectionHandler
         services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
         var unfiltered = new FilterPipelines([]);
-        var lastSlump = new StrongBox<double>(double.NegativeInfinity);
+        var poolDelay = new PoolDelay(Dispatcher.Time);
+        var lastTrial = new StrongBox<double>(double.NegativeInfinity);
         foreach (var method in services.Methods)
         {
             var guard = options.CreateGuard?.Invoke(method)
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
             var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.Slots: null };
-            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastSlump) : null;
+            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastTrial, poolDelay) : null;
         }
 
         if (services.Methods.Any(static m => m.FindSlots is not null))

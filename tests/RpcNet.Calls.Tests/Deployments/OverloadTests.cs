@@ -37,7 +37,6 @@ public sealed class OverloadTests : TargetTests
         var lightShare = (await light).Count(static c => c.Error is null) / 150.0;
         var failed = (await heavy).Skip(7 * 240).Where(static c => c.Error is not null).ToList();
         TestContext.Current.TestOutputHelper!.WriteLine($"{share:P0} of the capacity, {lightShare:P0} of the light caller's calls");
-        TestContext.Current.TestOutputHelper.WriteLine($"{after.Count(static c => c.Error is not null)} failed as the load fell");
         Assert.InRange(share, 0.9, 1.05);
         Assert.InRange(lightShare, 0.9, 1);
         Assert.All(failed, static c =>

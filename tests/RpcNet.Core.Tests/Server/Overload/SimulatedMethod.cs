@@ -16,8 +16,12 @@ internal sealed class SimulatedMethod
     {
         _world = world;
         _handler = handler;
-        _controller = new OverloadController(mayProbe: true, () => _ungated);
+        _controller = new OverloadController(mayProbe: true, () => _ungated, world.LastTrial);
     }
+
+    public bool IsControlled { get; init; } = true;
+
+    public Func<double> PoolDelay { get; init; } = () => 0;
 
     public void Receive(SimulatedCall call, double patience, bool cancels)
     {
@@ -66,10 +70,9 @@ internal sealed class SimulatedMethod
     {
         _inFlight--;
         _ungated -= entry is null ? 1 : 0;
-        if (_world.IsControlled)
+        if (_world.IsControlled && IsControlled)
         {
-            _controller.OnEnded(_world.Now, entry, end, _world.LastSlump);
-            _world.LastSlump = _controller.Limit is null ? _world.LastSlump : Math.Max(_world.LastSlump, _controller.Cause!.Since);
+            _controller.OnEnded(_world.Now, entry, end.WithPoolDelay(PoolDelay()));
             KeepTicking();
         }
     }

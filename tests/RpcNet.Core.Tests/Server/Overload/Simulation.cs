@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RpcNet.Core.Tests.Server.Overload;
 
 /// <summary>Runs callers, handlers and controllers as events in time. The same seed gives the same calls with and without control.</summary>
@@ -14,7 +16,7 @@ internal sealed class Simulation(int seed, bool isControlled)
 
     public bool IsControlled => isControlled;
 
-    public double LastSlump { get; set; } = double.NegativeInfinity;
+    public StrongBox<double> LastTrial { get; } = new(double.NegativeInfinity);
 
     public double Between(double least, double most) => least + (Random.NextDouble() * (most - least));
 

@@ -6,13 +6,14 @@ internal sealed class Workloads
     public static readonly string[] Overloaded =
     [
         "pool", "processor", "mild", "rising", "mixed methods", "chain", "closed loop", "after a stall", "stall within",
-        "slower", "faster", "waves", "patient caller", "impatient caller",
+        "slower", "faster", "waves", "patient caller", "impatient caller", "long work", "mixed deadlines", "threads",
     ];
 
     public static readonly string[] Healthy =
     [
         "busy", "bursts", "one large burst", "long polls", "broadcast polls", "queue polls", "uneven queue polls", "outage",
-        "slow dependency", "slowing dependency", "long tail", "impatient", "cache hits",
+        "slow dependency", "slowing dependency", "long tail", "impatient", "cache hits", "polls that come and go",
+        "busy threads",
     ];
 
     private readonly bool _cancels;
@@ -28,7 +29,8 @@ internal sealed class Workloads
         Patience = World.OneOf(0.5, 2, 10);
         _cancels = World.OneOf(false, true) && name != "patient caller";
         _size = World.OneOf(2, 4, 8);
-        _work = Patience / World.OneOf(10, 20);
+        _work = Patience / (name == "long work" ? World.OneOf(3, 5) : World.OneOf(10, 20));
+        _work /= name.EndsWith("threads", StringComparison.Ordinal) ? 2 : 1;
         _spread = World.OneOf(0, 0.5);
         _notices = World.OneOf(Notices.Always, Notices.WhileWaiting, Notices.Never);
         _load = World.Between(2, 5);
@@ -113,6 +115,12 @@ internal sealed class Workloads
 
                 Offer(Elastic((_, _) => 0.01), 0.02, caller: "spared");
                 return;
+            case "mixed deadlines":
+                World.Repeat(_load * Capacity, 0, End, () => World.Call(method, World.Between(0.5, 1.5) * Patience, _cancels));
+                return;
+            case "threads":
+                Offer(OnThreads(), _load);
+                return;
             case "chain":
                 Offer(Method(outer => Forward(outer, method)), _load);
                 return;
@@ -145,6 +153,29 @@ internal sealed class Workloads
         Offer(method, 0.6, 60, 70);
     }
 
+    /// <summary>A handler that computes on the threads which also read its requests and send its responses.</summary>
+    private SimulatedMethod OnThreads(double overestimate = 1)
+    {
+        var threads = new SimulatedPool(World, _size, Notices.Never, c => c.Size * _work);
+        var delay = 0.0;
+        var method = new SimulatedMethod(World, threads.Handle) { PoolDelay = () => overestimate * delay };
+        return new SimulatedMethod(World, outer => Queue(() =>
+        {
+            var inner = new SimulatedCall(World.Now, outer.Caller, 1 + (_spread * ((2 * outer.Size) - 1)));
+            inner.OnEnded = () => Queue(() => outer.End(inner.Outcome));
+            method.Receive(inner, Patience, _cancels);
+        }))
+        { IsControlled = false };
+
+        void Queue(Action work)
+        {
+            var item = new SimulatedCall(World.Now, "I/O", size: 0);
+            item.OnEnded = () => delay = World.Now - item.ArrivedAt;
+            item.OnEnded += work;
+            threads.Handle(item);
+        }
+    }
+
     private void Forward(SimulatedCall outer, SimulatedMethod back)
     {
         SimulatedCall inner = null!;
@@ -167,6 +198,9 @@ internal sealed class Workloads
         {
             case "busy":
                 Offer(method, 0.8);
+                break;
+            case "busy threads":
+                Loops(OnThreads(overestimate: 3), World.Between(0.4, 0.7) * Capacity * Patience);
                 break;
             case "bursts":
                 for (var start = 0; start < 60; start += 3)
@@ -194,6 +228,15 @@ internal sealed class Workloads
                 for (var start = 0.0; start < End; start += length)
                 {
                     World.Repeat(World.Between(0.01, 0.6) * pollers / Patience, start, start + length, () => Answer(waiting, 1));
+                }
+
+                break;
+            case "polls that come and go":
+                method = Method(waiting.Enqueue);
+                Offer(method, pollers / Patience / Capacity);
+                for (var start = 0.0; start < End; start += 10 * Patience)
+                {
+                    World.Repeat(World.Between(0.01, 0.6) * pollers / Patience, start, start + (10 * Patience), () => Answer(waiting, 1));
                 }
 
                 break;

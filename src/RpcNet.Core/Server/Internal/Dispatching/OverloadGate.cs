@@ -13,7 +13,7 @@ internal sealed partial class OverloadGate
     private readonly ServerMethod _method;
     private readonly Dispatcher _dispatcher;
     private readonly OverloadController _controller;
-    private readonly StrongBox<double> _lastSlump;
+    private readonly PoolDelay _poolDelay;
     private readonly LogLimiter _log;
     private readonly double _secondsPerTick;
     private DispatchQueue? _turns;
@@ -21,13 +21,14 @@ internal sealed partial class OverloadGate
     private int _ungated;
     private volatile bool _isWatchful;
 
-    /// <param name="lastSlump">Shared by the server's methods: when the slump began for which one was last limited.</param>
-    public OverloadGate(ServerMethod method, Dispatcher dispatcher, StrongBox<double> lastSlump)
+    /// <param name="lastTrial">See <see cref="OverloadController"/>.</param>
+    public OverloadGate(ServerMethod method, Dispatcher dispatcher, StrongBox<double> lastTrial, PoolDelay poolDelay)
     {
         _method = method;
         _dispatcher = dispatcher;
-        _lastSlump = lastSlump;
-        _controller = new OverloadController(method.Descriptor.Kind == RpcMethodKind.Unary, () => Volatile.Read(ref _ungated));
+        _poolDelay = poolDelay;
+        var mayProbe = method.Descriptor.Kind == RpcMethodKind.Unary;
+        _controller = new OverloadController(mayProbe, () => Volatile.Read(ref _ungated), lastTrial);
         _log = LogLimiter.ForCalls(dispatcher.Time);
         _secondsPerTick = 1.0 / dispatcher.Time.TimestampFrequency;
     }
@@ -107,10 +108,10 @@ internal sealed partial class OverloadGate
             GaveUp = hasGivenUp ? Math.Min(Math.Min(AgeOf(call, call.CancelledAt), latency), timeout) : null,
             IsAnswered = !hasGivenUp && fault is null,
             Queued = AgeOf(call, gotThreadAt),
-        };
+        }.WithPoolDelay(_poolDelay.Measure().TotalSeconds);
         lock (_gate)
         {
-            _controller.OnEnded(Now, call.OverloadEntry, end, _lastSlump.Value);
+            _controller.OnEnded(Now, call.OverloadEntry, end);
             Publish();
         }
     }
@@ -143,11 +144,6 @@ internal sealed partial class OverloadGate
             _timer?.Dispose();
             _timer = null;
             return;
-        }
-
-        if (_controller.Limit is not null && cause.Since > _lastSlump.Value)
-        {
-            _lastSlump.Value = cause.Since;
         }
 
         if (_timer is null)

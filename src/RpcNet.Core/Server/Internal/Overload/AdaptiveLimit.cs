@@ -1,32 +1,30 @@
 namespace RpcNet.Server.Internal;
 
 /// <summary>
-/// The number of calls that an overloaded method runs at a time, and the check that the limit helps. By Little's law,
+/// The number of calls that an overloaded method runs at a time. By Little's law,
 /// limit = throughput · target latency. The target is a share of the callers' patience, so it can't drift. Times are seconds.
 /// </summary>
 internal sealed class AdaptiveLimit
 {
     private const double TargetShare = 0.4;
     private const double LongWorkShare = 0.75;
-    private const int MinCalls = 2;
+    private const int MinCalls = 1;
 
     private readonly double _patience;
     private double _target;
-    private double _goodputBefore;
-    private double _since = double.PositiveInfinity;
     private double _lastOnTarget;
     private double _callsOnTarget;
     private double _lastArrival;
     private double _arrivalRate;
-    private long _answers;
     private int _steadyRounds;
     private Round _round;
 
-    public AdaptiveLimit(Slump slump)
+    public AdaptiveLimit(Slump slump, double now)
     {
+        Trial = new LimitTrial(slump, now);
         _patience = slump.Patience;
         _target = TargetShare * _patience;
-        Calls = Math.Max(MinCalls, slump.Capacity > 0 ? slump.Capacity * _target : slump.Crowd / 16);
+        Calls = Math.Max(2, slump.Capacity > 0 ? slump.Capacity * _target : slump.Crowd / 16);
     }
 
     public double Calls { get; private set; }
@@ -34,11 +32,7 @@ internal sealed class AdaptiveLimit
     /// <summary>The calls that the method can answer before their callers give up.</summary>
     public double Servable => Calls * _patience / _target;
 
-    /// <summary>False while the calls from before the limit are in the way.</summary>
-    public bool IsMeasuring => double.IsFinite(_since);
-
-    /// <summary>Whether clearly more calls succeed than without the limit.</summary>
-    public bool IsProven { get; private set; }
+    public LimitTrial Trial { get; }
 
     /// <summary>Whether the method works at its capacity, and is offered more.</summary>
     public bool IsExceeded { get; private set; }
@@ -46,21 +40,20 @@ internal sealed class AdaptiveLimit
     /// <summary>Whether the limit has turned out not to help.</summary>
     public bool HasFailed { get; private set; }
 
-    public void StartMeasuring(double now, double goodputBefore)
+    /// <summary>How many calls in a row have come after an unusual pause, so that the load may have fallen.</summary>
+    public int Lulls { get; private set; }
+
+    public void StartMeasuring(double now)
     {
-        _since = now;
+        Trial.StartMeasuring(now);
         _lastOnTarget = now;
         _callsOnTarget = Calls;
-        _goodputBefore = goodputBefore;
         _round = new Round { Since = now };
     }
 
-    /// <summary>Whether the latest call came after an unusual pause, so that the load may have fallen.</summary>
-    public bool IsInLull { get; private set; }
-
     public void OnArrival(double now)
     {
-        IsInLull = (now - _lastArrival) * _arrivalRate > 1.5;
+        Lulls = (now - _lastArrival) * _arrivalRate > 1.5 ? Lulls + 1 : 0;
         _lastArrival = now;
         _round.Arrivals++;
     }
@@ -68,12 +61,12 @@ internal sealed class AdaptiveLimit
     /// <param name="crowd">The running calls when the call started, including itself.</param>
     public void OnEnded(double now, double startedAt, int crowd, in CallEnd end)
     {
-        var latency = now - startedAt;
-        _answers += end.IsAnswered && IsMeasuring ? 1 : 0;
+        // Waiting for threads counts too, unless the calls from before the limit caused it.
+        var latency = now - startedAt + (now - end.Latency >= Trial.Since ? end.Queued : 0);
         _round.Ends++;
 
         // A call that was given up early doesn't show how long it would have taken.
-        if (startedAt >= _since && (end.IsAnswered || (end.GaveUp is not null && latency > _target)))
+        if (startedAt >= Trial.Since && (end.IsAnswered || (end.GaveUp is not null && latency > _target)))
         {
             _round.Fastest = _round.Samples == 0 ? latency : Math.Min(_round.Fastest, latency);
             _round.Samples++;
@@ -88,7 +81,7 @@ internal sealed class AdaptiveLimit
     public void Update(double now, bool isFull)
     {
         var elapsed = now - _round.Since;
-        if (!IsMeasuring || elapsed < (_round.Samples >= Math.Min(8, Calls) ? _patience / 5 : 1.5 * _patience))
+        if (!Trial.IsMeasuring || elapsed < (_round.Samples >= Math.Clamp(Calls, 2, 8) ? _patience / 5 : 1.5 * _patience))
         {
             return;
         }
@@ -103,10 +96,10 @@ internal sealed class AdaptiveLimit
             IsExceeded = false;
         }
 
-        _arrivalRate = _round.Arrivals / elapsed;
-        var expected = _goodputBefore * (now - _since);
-        IsProven |= _steadyRounds >= 2 && _answers > (1.2 * expected) + (3 * Math.Sqrt(_answers));
-        HasFailed |= !IsProven && isFull && now - _since > (_answers > expected ? 10 : 2) * _patience;
+        // It falls slowly, so that a lower load counts as a lull until the queue has emptied.
+        _arrivalRate = Math.Max(_round.Arrivals / elapsed, 0.9 * _arrivalRate);
+        Trial.Judge(now, isSteady: _steadyRounds >= 2);
+        HasFailed |= Trial.IsOverdue && isFull;
         _round = new Round { Since = now };
     }
 
@@ -124,7 +117,7 @@ internal sealed class AdaptiveLimit
             _target = latency > 1.2 * _target ? LongWorkShare * _patience : _target;
         }
 
-        HasFailed |= !IsProven && latency > LongWorkShare * _patience && now - _since > _patience;
+        HasFailed |= !Trial.IsProven && latency > LongWorkShare * _patience && now - Trial.Since > _patience;
 
         // A cut goes below the target. Then a queue can't stay above it for long.
         var fitting = _round.Crowd / _round.Samples * _target / latency * (latency > _target ? 0.9 : 1);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RpcNet.Server.Internal;
 
 /// <summary>
@@ -6,7 +8,11 @@ namespace RpcNet.Server.Internal;
 /// </summary>
 /// <remarks>It has no task, lock, clock or logger. Times are seconds.</remarks>
 /// <param name="countUngated">Counts the running calls that started while the controller wasn't active.</param>
-internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
+/// <param name="lastTrial">
+/// Shared by a server's methods, which may wait for the same resource: when one of them last began a trial, or ended a call
+/// from before its trial.
+/// </param>
+internal sealed class OverloadController(bool mayProbe, Func<int> countUngated, StrongBox<double> lastTrial)
 {
     private const double LongestGap = 1.5;
 
@@ -17,6 +23,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
     private double _gapUntil;
     private double _limitedAt;
     private double _lastFull;
+    private double _lastBehind = double.NegativeInfinity;
     private double _lastBacklogEnd;
 
     /// <summary>Null during a gap, in which no call starts. Behind a gap, calls get through a full queue in time.</summary>
@@ -33,18 +40,20 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
     public int? Limit => _limit is null ? null : (int)Math.Ceiling(_limit.Calls);
 
-    public bool IsOverloaded => _isBehind && _limit is { IsProven: true };
+    /// <summary>For operators. It outlasts the short lulls of a bursty load.</summary>
+    public bool IsOverloaded { get; private set; }
 
-    private bool IsRefusing => IsOverloaded && _limit!.IsExceeded;
+    private bool IsRefusing => _isBehind && _limit is { Trial.MayRefuse: true, IsExceeded: true };
 
     /// <summary>A few calls can wait even under overload, and still be answered in time.</summary>
-    private bool IsRoomFull => _waiting.Count > Limit / 4;
+    private bool IsRoomFull => _waiting.Count > (Limit / 4) + Math.Min(_limit!.Lulls, _limit.Calls / 2);
 
     private int Running => _started + countUngated();
 
     public void OnArrived(double now, OverloadEntry call)
     {
         _limit?.OnArrival(now);
+        _limit?.Trial.OnArrival(Running + _waiting.Count + 1);
         var hasRoom = _waiting.Count == 0 && Running < Limit;
         var isLight = _shares.WeightOf(call.Caller) < (IsRefusing ? 1 : 0.5) && _started < 1.5 * Limit;
         _shares.Add(call.Caller, 1);
@@ -56,7 +65,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
         _lastFull = now;
         call.Place = _waiting.AddLast(call);
-        if (IsRefusing && (!_limit!.IsInLull || IsRoomFull))
+        if (IsRefusing && (_limit!.Lulls == 0 || IsRoomFull))
         {
             Refuse(call);
         }
@@ -66,8 +75,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
 
     /// <summary>Takes the end of any call, also of one that waited or was refused.</summary>
     /// <param name="call">Null if it never came to <see cref="OnArrived"/>.</param>
-    /// <param name="otherSlump">See <see cref="OverloadDetector.SuspectsOverload"/>.</param>
-    public void OnEnded(double now, OverloadEntry? call, in CallEnd end, double otherSlump)
+    public void OnEnded(double now, OverloadEntry? call, in CallEnd end)
     {
         if (call is { StartedAt: { } startedAt })
         {
@@ -80,17 +88,19 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
             _shares.Add(Take(call).Caller, -1);
         }
 
+        _limit?.Trial.OnEnded(end, wasLimited: call is not null);
         if (_limit is null)
         {
             _detector.OnEnded(now, end, call is { IsProbe: true });
             if (end.GaveUp is not null)
             {
-                Suspect(now, otherSlump);
+                Suspect(now);
             }
         }
-        else if (call is null && !_limit.IsMeasuring)
+        else if (call is null && !_limit.Trial.IsMeasuring)
         {
             _lastBacklogEnd = now;
+            lastTrial.Value = now;
             Cause!.Add(now, end);
         }
 
@@ -116,16 +126,17 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
         }
     }
 
-    private void Suspect(double now, double otherSlump)
+    private void Suspect(double now)
     {
-        if (_detector.SuspectsOverload(now, otherSlump))
+        if (_detector.SuspectsOverload(now, lastTrial.Value))
         {
             Cause = _detector.Slump!;
             _detector.Reset();
-            _limit = new AdaptiveLimit(Cause);
+            _limit = new AdaptiveLimit(Cause, now);
             _limitedAt = now;
             _lastFull = now;
             _lastBacklogEnd = now;
+            lastTrial.Value = now;
         }
         else if (_detector.NeedsProbe(now))
         {
@@ -139,27 +150,31 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
     {
         // Light and patient callers have joined the backlog, so it can last longer than the calls from before the limit.
         var hasBacklog = Running >= Limit && now - _lastBacklogEnd < _lastBacklogEnd - _limitedAt + cause.Patience;
-        if (!limit.IsMeasuring && !hasBacklog)
+        var sharesBacklog = !limit.Trial.HasAnswered && now - lastTrial.Value < cause.Patience / 2;
+        if (!limit.Trial.IsMeasuring && !hasBacklog && !sharesBacklog)
         {
-            limit.StartMeasuring(now, cause.Goodput(now));
+            limit.StartMeasuring(now);
         }
 
-        _lastFull = _waiting.Count > 0 ? now : _lastFull;
+        // While the backlog has all the threads, no request is read, so none waits here.
+        _lastFull = _waiting.Count > 0 || !limit.Trial.IsMeasuring ? now : _lastFull;
         limit.Update(now, isFull: now - _lastFull < cause.Patience / 4);
         if (limit.HasFailed)
         {
-            _detector.Rest(now, cause.Patience, limit.IsProven);
+            _detector.Rest(now, cause.Patience, limit.Trial.MayRefuse);
         }
 
         // A proven limit stays for a while, because overload often comes in waves.
-        if (limit.HasFailed || now - _lastFull > (limit.IsProven ? 5 : 1) * cause.Patience)
+        if (limit.HasFailed || now - _lastFull > (limit.Trial.IsProven ? 5 : 1) * cause.Patience)
         {
             LetGo(now);
             return;
         }
 
         var calls = _started + _waiting.Count;
-        _isBehind = calls > (_isBehind ? limit.Calls / 2 : limit.Servable);
+        _isBehind = limit.Trial.HasSeenTooMany && calls > (_isBehind ? limit.Calls / 2 : limit.Servable);
+        _lastBehind = _isBehind ? now : _lastBehind;
+        IsOverloaded = limit.Trial.MayRefuse && now - _lastBehind < cause.Patience / 2;
         while (_waiting.Count > 0 && Running < Limit)
         {
             Start(now, Take((_isBehind && IsRoomFull ? _waiting.Last : _waiting.First)!.Value));
@@ -182,6 +197,7 @@ internal sealed class OverloadController(bool mayProbe, Func<int> countUngated)
         Cause = null;
         _limit = null;
         _isBehind = false;
+        IsOverloaded = false;
         while (_waiting.First is { Value: var oldest })
         {
             Start(now, Take(oldest));

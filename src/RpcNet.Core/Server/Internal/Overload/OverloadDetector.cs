@@ -11,7 +11,9 @@ internal sealed class OverloadDetector(bool mayProbe)
     private double _lastAttempt = double.NegativeInfinity;
     private int _attempts;
     private int _answeredProbes;
-    private bool _wasOverloaded;
+
+    /// <summary>Until then, a deep slump counts as the one that a limit was tried for.</summary>
+    private double _relapseUntil = double.NegativeInfinity;
 
     /// <summary>Until then, some answers count as quick although other callers give up, as with long polls.</summary>
     private double _mixedUntil = double.NegativeInfinity;
@@ -47,8 +49,8 @@ internal sealed class OverloadDetector(bool mayProbe)
         }
     }
 
-    /// <param name="otherSlump">When the slump began for which a method of the server was last limited.</param>
-    public bool SuspectsOverload(double now, double otherSlump)
+    /// <param name="lastTrial">When a method of the server was last starting a trial. It may wait for the same resource as this one.</param>
+    public bool SuspectsOverload(double now, double lastTrial)
     {
         if (Slump is null || IsHarmless(now, Slump))
         {
@@ -60,9 +62,11 @@ internal sealed class OverloadDetector(bool mayProbe)
             return now >= _restUntil && Slump.GiveUps >= 48 && Slump.ShowsWaste(now);
         }
 
-        var hasEvidence = (Slump.GiveUps >= 8 && Slump.ShowsWaste(now)) || (_wasOverloaded && Slump.IsDeep(now));
+        var hasRelapsed = now < _relapseUntil && Slump.IsDeep(now);
+        var hasEvidence = (Slump.GiveUps >= 8 && Slump.ShowsWaste(now)) || hasRelapsed;
         var hasPassedProbe = _answeredProbes >= Probes - 1 && Slump.IsDeep(now);
-        return (hasEvidence && now >= _restUntil) || hasPassedProbe || Slump.BeganWith(otherSlump);
+        var joins = lastTrial > Math.Max(_lastAttempt, now - Slump.Patience) && (Slump.IsSudden(now) || hasEvidence);
+        return (hasEvidence && now >= _restUntil) || hasPassedProbe || joins;
     }
 
     /// <summary>Whether only an experiment can tell a full queue from a method that has nothing to answer.</summary>
@@ -75,7 +79,7 @@ internal sealed class OverloadDetector(bool mayProbe)
     {
         _answeredProbes = 0;
         _attempts = hasHelped ? 0 : Math.Min(_attempts + 1, 6);
-        _wasOverloaded = hasHelped;
+        _relapseUntil = hasHelped ? now + (30 * patience) : _relapseUntil;
         _lastAttempt = now;
         _restUntil = now + (patience * (1 << _attempts));
     }
