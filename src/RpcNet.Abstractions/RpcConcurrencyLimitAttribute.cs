@@ -1,7 +1,7 @@
 namespace RpcNet;
 
 /// <summary>
-/// Limits how many calls a host's server runs at a time. Further calls go to another server, or wait for a free slot.
+/// Limits how many calls a server runs at a time. Further calls go to another server, or wait for a free slot.
 /// </summary>
 /// <remarks>
 /// On a class or a contract, the methods share the slots. A method with its own attribute has its own slots instead.

@@ -25,6 +25,7 @@ public sealed class ContractGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
+        LimitedTypes.Register(context);
         var contracts = context.SyntaxProvider
             .ForAttributeWithMetadataName(
                 Symbols.RpcService,

@@ -184,7 +184,7 @@ public static partial class RpcNetServiceCollectionExtensions
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
         var serving = options.GetServer(registration.Name);
         var scopes = provider.GetRequiredService<IServiceScopeFactory>();
-        var map = new RpcServiceMap();
+        var map = new RpcServiceMap { Limits = null };
         foreach (var add in registration.Services)
         {
             add(map, provider);

@@ -70,6 +70,7 @@ var describe = new RpcUnaryMethod<string, List<string>>("rpcnet.Describe", "Meth
 Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 6);
 Check($"filter ({filtered} calls)", filtered == 7); // It does not see the call to a built-in service.
 await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
+Limits.Check(Check);
 Check("drain", await server.DrainAsync("done", TimeSpan.FromSeconds(5)));
 Console.WriteLine("aot: all passed");
 return 0;

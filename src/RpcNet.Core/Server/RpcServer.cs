@@ -81,7 +81,7 @@ public sealed partial class RpcServer : IConnectionHandler
             {
                 // Only an authorized call gets a ticket, so the ticket is the credential.
                 method.Compose(unfiltered, guard: null);
-                services.Add(method);
+                services.Replace(method);
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.ArgumentValidation;
 using RpcNet.Framing;
@@ -20,10 +21,14 @@ public sealed class RpcServiceMap
         where TService : class
     {
         ArgumentNullException.ThrowIfNull(activate);
-        var contract = RpcContracts.Get<TService>();
-        contract.Bind(new Binder<TService>(this, activate));
-        _contracts.Add(contract);
-        return this;
+        var hasLimit = new ConcurrentDictionary<Type, bool>();
+        return AddService(Limits is null ? activate : call => Check(activate(call)), typeof(TService));
+
+        // A call gets its slot before the filters, and a factory may need what they provide.
+        TService Check(TService service) => service?.GetType() is { } type && hasLimit.GetOrAdd(type, HasOwnLimit<TService>)
+            ? throw new InvalidOperationException(
+                $"[RpcConcurrencyLimit] of {type.Name} can't apply behind a factory. Move it to the contract, or add an instance.")
+            : service!;
     }
 
     /// <summary>Adds a service with a single implementation for all calls.</summary>
@@ -32,7 +37,7 @@ public sealed class RpcServiceMap
         where TService : class
     {
         ArgumentNullException.ThrowIfNull(instance);
-        return AddService<TService>(_ => instance);
+        return AddService(_ => instance, instance.GetType());
     }
 
     /// <summary>Adds a unary method without a contract.</summary>
@@ -98,6 +103,12 @@ public sealed class RpcServiceMap
         return this;
     }
 
+    /// <summary>Null in a host, which applies the limits itself because it knows the settings and the container.</summary>
+    internal MethodLimits? Limits { get; init; } = new(static message => new InvalidOperationException(message));
+
+    /// <summary>Adds a method of the server itself, in place of that of an earlier server with this map.</summary>
+    internal void Replace(ServerMethod method) => _methods[method.Descriptor.FullName] = method;
+
     /// <summary>Null without validation, so that the trimmer can remove what it needs.</summary>
     internal Action? CreateValidators { get; private set; }
 
@@ -132,10 +143,30 @@ public sealed class RpcServiceMap
     {
         method.Handler = handler;
         method.Activate = activate;
+        Limits?.Apply(method, handler is null ? [] : [handler.Method]);
         if (!_methods.TryAdd(method.Descriptor.FullName, method))
         {
             throw new InvalidOperationException($"The method '{method.Descriptor.FullName}' was already added.");
         }
+    }
+
+    private static bool HasOwnLimit<TService>(Type type)
+        where TService : class => RpcContracts.Get<TService>().Methods
+            .SelectMany(m => ContractMethods.FindMembers(typeof(TService), m, type))
+            .Any(static m => !(m as Type ?? m.DeclaringType!).IsInterface && MethodLimits.HasLimit(m));
+
+    private RpcServiceMap AddService<TService>(Func<RpcCallContext, TService> activate, Type implementation)
+        where TService : class
+    {
+        var contract = RpcContracts.Get<TService>();
+        contract.Bind(new Binder<TService>(this, activate));
+        _contracts.Add(contract);
+        foreach (var method in Methods.Where(m => !m.IsBuiltIn && ReferenceEquals(m.Activate, activate)))
+        {
+            Limits?.Apply(method, ContractMethods.FindMembers(typeof(TService), method.Descriptor, implementation));
+        }
+
+        return this;
     }
 
     private sealed class Binder<TService>(RpcServiceMap map, Func<RpcCallContext, TService> activate) : IRpcMethodBinder<TService>

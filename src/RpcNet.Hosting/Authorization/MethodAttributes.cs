@@ -16,14 +16,10 @@ internal static class MethodAttributes
 {
     /// <summary>Returns the method of the interface; several if a hand-written contract has overloads.</summary>
     /// <exception cref="InvalidOperationException">There's none, so the attributes are unknown.</exception>
-    public static List<MethodInfo> FindDeclarations(Type contract, RpcMethod method)
-    {
-        var named = GetMethods(contract).Where(m => ContractMethods.WireName(m) == method.Name).ToList();
-        return named.Exists(static m => m.IsAbstract) ? named.FindAll(static m => m.IsAbstract)
-            : named.Count > 0 ? named
+    public static List<MethodInfo> FindDeclarations(Type contract, RpcMethod method) =>
+        ContractMethods.FindDeclarations(contract, method) is [_, ..] named ? named
             : throw new InvalidOperationException(
                 $"{contract} has no method for {method}, so its [Authorize] attributes can't be read. Give the interface's method that name with [RpcMethod(Name = …)].");
-    }
 
     /// <summary>Returns the attributes of a contract's method when an object of a given type handles it.</summary>
     /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
@@ -44,7 +40,7 @@ internal static class MethodAttributes
         var otherContracts = implementation.GetInterfaces().Where(i => !i.IsAssignableFrom(contract) && i.IsDefined(typeof(RpcServiceAttribute), inherit: false)).ToList();
         var related = implementation.GetInterfaces()
             .Where(i => i.IsAssignableFrom(contract) || !otherContracts.Exists(i.IsAssignableFrom))
-            .Where(i => declarations.Exists(d => d.DeclaringType!.IsAssignableFrom(i)) || !GetMethods(i).Any());
+            .Where(i => declarations.Exists(d => d.DeclaringType!.IsAssignableFrom(i)) || !ContractMethods.GetMethods(i).Any());
         return [.. Read(own, canOpen: declarations.Count == 1), .. Read(related.Except(own), canOpen: false), .. proxied.Where(p => !own.Contains(p.Member))];
     }
 
@@ -54,23 +50,6 @@ internal static class MethodAttributes
         MemberInfo[] members = [contract, implementation ?? contract, declaration, FindTarget(implementation ?? contract, declaration)];
         return [.. members.Distinct().SelectMany(static m => m.GetCustomAttributes(inherit: true))
             .Where(static a => a is not (IAllowAnonymous or IAuthorizeData or IAuthorizationRequirementData))];
-    }
-
-    /// <summary>Returns the methods and types whose attributes apply to a method, the most specific first.</summary>
-    public static MemberInfo[] FindMembers(Type contract, RpcMethod method, Type implementation)
-    {
-        try
-        {
-            var declared = contract.IsInterface ? FindDeclarations(contract, method)[0] : null;
-            return declared is null
-                ? [FindOverride(contract, method.Name, implementation), implementation]
-                : [FindTarget(implementation, declared), declared, implementation, contract, declared.DeclaringType!];
-        }
-        catch (InvalidOperationException)
-        {
-            // Authorization refuses the calls of a method whose attributes are unknown.
-            return [];
-        }
     }
 
     /// <summary>Returns the attributes of a delegate's methods. A method group also has those of its class.</summary>
@@ -97,26 +76,8 @@ internal static class MethodAttributes
         .SelectMany(static m => m.GetCustomAttributes(inherit: true), static (member, attribute) => new PlacedAttribute(member, attribute))
         .Where(a => a.Opens ? canOpen : a.Attribute is IAuthorizeData or IAuthorizationRequirementData);
 
-    private static IEnumerable<MethodInfo> GetMethods(Type contract) =>
-        contract.GetInterfaces().Prepend(contract).SelectMany(static i => i.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic));
-
-    private static MethodInfo FindTarget(Type implementation, MethodInfo declared)
-    {
-        if (implementation.IsInterface || !declared.IsVirtual)
-        {
-            return declared;
-        }
-
-        try
-        {
-            var map = implementation.GetInterfaceMap(declared.DeclaringType!);
-            return map.TargetMethods.ElementAtOrDefault(Array.IndexOf(map.InterfaceMethods, declared)) ?? throw CreateUnknownException(implementation, inner: null);
-        }
-        catch (Exception e) when (e is NotSupportedException or ArgumentException)
-        {
-            throw CreateUnknownException(implementation, e);
-        }
-    }
+    private static MethodInfo FindTarget(Type implementation, MethodInfo declared) =>
+        ContractMethods.FindTarget(implementation, declared) ?? throw CreateUnknownException(implementation);
 
     /// <summary>Returns the method that runs for one of a base class. A method that only hides it doesn't.</summary>
     public static MethodInfo FindOverride(Type contract, string name, Type implementation)
@@ -130,9 +91,10 @@ internal static class MethodAttributes
             }
         }
 
-        throw CreateUnknownException(implementation, inner: null);
+        throw CreateUnknownException(implementation);
     }
 
-    private static InvalidOperationException CreateUnknownException(Type type, Exception? inner) => new(
-        $"The [Authorize] attributes of {type} can't be read. In a trimmed application, put [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] on the class.", inner);
+    private static InvalidOperationException CreateUnknownException(Type type) => new(
+        $"The [Authorize] attributes of {type} can't be read. In a trimmed application, put "
+        + "[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] on the class.");
 }

@@ -12,8 +12,7 @@ namespace RpcNet.Hosting.Server;
 /// <summary>Gives the methods of one server the slots that settings and attributes state.</summary>
 internal sealed class StatedLimits(ServerRegistration registration, RpcNetServerOptions options, IServiceProvider services)
 {
-    /// <summary>By the pattern or the member that states the limit.</summary>
-    private readonly Dictionary<object, SlotQueue> _queues = [];
+    private readonly MethodLimits _limits = new(static message => new RpcNetStartupException(message));
     private readonly Dictionary<ServedObject, (List<Type> Serving, List<Type> Possible)> _classes = [];
 
     /// <exception cref="RpcNetStartupException">An attribute has a value that is out of range.</exception>
@@ -22,17 +21,30 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
         foreach (var method in methods.Where(static m => !m.IsBuiltIn))
         {
             var code = registration.Members.GetValueOrDefault(method.Descriptor.FullName);
-            var sources = services.GetServices<SlotSource>().Where(s => s.Contract == (code as ServedObject)?.Contract).ToList();
-            var queue = FromSettings(method.Descriptor) ?? FromAttributes(method.Descriptor, code);
-            if (queue is not null || sources.Count > 0)
+            if (MethodPatterns.Find(options.ConcurrencyLimits.Keys, method.Descriptor.FullName, isBuiltIn: false) is [.., var key])
             {
-                method.Load.Slots = sources.Sum(static s => s.Slots) + (queue?.Slots ?? 0);
-                method.FindSlots = context => sources.FirstOrDefault()?.Find(context) ?? queue;
+                var limit = options.ConcurrencyLimits[key];
+                _limits.Apply(method, key, new SlotQueue(key, limit.MaxCalls!.Value, limit.MaxWaiting));
+            }
+            else
+            {
+                _limits.Apply(method, code switch
+                {
+                    ServedDelegate served => [served.Handler.Method],
+                    ServedObject served => FindMembers(served, method.Descriptor),
+                    _ => [],
+                });
+            }
+
+            var sources = services.GetServices<SlotSource>().Where(s => s.Contract == (code as ServedObject)?.Contract).ToList();
+            if (sources is [var source, ..])
+            {
+                var stated = method.FindSlots;
+                method.Load.Slots = sources.Sum(static s => s.Slots) + (method.Load.Slots ?? 0);
+                method.FindSlots = context => source.Find(context) ?? stated?.Invoke(context);
             }
         }
     }
-
-    private static bool HasLimit(MemberInfo member) => Attribute.IsDefined(member, typeof(RpcConcurrencyLimitAttribute));
 
     /// <summary>A class whose dependencies are missing mustn't stop a server that doesn't use it.</summary>
     private static bool IsTrueIfReadable(Func<bool> condition)
@@ -41,34 +53,10 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
         {
             return condition();
         }
-        catch (Exception e) when (e is IOException or TypeLoadException)
+        catch (Exception e) when (e is IOException or TypeLoadException or InvalidOperationException)
         {
             return false;
         }
-    }
-
-    private SlotQueue? FromSettings(RpcMethod method) =>
-        MethodPatterns.Find(options.ConcurrencyLimits.Keys, method.FullName, isBuiltIn: false) is [.., var pattern]
-            ? Share(pattern, pattern, options.ConcurrencyLimits[pattern].MaxCalls!.Value, options.ConcurrencyLimits[pattern].MaxWaiting)
-            : null;
-
-    private SlotQueue? FromAttributes(RpcMethod method, ServedCode? code)
-    {
-        MemberInfo[] members = code switch
-        {
-            ServedDelegate served => [served.Handler.Method],
-            ServedObject served => FindMembers(served, method),
-            _ => [],
-        };
-        var member = Array.Find(members, HasLimit);
-        var name = member is Type ? method.ServiceName : method.FullName;
-        return member?.GetCustomAttribute<RpcConcurrencyLimitAttribute>() switch
-        {
-            null => null,
-            { MaxCalls: >= 1, MaxWaiting: >= 0 } limit => Share(member, name, limit.MaxCalls, limit.MaxWaiting),
-            _ => throw new RpcNetStartupException(
-                $"[RpcConcurrencyLimit] of {name}: MaxCalls must be at least 1, and MaxWaiting at least 0."),
-        };
     }
 
     /// <summary>Returns the members whose limits apply, the most specific first, and warns of other limits.</summary>
@@ -82,7 +70,7 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
 
         var members = classes.Serving.SelectMany(t => Read(t).Index()).OrderBy(static m => m.Index)
             .Select(static m => m.Item).ToArray();
-        foreach (var type in classes.Possible.Where(t => IsTrueIfReadable(() => Read(t).Except(members).Any(HasLimit))))
+        foreach (var type in classes.Possible.Where(t => IsTrueIfReadable(() => Read(t).Except(members).Any(MethodLimits.HasLimit))))
         {
             var logger = SafeLogger.Create<StatedLimits>(services.GetService<ILoggerFactory>());
             HostingLog.LimitIgnored(logger, type.Name, method.FullName);
@@ -90,7 +78,9 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
 
         return members;
 
-        MemberInfo[] Read(Type type) => MethodAttributes.FindMembers(served.Contract, method, type);
+        MemberInfo[] Read(Type type) => served.Contract.IsInterface
+            ? ContractMethods.FindMembers(served.Contract, method, type)
+            : [MethodAttributes.FindOverride(served.Contract, method.Name, type), type];
     }
 
     /// <summary>A factory or a decorator doesn't name the class that does the work, but there may be only one.</summary>
@@ -119,7 +109,4 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
 
         bool IsDecorator(Type type) => inner.FindFields(type, inWrappers: true).Length > 0;
     }
-
-    private SlotQueue Share(object owner, string name, int slots, int maxWaiting) =>
-        _queues.GetValueOrDefault(owner) ?? (_queues[owner] = new SlotQueue(name, slots, maxWaiting));
 }
