@@ -50,11 +50,14 @@ internal sealed class EndpointSelector
     /// <summary>The endpoints that calls are currently sent to.</summary>
     public EndpointSet Candidates => Health.Snapshot.Candidates;
 
+    /// <summary>RpcNet's own calls aren't counted, so they neither take nor lose the room of MaxCallsPerServer.</summary>
+    public static bool IsLoad(object? kind) => kind is not RpcMethod method || !BuiltInServices.Contains(method);
+
     /// <summary>Selects an endpoint and counts a call there. The caller must call <see cref="RpcEndpoint.Leave"/> when it ends.</summary>
     /// <param name="request">The information about the call.</param>
     /// <param name="exclude">Endpoints to skip, because the call has already tried them.</param>
     /// <param name="endpoint">The selected endpoint.</param>
-    /// <param name="kind">See <see cref="TargetHealth.Record"/>.</param>
+    /// <param name="kind">See <see cref="TargetHealth.Record"/> and <see cref="IsLoad"/>.</param>
     /// <returns>False when no endpoint can take the call.</returns>
     public bool TrySelect(in SelectionRequest request, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint, object? kind = null)
     {
@@ -73,7 +76,7 @@ internal sealed class EndpointSelector
             endpoint = established[_balancer.Select(established, request)];
         }
 
-        return TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
+        return !IsLoad(kind) || TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
     }
 
     /// <summary>Creates the fault that says why a selection failed.</summary>

@@ -18,12 +18,15 @@ internal readonly record struct Attempt(
 
     public ISubchannel Subchannel => Lease!.Subchannel;
 
+    /// <summary>The server, if the attempt counts as load there.</summary>
+    public RpcEndpoint? CountedAt { get; init; }
+
     public CallLine? Line { get; init; }
 
     public void Dispose()
     {
         Lease?.Dispose();
-        Endpoint?.Leave();
+        CountedAt?.Leave();
         Line?.OnAttemptEnded();
     }
 }

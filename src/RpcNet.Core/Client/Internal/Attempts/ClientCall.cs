@@ -92,8 +92,8 @@ internal class ClientCall : ICallOwner
     public void Commit() => _hasBegunStream = true;
 
     public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded) => _invoker!.OnlyServer is { } only
-        ? Channel.Picker.Pick(only)
-        : Channel.Picker.Line?.IsAheadOf(this) == true && excluded.IsEmpty ? default
+        ? Channel.Picker.Pick(Method, only)
+        : Channel.Picker.Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
         : Channel.Picker.Pick(Method, Options?.AffinityKey, excluded);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>

@@ -26,16 +26,19 @@ internal sealed class ServerPicker(
         RpcEndpoint server = null!;
         var isSelected = (lastChoice.Length > 0 && selector.TrySelect(request, [.. excluded, .. lastChoice], out server, method))
             || selector.TrySelect(request, excluded, out server, method);
-        return isSelected ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(server)) { Line = Line } : default;
+        var counted = EndpointSelector.IsLoad(method) ? server : null;
+        return isSelected
+            ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(counted)) { CountedAt = counted, Line = Line }
+            : default;
     }
 
     /// <summary>Returns an attempt at the server that the caller has chosen.</summary>
     /// <exception cref="RpcFaultException">Unavailable: the server has been removed.</exception>
-    public Attempt Pick(RpcEndpoint server)
+    public Attempt Pick(RpcMethod method, RpcEndpoint server)
     {
-        var lease = subchannels.Use(server);
-        server.Enter();
-        return new Attempt(server, lease);
+        var attempt = new Attempt(server, subchannels.Use(server)) { CountedAt = EndpointSelector.IsLoad(method) ? server : null };
+        attempt.CountedAt?.Enter();
+        return attempt;
     }
 
     /// <summary>Whether a server is connected that has the method. If none is, connects for the next time.</summary>
@@ -65,14 +68,14 @@ internal sealed class ServerPicker(
 
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) => selector.CreateFault(excluded);
 
-    private SubchannelLease? NoLease(RpcEndpoint server)
+    private SubchannelLease? NoLease(RpcEndpoint? countedAt)
     {
         if (!subchannels.IsClosed)
         {
             return null;
         }
 
-        server.Leave();
+        countedAt?.Leave();
         throw new ObjectDisposedException(nameof(RpcChannel));
     }
 }

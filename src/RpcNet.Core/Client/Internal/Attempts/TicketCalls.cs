@@ -47,12 +47,8 @@ internal sealed class TicketCalls(ServerPicker picker, Action<SlotPlace, SlotOut
             using var lease = picker.Lease(place.Server);
             var subchannel = lease.Subchannel;
             var deadline = CallDeadline.After(timeout, subchannel.Time);
-
-            // Forwarded calls never fill the channel's connections, so a call that has got its slot can be sent.
-            var setup = new CallSetup(new SubchannelInvoker(subchannel), deadline, Metadata: null, Received: null)
-            {
-                IsForwarded = method == SlotTickets.Wait,
-            };
+            var owner = new SubchannelInvoker(subchannel) { Yields = method == SlotTickets.Wait };
+            var setup = new CallSetup(owner, deadline, Metadata: null, Received: null);
             return (SlotOutcome)await subchannel.InvokeUnaryAsync(method, place.Ticket, setup, timeout, default).ConfigureAwait(false);
         }
         catch (Exception e) when (e is RpcFaultException or ObjectDisposedException)

@@ -18,10 +18,8 @@ internal readonly record struct CallSetup(
 
     public long SlotTicket { get; init; }
 
-    /// <summary>Whether a forwarded call has been counted against the connection that it uses.</summary>
+    /// <summary>Whether a forwarded or built-in call has been counted against the connection that it uses.</summary>
     public bool HasPlace { get; init; }
-
-    public bool NeedsPlace => IsForwarded && !HasPlace;
 
     /// <inheritdoc cref="RpcCallOptions.Scope"/>
     public Func<IServiceProvider?>? Scope { get; init; }

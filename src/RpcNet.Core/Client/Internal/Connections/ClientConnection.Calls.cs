@@ -91,6 +91,7 @@ internal sealed partial class ClientConnection
                 FailStarted(call);
             }
 
+            OnStarted(setup);
             _deadlines.Arm(deadline);
             call.RegisterCancellation();
             response = call.Task;
@@ -137,6 +138,7 @@ internal sealed partial class ClientConnection
             return;
         }
 
+        MakeRoom();
         var waiter = _slotWaiters.Add();
         if (!IsReady || _calls.Used < _calls.Capacity)
         {
@@ -220,6 +222,25 @@ internal sealed partial class ClientConnection
         OnCallEnded();
 
         bool IsChosen(LaneAttempt call) => call.Owner is { } owner && filter(owner);
+    }
+
+    /// <summary>Notes a call that may have to yield. On an additional connection, no call does.</summary>
+    public void OnStarted(in CallSetup setup)
+    {
+        if (setup is { Owner.Yields: true, HasPlace: false })
+        {
+            Volatile.Write(ref _mayHaveYieldingCalls, true);
+        }
+    }
+
+    /// <summary>Ends the calls that yield, if the connection is full.</summary>
+    private void MakeRoom()
+    {
+        if (Math.Max(_calls.Used + 1, Volatile.Read(ref _streamCalls)) > _calls.Capacity && Volatile.Read(ref _mayHaveYieldingCalls))
+        {
+            Volatile.Write(ref _mayHaveYieldingCalls, false);
+            Recall(static call => call.Yields, "The application's calls need the connection.");
+        }
     }
 
     private void MoveCalls()

@@ -36,6 +36,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private Task _accepting = Task.CompletedTask;
     private volatile string? _goAway;
     private volatile bool _lost;
+    private bool _mayHaveYieldingCalls;
     private RpcFaultException? _failure;
     private long _lateFrames;
     private int _streamCalls;
@@ -196,6 +197,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public bool TryEnterStreamCall()
     {
         Interlocked.Increment(ref _streamCalls);
+        MakeRoom();
         if (IsReady)
         {
             return true;

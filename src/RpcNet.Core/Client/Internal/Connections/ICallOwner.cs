@@ -25,6 +25,9 @@ internal interface ICallOwner
     /// <summary>Whether the call's channel has been closed.</summary>
     bool IsOrphaned { get; }
 
+    /// <summary>Whether it's a long call of RpcNet that ends when the application needs its room. Its caller asks again.</summary>
+    bool Yields => false;
+
     /// <summary>Returns whether the call may run again, and another server is connected that can take it.</summary>
     bool CanMove();
 }

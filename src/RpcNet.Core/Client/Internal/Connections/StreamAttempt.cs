@@ -36,6 +36,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _writer = new StreamFrameWriter(stream, connection.Compression);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes);
         connection.Streams.Add(this);
+        connection.OnStarted(setup);
     }
 
     public ICallOwner Owner => _setup.Owner;

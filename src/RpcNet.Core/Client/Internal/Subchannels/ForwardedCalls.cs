@@ -10,7 +10,8 @@ namespace RpcNet.Client.Internal;
 /// <param name="own">The channel's own connections.</param>
 /// <param name="options">The channel's options.</param>
 /// <param name="createAdditional">Creates a subchannel with one connection. Must not connect yet.</param>
-internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, Func<Subchannel> createAdditional)
+/// <param name="isForBuiltIn">Whether it serves RpcNet's own calls instead, and only on additional connections.</param>
+internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, Func<Subchannel> createAdditional, bool isForBuiltIn)
 {
     /// <summary>For each of the channel's own connections.</summary>
     private const int MaxAdditional = 8;
@@ -33,7 +34,7 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         }
     }
 
-    private int OwnShare => options.Connections * _perConnection / 2;
+    private int OwnShare => isForBuiltIn ? 0 : options.Connections * _perConnection / 2;
 
     /// <exception cref="RpcFaultException">ResourceExhausted, nothing was sent: all connections are full.</exception>
     public async ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
@@ -132,7 +133,8 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
 
     private RpcFaultException CreateRefusal() => new(
         RpcStatusCode.ResourceExhausted,
-        $"{_places.Sum(static p => p.Calls)} calls from outside are in progress, which is the limit for one server.")
+        $"{_places.Sum(static p => p.Calls)} calls {(isForBuiltIn ? "of RpcNet" : "from outside")} are in progress, "
+        + "which is the limit for one server.")
     {
         MayHaveExecuted = false,
         Origin = FaultOrigin.Withheld,

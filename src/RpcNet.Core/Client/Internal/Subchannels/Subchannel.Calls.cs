@@ -14,9 +14,19 @@ internal sealed partial class Subchannel
         CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
-        setup.NeedsPlace ? _forwarded.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
+        FindPlaces(method, setup) is { } places ? places.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
         : _pipelines.IsEmpty || SlotTickets.Owns(method) ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
         : FilterUnaryAsync(method, request, setup, cancellationToken);
+
+    /// <summary>RpcNet's own calls avoid a full connection. Those that would have to yield avoid one that is half full.</summary>
+    private ForwardedCalls? FindPlaces(RpcMethod method, in CallSetup setup) =>
+        setup.HasPlace ? null
+        : setup.IsForwarded ? _forwarded
+        : BuiltInServices.Contains(method) && IsFilledTo(setup.Owner.Yields ? 0.5 : 1) ? _builtIn
+        : null;
+
+    private bool IsFilledTo(double share) =>
+        Array.Exists(_connectors, c => c.Ready is { } ready && ready.AllCallsInFlight >= share * ready.CallCapacity);
 
     private ValueTask<TResponse> SendUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -147,9 +157,9 @@ internal sealed partial class Subchannel
         CallSetup setup,
         CancellationToken cancellationToken)
     {
-        if (setup.NeedsPlace)
+        if (FindPlaces(method, setup) is { } places)
         {
-            return await _forwarded.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken).ConfigureAwait(false);
+            return await places.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken).ConfigureAwait(false);
         }
 
         var context = new ClientCallContext<TRequest, TOutput>(method, request, setup, _options.Services, cancellationToken);
@@ -179,7 +189,7 @@ internal sealed partial class Subchannel
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
         CancellationToken cancellationToken) =>
-        setup.NeedsPlace ? _forwarded.InvokeStreaming(method, request, input, setup, cancellationToken)
+        FindPlaces(method, setup) is { } places ? places.InvokeStreaming(method, request, input, setup, cancellationToken)
         : _pipelines.IsEmpty
             ? StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, cancellationToken), method, request, input)
         : FilterStreamingAsync(method, request, input, setup, cancellationToken);

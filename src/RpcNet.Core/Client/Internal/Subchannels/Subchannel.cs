@@ -18,6 +18,7 @@ internal sealed partial class Subchannel : ISubchannel
     private readonly Connector[] _connectors;
     private readonly ILogger _logger;
     private readonly ForwardedCalls _forwarded;
+    private readonly ForwardedCalls _builtIn;
     private readonly bool _isAdditional;
     private uint _next;
     private uint _nextAwaited;
@@ -28,7 +29,7 @@ internal sealed partial class Subchannel : ISubchannel
     /// <param name="time">The clock.</param>
     /// <param name="random">The source of jitter.</param>
     /// <param name="stateChanged">Called when a connection changes its state. Must not block.</param>
-    /// <param name="isAdditional">Whether it's one more connection for the forwarded calls of another subchannel.</param>
+    /// <param name="isAdditional">Whether it's one more connection for the forwarded or built-in calls of another subchannel.</param>
     public Subchannel(
         ITransport transport,
         RpcChannelOptions options,
@@ -39,8 +40,9 @@ internal sealed partial class Subchannel : ISubchannel
         bool isAdditional = false)
     {
         _isAdditional = isAdditional;
-        _forwarded =
-            new ForwardedCalls(this, options, () => new(transport, options, logger, time, random, static _ => { }, isAdditional: true));
+        var createAdditional = () => new Subchannel(transport, options, logger, time, random, static _ => { }, isAdditional: true);
+        _forwarded = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: false);
+        _builtIn = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: true);
         _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         Time = time;
@@ -63,7 +65,7 @@ internal sealed partial class Subchannel : ISubchannel
 
     public IEnumerable<ClientConnection> Connections =>
         _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
-            .Concat(_forwarded.Additional.SelectMany(static s => s.Connections));
+            .Concat(_forwarded.Additional.Concat(_builtIn.Additional).SelectMany(static s => s.Connections));
 
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
@@ -92,11 +94,12 @@ internal sealed partial class Subchannel : ISubchannel
     {
         Array.ForEach(_connectors, c => c.Recall(filter, reason));
         _forwarded.Additional.ForEach(s => s.Recall(filter, reason));
+        _builtIn.Additional.ForEach(s => s.Recall(filter, reason));
     }
 
     public async ValueTask CloseAsync(string? reason)
     {
-        var closing = _forwarded.CloseAsync(reason);
+        var closing = Task.WhenAll(_forwarded.CloseAsync(reason), _builtIn.CloseAsync(reason));
         foreach (var connection in _connectors)
         {
             await connection.CloseAsync(reason).ConfigureAwait(false);
