@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Transports;
@@ -48,9 +47,8 @@ internal sealed partial class ClientConnection
         try
         {
             var serializer = SerializerOf(method);
-            WriteExtension(buffer, setup, timeout, serializer);
+            Extension.Write(buffer, setup, timeout, serializer);
             var extensionLength = buffer.Count;
-            CheckMetadata(extensionLength);
             Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
             var payloadLength = buffer.Count - extensionLength;
             tookSlot = payloadLength <= MaxInlineBytes;
@@ -260,78 +258,9 @@ internal sealed partial class ClientConnection
         }
     }
 
-    /// <summary>Writes the extension of a request: what travels besides the payload.</summary>
-    public void WriteExtension(
-        PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
-    {
-        if (setup.IsForwarded && !_peer.ReadsForwarded)
-        {
-            throw Faults.CannotForward(_options.EndPoint);
-        }
-
-        var extension = new FrameExtension
-        {
-            TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
-            Metadata = setup.Metadata,
-            IsForwarded = setup.IsForwarded,
-            Ticket = setup.SlotTicket,
-            Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
-            Method = method?.FullName,
-        };
-        if (timeout is { } left && setup.Deadline.Exists && _peer.Clock is not null && _time == TimeProvider.System)
-        {
-            // This saves reading the clock again.
-            extension.Sent = WireClock.Read(setup.Deadline.On(_time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond);
-        }
-
-        var activity = Activity.Current;
-        if (activity is { IdFormat: ActivityIdFormat.W3C })
-        {
-            extension.TraceParent = activity.Id;
-            extension.TraceState = activity.TraceStateString;
-        }
-
-        var start = buffer.Count;
-        if (!extension.IsEmpty)
-        {
-            extension.Write(buffer);
-        }
-
-        if (extension.Sent is not null && buffer.Count - start > MaxExtensionBytes)
-        {
-            // The time never takes the room of the application's metadata.
-            extension.Sent = null;
-            buffer.Truncate(start);
-            extension.Write(buffer);
-        }
-
-        if ((activity is not null || CallBaggage.Store is not null) && CallBaggage.Collect(activity) is { } baggage)
-        {
-            // Baggage gets the room that is left, so it never fails a call. An empty extension has no map header yet.
-            extension.Baggage = BaggageText.Write(baggage, MaxExtensionBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
-            if (extension.Baggage is not null)
-            {
-                buffer.Truncate(start);
-                extension.Write(buffer);
-            }
-        }
-    }
-
     // A small call must never wait for a stream, nor take the last ones from streaming calls. The server allows a new stream
     // only a round trip after a call has ended, so each call can account for two.
     private bool HasSpareStreams => Volatile.Read(ref _streamCalls) < _calls.Capacity * 3 / 8;
-
-    private int MaxExtensionBytes => Math.Min(_peer.MaxMetadataBytes, ushort.MaxValue);
-
-    /// <exception cref="RpcFaultException">ResourceExhausted; the metadata is larger than the server allows.</exception>
-    public void CheckMetadata(int extensionLength)
-    {
-        var limit = MaxExtensionBytes;
-        if (extensionLength > limit)
-        {
-            throw Faults.MetadataTooLarge(extensionLength, limit);
-        }
-    }
 
     private ClientLane PickLane()
     {

@@ -80,6 +80,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Completes when a silent server is heard again or the connection ends; null while the server answers.</summary>
     public Task? SilenceOver => _silence.Over;
 
+    public RequestExtension Extension { get; private set; } = null!;
+
     public OpenStreams Streams { get; } = new();
 
     public ServerParameters Parameters { get; } = new();
@@ -311,6 +313,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Extension = new RequestExtension(_peer, _options, _time);
         Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;
         await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));

@@ -265,8 +265,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
     {
         using var extension = new PooledBufferWriter();
-        _connection.WriteExtension(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
-        _connection.CheckMetadata(extension.Count);
+        _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
         _writer.AppendVarInt(StreamType.Call);
         flags |= _setup.Flags;
         try

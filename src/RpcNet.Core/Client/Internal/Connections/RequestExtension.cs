@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using RpcNet.Diagnostics;
+using RpcNet.Framing;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>Writes what travels besides the payload of a request, as far as the connection's server can read it.</summary>
+internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions options, TimeProvider time)
+{
+    private readonly int _maxBytes = Math.Min(peer.MaxMetadataBytes, ushort.MaxValue);
+
+    /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
+    public void Write(
+        PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
+    {
+        if (setup.IsForwarded && !peer.ReadsForwarded)
+        {
+            throw Faults.CannotForward(options.EndPoint);
+        }
+
+        var extension = new FrameExtension
+        {
+            TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
+            Metadata = setup.Metadata,
+            IsForwarded = setup.IsForwarded,
+            Ticket = setup.SlotTicket,
+            Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
+            Method = method?.FullName,
+        };
+        if (timeout is { } left && setup.Deadline.Exists && peer.Clock is not null && time == TimeProvider.System)
+        {
+            // This saves reading the clock again.
+            extension.Sent = WireClock.Read(setup.Deadline.On(time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond);
+        }
+
+        var activity = Activity.Current;
+        if (activity is { IdFormat: ActivityIdFormat.W3C })
+        {
+            extension.TraceParent = activity.Id;
+            extension.TraceState = activity.TraceStateString;
+        }
+
+        var start = buffer.Count;
+        if (!extension.IsEmpty)
+        {
+            extension.Write(buffer);
+        }
+
+        if (extension.Sent is not null && buffer.Count - start > _maxBytes)
+        {
+            // The time never takes the room of the application's metadata.
+            extension.Sent = null;
+            buffer.Truncate(start);
+            extension.Write(buffer);
+        }
+
+        if ((activity is not null || CallBaggage.Store is not null) && CallBaggage.Collect(activity) is { } baggage)
+        {
+            // Baggage gets the room that is left, so it never fails a call. An empty extension has no map header yet.
+            extension.Baggage = BaggageText.Write(baggage, _maxBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
+            if (extension.Baggage is not null)
+            {
+                buffer.Truncate(start);
+                extension.Write(buffer);
+            }
+        }
+
+        if (buffer.Count - start > _maxBytes)
+        {
+            throw Faults.MetadataTooLarge(buffer.Count - start, _maxBytes);
+        }
+    }
+}
