@@ -59,13 +59,14 @@ public sealed class EjectionTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Cluster, JobKind.Write)]
+    [InlineData(TargetKind.Name, JobKind.Write, 5)]
     [InlineData(TargetKind.Director, JobKind.Download)]
     [InlineData(TargetKind.Names, JobKind.Upload)]
     [InlineData(TargetKind.Service, JobKind.Converse)]
-    public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job)
+    public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job, int callers = 1)
     {
         await using var d = await Deployment.StartAsync(3);
-        var client = d.Client(kind);
+        var clients = Enumerable.Range(0, callers).Select(_ => d.Client(kind)).ToList();
         var calls = 0;
         d.OnJob = (worker, _, _) =>
             worker == d.Workers[0] && Interlocked.Increment(ref calls) % 2 == 0 ? throw new IOException() : Task.CompletedTask;
@@ -79,13 +80,35 @@ public sealed class EjectionTests : TargetTests
             await Task.Delay(TimeSpan.FromMilliseconds(i * 200), d.Cluster.Time);
             try
             {
-                return await client.RunAsync(new Job(job, Milliseconds: 5000));
+                return await clients[i % callers].RunAsync(new Job(job, Milliseconds: 5000));
             }
             catch (RpcFaultException e)
             {
                 return e.Status.ToString();
             }
         })));
+    }
+
+    [Fact]
+    public async Task QuickFaults_ThatDependOnTheRequest_MakeNoServerLookSlow()
+    {
+        await using var d = await Deployment.StartAsync(3);
+        var channel = d.Channel(TargetKind.Name);
+        var client = channel.CreateClient<IJobs>();
+        var random = new Random(1);
+        var ejected = 0;
+        d.OnJob = (_, job, _) =>
+        {
+            Interlocked.Add(ref ejected, Ejected(channel).Count());
+            return job.Throws ? throw new RpcFaultException(RpcStatusCode.NotFound, "The request is bad.") : Task.CompletedTask;
+        };
+        await d.RunAsync(() => Task.WhenAll(Enumerable.Range(0, 600).Select(async i =>
+        {
+            var job = new Job(Milliseconds: 5000, Throws: random.Next(2) == 0);
+            await Task.Delay(TimeSpan.FromMilliseconds(i * 50), d.Cluster.Time);
+            return await Record.ExceptionAsync(() => client.RunAsync(job));
+        })));
+        Assert.Equal(0, ejected);
     }
 
     private static IEnumerable<RpcEndpoint> Ejected(RpcChannel channel) =>

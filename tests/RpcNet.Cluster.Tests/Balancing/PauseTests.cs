@@ -54,6 +54,44 @@ public sealed class PauseTests
     }
 
     [Theory]
+    [InlineData(1, 1, 0)]
+    [InlineData(5, 1, 0)]
+    [InlineData(5, 2, 0)]
+    [InlineData(5, 1, 4)]
+    [InlineData(5, 2, 4)]
+    [InlineData(5, 2, 50)]
+    public void Worker_FailsFastForManyAtOnce_FailsFewCallsInTotal(int callers, int period, int perSecond)
+    {
+        Action<Traffic> load = perSecond > 0 ? t => t.Offer(400, perSecond) : static t => t.Repeat(400, concurrency: 30);
+        for (var seed = 0; seed < 5; seed++)
+        {
+            var traffic = new Traffic(seed, callers: callers);
+            traffic.Serve = w => w == 0 && traffic.Received[0] % period == 0 ? Error : Job;
+            load(traffic);
+            Assert.InRange(traffic.Failures, 1, 16);
+
+            traffic.Serve = static _ => Job;
+            traffic.Offer(120 * callers, perSecond: 4);
+            traffic.Offer(200, perSecond: 4);
+            Assert.InRange(traffic.Received[0], 45, 90);
+        }
+    }
+
+    [Theory]
+    [InlineData(0.5)]
+    [InlineData(0.9)]
+    public void Errors_DependOnTheRequestOfALongJob_EjectNone(double share)
+    {
+        for (var seed = 0; seed < 60; seed++)
+        {
+            var traffic = new Traffic(seed, callers: 5);
+            traffic.Serve = _ => traffic.Random.NextDouble() < share ? Error : Job;
+            traffic.Offer(150, perSecond: 1);
+            Assert.Empty(traffic.Ejections);
+        }
+    }
+
+    [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(10)]

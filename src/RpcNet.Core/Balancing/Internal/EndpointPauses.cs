@@ -11,12 +11,11 @@ internal sealed class EndpointPauses(TimeProvider time, RandomSource random)
 {
     private const double KeptPerAnswer = 0.98;
     private const double PastKeptPerAnswer = 0.999;
-    private const double TwoRecentErrors = 1.6;
+    private const double TwoRecentErrors = 1.3;
 
     // A round has one call for each candidate.
     private const int MaxRounds = 32;
     private const int FullRounds = 8;
-    private const int TrialCalls = 2;
     private const int AnswersToRecover = 5;
 
     private readonly ConcurrentDictionary<RpcEndpoint, Entry> _entries = [];
@@ -83,9 +82,13 @@ internal sealed class EndpointPauses(TimeProvider time, RandomSource random)
         _lastFailing = endpoint;
         _isAnsweredElsewhere = false;
 
-        // A pause must not put off the ejection for consecutive failures, or move keys because of two errors.
-        var needed = entry.Errors < entry.InARow + 0.5 || affinityKey is not null ? failuresBeforeEjection : TwoRecentErrors;
-        var excess = entry.Errors - ErrorsByChance(candidates.Without([endpoint])) - needed;
+        // A pause must not move keys because of two errors, or put off the ejection for consecutive failures. But that
+        // ejection needs the others' answers, so it comes too late while they run long calls.
+        var others = candidates.Without([endpoint]).Endpoints.ToArray();
+        var othersRunLongCalls = others.Any(static e => e is { Load: > 0, Latency.TotalSeconds: 0 or > 0.5 });
+        var awaitsEjection = entry.Errors < entry.InARow + 0.5 && !othersRunLongCalls;
+        var needed = awaitsEjection || affinityKey is not null ? failuresBeforeEjection : TwoRecentErrors;
+        var excess = entry.Errors - ErrorsByChance(others) - needed;
 
         // Random, so that a pause doesn't fall in step with a bad request that comes regularly.
         var rounds = Math.Min(MaxRounds, 4 * Math.Pow(MaxRounds, excess)) * (0.75 + (random.NextDouble() / 2));
@@ -103,22 +106,22 @@ internal sealed class EndpointPauses(TimeProvider time, RandomSource random)
         _lastEnd = Math.Max(_lastEnd, end);
     }
 
-    private bool IsRecent(Entry entry) => time.GetElapsedTime(entry.NotedAt).TotalMinutes < Math.Min(5, 1 + entry.Relapses);
+    private bool IsRecent(Entry entry) => time.GetElapsedTime(entry.NotedAt).TotalMinutes < Math.Clamp(entry.Errors, 1, 5);
 
     private bool IsPausedForErrors(Entry entry) => _calls < entry.PausedUntil && IsRecent(entry);
 
     private bool IsPaused(RpcEndpoint endpoint, Entry entry)
     {
         // After its pause the endpoint is idle, and would get the whole of the next burst.
-        var isOnTrial = _calls < entry.TrialUntil && endpoint.LocalInFlight >= TrialCalls + entry.Answers;
+        var isOnTrial = _calls < entry.TrialUntil && endpoint.LocalInFlight > entry.Answers;
         var isFull = _calls < entry.FullUntil && endpoint.LocalInFlight >= entry.Accepted;
         return (_calls < entry.PausedUntil || isOnTrial || isFull) && IsRecent(entry);
     }
 
     /// <summary>The recent errors that a healthy endpoint may have, judged by the median of the others.</summary>
-    private double ErrorsByChance(EndpointSet others)
+    private double ErrorsByChance(RpcEndpoint[] others)
     {
-        var called = others.Endpoints.ToArray().Where(static e => e.HasAnswered || e.LocalInFlight > 0);
+        var called = others.Where(static e => e.HasAnswered || e.LocalInFlight > 0);
         double[] errors = [.. called.Select(e => _entries.GetValueOrDefault(e)?.Allowance ?? 0).Order()];
         return errors is [] ? double.PositiveInfinity : (errors[(errors.Length - 1) / 2] + errors[errors.Length / 2]) / 2;
     }

@@ -75,8 +75,8 @@ internal sealed class OutlierDetector(EndpointPauses pauses)
             }
         }
 
-        // If others have errors too, a few answers may be luck.
-        return succeeding > 0 && succeeding >= troubled && cleanCalls >= MinComparedCalls * troubled;
+        // A few answers may be luck, all the more if others have errors too. Taking turns gives four between five errors.
+        return succeeding > 0 && succeeding >= troubled && cleanCalls >= (MinComparedCalls * (troubled + 1)) - 1;
     }
 
     /// <summary>Ends an interval and returns the outliers. The caller serializes access.</summary>

@@ -95,7 +95,8 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             }
         }
 
-        Record(call, attempt, outcome);
+        // A status such as NotFound comes at once, so a server with fewer of them would look slow.
+        Record(call, attempt, outcome, isTimed: outcome != CallOutcome.Answered);
     }
 
     /// <param name="passedOver">The server that the call leaves for another one, if it does.</param>
@@ -185,10 +186,10 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         _pool.OnDecision(RoutingDecisionKind.Retried, endpoint, method.FullName, reason);
     }
 
-    private TimeSpan? Record(ClientCall call, in Attempt attempt, CallOutcome outcome)
+    private TimeSpan? Record(ClientCall call, in Attempt attempt, CallOutcome outcome, bool isTimed = true)
     {
         // How long a stream takes depends on its content, not on the server's speed.
-        TimeSpan? duration = call.Method.Kind == RpcMethodKind.Unary ? _pool.Time.GetElapsedTime(attempt.StartedAt) : null;
+        TimeSpan? duration = isTimed && call.Method.Kind == RpcMethodKind.Unary ? _pool.Time.GetElapsedTime(attempt.StartedAt) : null;
         selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.Options?.AffinityKey);
         if (outcome != CallOutcome.Failed)
         {
