@@ -75,14 +75,18 @@ public sealed class PicturesTests(Browser browser)
         };
         admin.Send(FakeAdmin.Update(FakeAdmin.Member("heavy-1") with { Loads = [new(Method, 2, 5, 2, true)] }));
         await Expect(tab.Page.Locator("#problems")).ToContainTextAsync($"{Method} is overloaded at heavy-1");
-        admin.Send(FakeAdmin.Update() with { Traffic = new() { Methods = [calls], Callers = [calls with { Target = "cluster:role=heavy" }] } });
+        admin.Send(FakeAdmin.Update() with
+        {
+            Traffic = new() { Methods = [calls], Callers = [calls with { Target = "cluster:role=heavy" }] },
+        });
         await Expect(tab.Page.Locator("#capacity td")).ToHaveTextAsync(["2", "2", "5", "160"]);
         await Expect(tab.Row("heavy-1").Locator(".p99")).ToHaveTextAsync("2.5 s");
         foreach (var width in (int[])[1360, 900, 700, 390, 320])
         {
             await tab.Page.SetViewportSizeAsync(width, 900);
             Assert.Empty(await tab.Page.EvaluateAsync<string[]>("""
-                [...document.querySelectorAll("html, th, td")].filter(e => e.scrollWidth > e.clientWidth).map(e => `${innerWidth}: ${e.innerText}`)
+                [...document.querySelectorAll("html, th, td")].filter(e => e.scrollWidth > e.clientWidth)
+                    .map(e => `${innerWidth}: ${e.innerText}`)
                 """));
         }
 

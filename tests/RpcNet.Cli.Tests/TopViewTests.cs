@@ -40,8 +40,10 @@ public sealed class TopViewTests(ITestOutputHelper output)
         var lines = Screen.Fit(TopCommand.Describe(View, View.Traffic!, width), width, height: 100, before: 0);
         output.WriteLine(string.Join('\n', lines));
         var words = lines.SelectMany(static l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
-        Assert.Subset(TopCommand.Describe(View, View.Traffic!, int.MaxValue).SelectMany(static l => l.Split(' ')).ToHashSet(), words.ToHashSet());
-        Assert.Contains($"PROBLEM {Method} is overloaded at heavy-1: 30 calls/s are refused", string.Join(' ', words), StringComparison.Ordinal);
+        Assert.Subset(
+            TopCommand.Describe(View, View.Traffic!, int.MaxValue).SelectMany(static l => l.Split(' ')).ToHashSet(), words.ToHashSet());
+        Assert.Contains(
+            $"PROBLEM {Method} is overloaded at heavy-1: 30 calls/s are refused", string.Join(' ', words), StringComparison.Ordinal);
         Assert.Contains($"{Method} 30 ", string.Join(' ', words), StringComparison.Ordinal);
     }
 

@@ -92,7 +92,8 @@ public sealed class StatedLimitTests
         builder.Services.AddSingleton<Script>().AddRpcNet().AddService<ILimited, Limited>();
         if (pattern is not null)
         {
-            builder.Services.Configure<RpcNetOptions>(o => o.Server.ConcurrencyLimits[pattern] = new() { MaxCalls = slots, MaxWaiting = 0 });
+            builder.Services.Configure<RpcNetOptions>(
+                o => o.Server.ConcurrencyLimits[pattern] = new() { MaxCalls = slots, MaxWaiting = 0 });
         }
     });
 

@@ -53,7 +53,8 @@ internal static class TopCommand
             $"{Words.Clock(now)}  {Words.Title(view)}",
             .. Words.Problems(summary),
             .. view.Members.Values.Where(static m => m.State == MemberState.Failed).OrderByDescending(static m => m.Since)
-                .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, since {Words.Clock(down.Since)} ({Words.For(now - down.Since)})"),
+                .Select(down => $"FAILED  {down.Name}{(down.Address is null ? "" : $" at {down.Address}")}, "
+                    + $"since {Words.Clock(down.Since)} ({Words.For(now - down.Since)})"),
             $"{summary.Calls}. {summary.Members}",
             summary.RoleCounts,
             summary.Holders,
@@ -71,7 +72,8 @@ internal static class TopCommand
         var table = new Table("CAPACITY OF", "REFUSED/S", "WAITING", "IN FLIGHT", "SLOTS", "OVERLOADED AT");
         foreach (var c in summary.Capacity)
         {
-            table.Add(c.Method, Words.Rate(c.RefusedPerSecond), $"{c.Waiting}", $"{c.InFlight}", $"{c.Slots}", Wording.List(c.OverloadedAt));
+            table.Add(
+                c.Method, Words.Rate(c.RefusedPerSecond), $"{c.Waiting}", $"{c.InFlight}", $"{c.Slots}", Wording.List(c.OverloadedAt));
         }
 
         return table;

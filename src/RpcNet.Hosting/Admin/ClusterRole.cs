@@ -24,7 +24,8 @@ internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Membe
         var missed = view.Members.Values.SelectMany(static m => m.MissedRoles ?? []).ToHashSet(StringComparer.Ordinal);
         List<ClusterRole> roles =
         [
-            .. members.Select(static g => g.Key).Union(view.Last.FormerRoles ?? []).Union(missed).OfType<string>().Order(StringComparer.Ordinal)
+            .. members.Select(static g => g.Key).Union(view.Last.FormerRoles ?? []).Union(missed)
+                .OfType<string>().Order(StringComparer.Ordinal)
                 .Select(name => new ClusterRole(name, [.. members[name]], name == Worker || missed.Contains(name))),
         ];
         return roles.Count > 0 || view.Members.IsEmpty ? roles : [new ClusterRole(null, [.. view.Members.Values])];

@@ -23,7 +23,9 @@ internal sealed class ClusterSummary(ClusterView view)
     ];
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
-    public string? Calls => view.Traffic is { } traffic ? $"Callers: {DescribeCallers(traffic)}. Servers: {DescribeServers(new CallTotals(traffic.Methods))}" : null;
+    public string? Calls => view.Traffic is { } traffic
+        ? $"Callers: {DescribeCallers(traffic)}. Servers: {DescribeServers(new CallTotals(traffic.Methods))}"
+        : null;
 
     /// <summary>Such as "3 members, 1 failed, 2 draining".</summary>
     public string Members => string.Join(", ", view.Members.Values.Select(static m => m.GetCondition()).Where(static c => c != MemberCondition.Alive)

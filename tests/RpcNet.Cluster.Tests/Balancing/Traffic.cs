@@ -26,7 +26,8 @@ internal sealed class Traffic
             var options = new RpcBalancingOptions { Strategy = strategy };
             var pool = new EndpointPool("test", options, _time, new RandomSource((ulong)Random.Next()), NullLogger.Instance);
             pool.Apply([.. Enumerable.Range(0, workers).Select(static w => new ResolvedEndpoint($"{w}", new(IPAddress.Loopback, w)))]);
-            pool.StateChanged += change => Ejections.AddRange(change.State == RpcEndpointState.Ejected ? [$"{Now:0.0} s: {change.Reason}"] : []);
+            pool.StateChanged += change =>
+                Ejections.AddRange(change.State == RpcEndpointState.Ejected ? [$"{Now:0.0} s: {change.Reason}"] : []);
             _callers.Add(pool.CreateSelector("test"));
         }
     }

@@ -43,7 +43,10 @@ internal static class Instruments
 
     public static InstrumentSpec[] All { get; } =
     [
-        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address"]) { Optional = ["server.port", "error.type", "rpcnet.refused"] },
+        new("rpc.client.call.duration", "Histogram", "s", [.. Call, "server.address"])
+        {
+            Optional = ["server.port", "error.type", "rpcnet.refused"],
+        },
         new("rpc.server.call.duration", "Histogram", "s", Call) { Optional = ["error.type"] },
         new("rpcnet.client.connections", "UpDownCounter", "{connection}", "network.transport") { Optional = ["rpcnet.quic.failure"] },
         new("rpcnet.client.calls", "UpDownCounter", "{call}"),

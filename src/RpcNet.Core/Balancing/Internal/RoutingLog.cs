@@ -21,7 +21,8 @@ internal static partial class RoutingLog
     [LoggerMessage(4005, LogLevel.Warning, "Resolving {Target} failed; {Count} known servers remain in use: {Reason}")]
     public static partial void ResolverFailed(ILogger logger, string target, int count, string reason);
 
-    [LoggerMessage(4010, LogLevel.Warning, "Server {Name} should be ejected ({Reason}) but stays in use: {Ejected} of {Servers} servers are already ejected ({Suppressed} similar messages suppressed)")]
+    [LoggerMessage(4010, LogLevel.Warning, "Server {Name} should be ejected ({Reason}) but stays in use: "
+        + "{Ejected} of {Servers} servers are already ejected ({Suppressed} similar messages suppressed)")]
     public static partial void EjectionRefused(ILogger logger, string name, string reason, int ejected, int servers, long suppressed);
 
     [LoggerMessage(4011, LogLevel.Debug, "A call to {Target} failed because every server has reached MaxCallsPerServer")]
@@ -39,10 +40,12 @@ internal static partial class RoutingLog
     [LoggerMessage(4040, LogLevel.Debug, "Sending {Method} to another server because {Name} at {Address} is unavailable ({Reason})")]
     public static partial void FailedOver(ILogger logger, string method, string name, IPEndPoint address, string reason);
 
-    [LoggerMessage(4041, LogLevel.Information, "Retrying {Method} on another server because {Name} at {Address} failed ({Reason}) ({Suppressed} similar messages suppressed)")]
+    [LoggerMessage(4041, LogLevel.Information,
+        "Retrying {Method} on another server because {Name} at {Address} failed ({Reason}) ({Suppressed} similar messages suppressed)")]
     public static partial void Retried(ILogger logger, string method, string name, IPEndPoint address, string reason, long suppressed);
 
-    [LoggerMessage(4042, LogLevel.Warning, "Not retrying {Method} because the retry budget is exhausted: {Reason} ({Suppressed} similar messages suppressed)")]
+    [LoggerMessage(4042, LogLevel.Warning,
+        "Not retrying {Method} because the retry budget is exhausted: {Reason} ({Suppressed} similar messages suppressed)")]
     public static partial void RetryRefused(ILogger logger, string method, string reason, long suppressed);
 
     [LoggerMessage(4043, LogLevel.Debug, "Also sending {Method} to {Second} because {First} hasn't responded within {Delay}")]

@@ -57,7 +57,8 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
         if ((activity is not null || CallBaggage.Store is not null) && CallBaggage.Collect(activity) is { } baggage)
         {
             // Baggage gets the room that is left, so it never fails a call. An empty extension has no map header yet.
-            extension.Baggage = BaggageText.Write(baggage, _maxBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
+            extension.Baggage =
+                BaggageText.Write(baggage, _maxBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
             if (extension.Baggage is not null)
             {
                 buffer.Truncate(start);
