@@ -55,7 +55,7 @@ public sealed class OwnRoomTests : TargetTests
         Assert.Equal(1 + PerConnection, d.Workers[0].Running);
 
         await d.AdvanceAsync(1);
-        Assert.Equal(1 + PerConnection, d.Front.Get<WorkerRegistry>().Workers.Single().InFlight);
+        Assert.Equal(1, d.Workers[0].Get<WorkerLoadReporter>().Watchers);
         await d.FinishAsync(waiting);
     }
 
