@@ -47,6 +47,7 @@ public sealed class SurfaceTests(Versions versions)
     [InlineData("0.3", "help", "command", "rpcnet certs issue needs 1 arguments")]
     [InlineData("0.3", "help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
     [InlineData("0.3", "tool", "json", "members --json $.members[].roundTripMs = 1500")]
+    [InlineData("0.3", "tool", "json", "events --json $.kind = \"99\"")]
     [InlineData("0.3", "tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
     [InlineData("0.3", "cluster", "route", "POST /rpcnet/actions")]
     [InlineData("0.3", "cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
