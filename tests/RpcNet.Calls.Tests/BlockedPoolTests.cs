@@ -76,6 +76,45 @@ public sealed class BlockedPoolTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Engines))]
+    public async Task Calls_WhoseCallersLeftWhileThePoolWasBlocked_NeverStart(string engine)
+    {
+        await ServeAsync(engine);
+        var clock = await CreateClientAsync(TargetKind.Address, "connected");
+        var kept = await CreateChannelAsync(TargetKind.Address, "connected");
+        var disposed = await CreateChannelAsync(TargetKind.Address, "connected");
+        await Task.WhenAll(Start(kept.CreateClient<IExchange>()));
+        using var cancellation = new CancellationTokenSource();
+        ConcurrentQueue<string> started = [];
+        List<Task> abandoned = [];
+        Task awaited;
+        using (var pool = new BlockedPool())
+        {
+            foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
+            {
+                abandoned.AddRange(Start(kept.CreateClient<IExchange>().WithTimeout(timeout), cancellation.Token));
+                abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
+            }
+
+            awaited = kept.CreateClient<IExchange>().PingAsync().AsTask();
+            var expiring = clock.CallAsync(RpcMethodKind.Bidirectional, new Message([]));
+            Assert.True(pool.WaitFor(() => expiring.IsCompleted));
+            cancellation.Cancel();
+            abandoned.Add(disposed.DisposeAsync().AsTask());
+            _exchange.OnCall = (call, _) =>
+            {
+                started.Enqueue(call.Method.FullName);
+                return default;
+            };
+        }
+
+        await Task.WhenAll(abandoned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await awaited;
+
+        Assert.All(started, static method => Assert.EndsWith("/Ping", method));
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
     public async Task Handlers_ThePoolIsBlocked_AreCancelledAtTheirDeadline(string engine)
     {
         await ServeAsync(engine);
@@ -159,11 +198,11 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         }
     }
 
-    private static Task[] Start(IExchange client) =>
+    private static Task[] Start(IExchange client, CancellationToken token = default) =>
     [
-        .. Enum.GetValues<RpcMethodKind>().Select(kind => client.CallAsync(kind, new Message([]))),
-        client.ReadAsync(new Message([])).AsTask(),
-        client.ReadAsync(new Message(new byte[300_000])).AsTask(),
+        .. Enum.GetValues<RpcMethodKind>().Select(kind => client.CallAsync(kind, new Message([]), token)),
+        client.ReadAsync(new Message([]), token).AsTask(),
+        client.ReadAsync(new Message(new byte[300_000]), token).AsTask(),
     ];
 
     private async Task ServeAsync(string engine)

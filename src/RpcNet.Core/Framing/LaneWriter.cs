@@ -67,6 +67,9 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     /// <summary>Whether the queue is below its limit. Also true after the lane has failed.</summary>
     public bool HasRoom => _queuedBytes < _maxQueuedBytes;
 
+    /// <summary>Whether frames are waiting for the next write.</summary>
+    public bool HasBatch => _pending.Count > 0;
+
     /// <summary>Memory in use by the queue.</summary>
     public int BufferBytes
     {

@@ -10,16 +10,18 @@ namespace RpcNet.Server.Internal;
 /// Clocks drift and stop, so a stale request isn't dropped. It only waits for the cancellation that would be right behind it.
 /// Calls share this class without a lock; the next request corrects a lost update.
 /// </remarks>
-internal sealed class ClientClock(uint reading, TimeProvider time)
+internal sealed class ClientClock(uint reading, TimeProvider time, CatchUp catchUp)
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
+    private const int Share = 8;
 
-    private readonly long _second = time.TimestampFrequency;
-    private readonly long _millisecond = time.TimestampFrequency / 1000;
+    private static readonly long Jitter = 20 * WireClock.Millisecond;
+    private static readonly long LongestWait = 250 * WireClock.Millisecond;
+
     private uint _difference = WireClock.Read(time.GetTimestamp()) - reading;
+    private long _callerLeftAt;
 
-    /// <summary>Returns when a request was sent, on the server's clock.</summary>
-    public long ToTimestamp(uint sent, long arrivedAt)
+    /// <summary>Returns how much longer than the fastest one a request has taken, in the units of a timestamp.</summary>
+    public long MeasureDelay(uint sent, long arrivedAt)
     {
         var difference = WireClock.Read(arrivedAt) - sent;
         var delay = (int)(difference - _difference);
@@ -28,28 +30,51 @@ internal sealed class ClientClock(uint reading, TimeProvider time)
             _difference = difference;
         }
 
-        return arrivedAt - (Math.Max(0, delay) * _millisecond);
+        return Math.Max(0, delay) * WireClock.Millisecond;
     }
 
-    public Task WaitIfStaleAsync(IncomingCall call, long sentAt, long now)
+    /// <summary>Called when a call gets a thread. Returns whether it needs <see cref="CatchUpAsync"/>.</summary>
+    public bool IsStale(ServerCall call, long now)
     {
-        var deadline = call.Deadline.On(time);
-        var delay = call.ArrivedAt - sentAt;
-        var isStale = delay > 2 * _millisecond && (delay >= _second || now + delay >= deadline);
-        return isStale && now < deadline && !call.HasCallerLeft ? WaitAsync(call, delay) : Task.CompletedTask;
+        CatchUp.NoteRun(call.ArrivedAt, now);
+        return now < GetStart(call, now);
     }
 
-    private async Task WaitAsync(IncomingCall call, long delay)
+    private long GetStart(ServerCall call, long now)
     {
-        var corrected = _difference + (uint)(delay / _millisecond);
-        var wait = call.Deadline.Remaining / 2 is { } half && half < LongestWait ? half : LongestWait;
-        await Task.Delay(wait, time, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (call.Deadline.HasPassed)
+        var expiry = call.Deadline.On(time) - call.Delay;
+        if (now >= expiry && call.Delay > 2 * WireClock.Millisecond)
         {
-            throw Faults.DeadlineExceeded(call.Method.Descriptor, mayHaveExecuted: false);
+            // Unless a clock has jumped, the caller has left.
+            var since = Math.Max(expiry, call.ArrivedAt);
+            return since + Math.Min(LongestWait, expiry > call.ArrivedAt ? call.Delay : (call.Deadline.On(time) - since) / 2);
         }
 
-        if (!call.HasCallerLeft)
+        // After one cancellation, more are likely.
+        var share = _callerLeftAt > call.ArrivedAt ? Share / 2 : Share;
+        var queued = call.Delay - call.Transfer;
+        var caughtUpAt = queued < Jitter ? 0 : call.ArrivedAt - call.Transfer + Math.Min(queued / share, LongestWait);
+
+        // A caller who still waits keeps at least half of the time that was left.
+        return Math.Min(Math.Max(CatchUp.RecoveredAt, caughtUpAt), call.ArrivedAt + ((expiry - call.ArrivedAt) / 2));
+    }
+
+    public async Task CatchUpAsync(ServerCall call)
+    {
+        // A delay that lasts is the clock's or the path's. Small ones are learned slowly, because most don't last.
+        var isLarge = call.Delay > Math.Min(Share * LongestWait, call.Deadline.On(time) - call.ArrivedAt);
+        var corrected = _difference + WireClock.Read(isLarge ? call.Delay : call.Delay / Share);
+        for (var now = time.GetTimestamp(); !call.HasCallerLeft && now < GetStart(call, now); now = time.GetTimestamp())
+        {
+            await catchUp.HoldAsync(call.CancellationToken).ConfigureAwait(false);
+            CatchUp.NoteRun(call.ArrivedAt, time.GetTimestamp());
+        }
+
+        if (call.HasCallerLeft)
+        {
+            _callerLeftAt = time.GetTimestamp();
+        }
+        else
         {
             _difference = corrected;
         }

@@ -19,7 +19,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 {
     private ReadOnlyMemory<byte> _request;
     private FrameFlags _requestFlags;
-    private long? _sentAt;
     private bool _isForwarded;
     private volatile bool _hasReturned;
 
@@ -38,6 +37,12 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     public sealed override bool IsOfOwnHost => Connection.IsOfOwnHost;
 
     public sealed override bool TakesTicket => _requestFlags.HasFlag(FrameFlags.TakesTicket);
+
+    /// <inheritdoc cref="ClientClock.MeasureDelay"/>
+    public long Delay { get; private set; }
+
+    /// <summary>The part of <see cref="Delay"/> that the request's size explains, at 1 MB/s or more.</summary>
+    public long Transfer { get; protected set; }
 
     /// <summary>Whether filters and handler have returned, so that only the response is left to send.</summary>
     protected bool HasReturned => _hasReturned;
@@ -73,15 +78,15 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         Deadline = extension.TimeoutMicroseconds is { } timeout
             ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time, ArrivedAt)
             : default;
-        _sentAt = extension.Sent is { } sent ? Connection.ClientClock?.ToTimestamp(sent, ArrivedAt) : null;
+        Delay = extension.Sent is { } sent ? Connection.ClientClock?.MeasureDelay(sent, ArrivedAt) ?? 0 : 0;
         _hasReturned = false;
         Progress = CallProgress.Admitting;
         return true;
     }
 
-    public sealed override Task WaitIfStaleAsync(long now) => _sentAt is { } sentAt
-        ? Connection.ClientClock!.WaitIfStaleAsync(this, sentAt, now)
-        : Task.CompletedTask;
+    public sealed override bool IsStale(long now) => Connection.ClientClock?.IsStale(this, now) ?? false;
+
+    public sealed override Task CatchUpAsync() => Connection.ClientClock!.CatchUpAsync(this);
 
     public sealed override ClaimsPrincipal CreateUser() => _isForwarded ? base.CreateUser() : Connection.CreateUser();
 

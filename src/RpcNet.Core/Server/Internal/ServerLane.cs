@@ -12,6 +12,7 @@ internal sealed class ServerLane : IAsyncDisposable
     private readonly Dictionary<uint, ServerLaneCall> _active = [];
     private readonly Lock _gate = new();
     private readonly ITransportStream _stream;
+    private uint? _lastSent;
 
     private ServerLane(ServerConnection connection, ITransportStream stream, LaneWriter writer)
     {
@@ -129,6 +130,10 @@ internal sealed class ServerLane : IAsyncDisposable
             case FrameType.Cancel:
                 Cancel(frame.Header.CallId);
                 break;
+            case FrameType.Padding:
+                // The withdrawn request may have had the time of those that follow it.
+                _lastSent = null;
+                break;
             case FrameType.DefineMethod:
                 OnDefineMethod(frame);
                 break;
@@ -184,6 +189,8 @@ internal sealed class ServerLane : IAsyncDisposable
         }
 
         var extension = FrameExtension.Read(frame.Extension);
+        extension.Sent ??= _lastSent;
+        _lastSent = extension.Sent;
         var name = method is null ? _unknownNames[frame.Header.Argument] : method.Descriptor.FullName;
         var call = ServerLaneCall.Rent(this, callId);
         if (!call.TryAccept(method, name, frame, extension))

@@ -28,7 +28,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     /// <summary>Set under the lane's lock. Such a call isn't pooled again, since its cancellation may still be running.</summary>
     public bool CancelRequested { get; set; }
 
-    public override bool HasCallerLeft => CancelRequested || Connection.CallsEnded.IsCancellationRequested;
+    public override bool HasCallerLeft =>
+        CancelRequested || Connection.CallsEnded.IsCancellationRequested || Connection.Transport.Closed.IsCompleted;
 
     protected override int MaxDecompressedBytes => Connection.Limits.InlinePayloadBytes;
 

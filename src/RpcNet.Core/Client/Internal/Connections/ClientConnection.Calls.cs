@@ -47,7 +47,7 @@ internal sealed partial class ClientConnection
         try
         {
             var serializer = SerializerOf(method);
-            Extension.Write(buffer, setup, timeout, serializer);
+            Extension.Write(buffer, setup, timeout, serializer, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
             Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
             var payloadLength = buffer.Count - extensionLength;

@@ -11,7 +11,8 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
 
     /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
     public void Write(
-        PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer, RpcMethod? method = null)
+        PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
+        RpcMethod? method = null, bool joinsBatch = false)
     {
         if (setup.IsForwarded && !peer.ReadsForwarded)
         {
@@ -27,10 +28,12 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,
         };
-        if (timeout is { } left && setup.Deadline.Exists && peer.Clock is not null && time == TimeProvider.System)
+        if ((timeout is not null || !joinsBatch) && peer.Clock is not null && time == TimeProvider.System)
         {
-            // This saves reading the clock again.
-            extension.Sent = WireClock.Read(setup.Deadline.On(time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond);
+            // A deadline saves reading the clock again. Without one, the time of the batch's first request will do.
+            extension.Sent = timeout is { } left && setup.Deadline.Exists
+                ? WireClock.Read(setup.Deadline.On(time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond)
+                : WireClock.Read(time);
         }
 
         var activity = Activity.Current;

@@ -143,7 +143,15 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         {
             try
             {
-                await call.WaitIfStaleAsync(now).ConfigureAwait(false);
+                // An overloaded method refuses at once, so only the calls that it admits wait.
+                var isStale = call.IsStale(now);
+                if (isStale && method.Overload is not { IsActive: true })
+                {
+                    await call.CatchUpAsync().ConfigureAwait(false);
+                    isStale = false;
+                    now = time.GetTimestamp();
+                }
+
                 fault = AbandonedFault(call, now);
                 if (fault is null)
                 {
@@ -162,6 +170,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     else if (method.Overload is { IsActive: true } gate)
                     {
                         fault = await gate.EnterAsync(call).ConfigureAwait(false);
+                    }
+
+                    if (isStale && fault is null)
+                    {
+                        await call.CatchUpAsync().ConfigureAwait(false);
                     }
 
                     fault ??= AbandonedFault(call, slot is null && call.OverloadEntry is null ? now : time.GetTimestamp());

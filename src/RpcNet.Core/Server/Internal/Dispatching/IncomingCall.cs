@@ -112,8 +112,11 @@ internal abstract class IncomingCall
     /// <summary>Returns the scope that the door's own server has for the caller's request; null for none.</summary>
     public virtual IRpcServiceScope? BorrowScope() => null;
 
-    /// <summary>Gives a cancellation time to arrive, if the request has been on its way for long.</summary>
-    public virtual Task WaitIfStaleAsync(long now) => Task.CompletedTask;
+    /// <summary>Whether the call has waited so long that its cancellation may be unread.</summary>
+    public virtual bool IsStale(long now) => false;
+
+    /// <summary>Gives the cancellation of a stale call time to arrive.</summary>
+    public virtual Task CatchUpAsync() => Task.CompletedTask;
 
     /// <summary>Waits for the bytes of the request, if the door leaves them unread until the caller is authorized.</summary>
     /// <exception cref="RpcFaultException">They don't arrive, or there's no room for them.</exception>
