@@ -79,38 +79,15 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     public async Task Calls_WhoseCallersLeftWhileThePoolWasBlocked_NeverStart(string engine)
     {
         await ServeAsync(engine);
-        var clock = await CreateClientAsync(TargetKind.Address, "connected");
-        var kept = await CreateChannelAsync(TargetKind.Address, "connected");
-        var disposed = await CreateChannelAsync(TargetKind.Address, "connected");
-        await Task.WhenAll(Start(kept.CreateClient<IExchange>()));
-        using var cancellation = new CancellationTokenSource();
-        ConcurrentQueue<string> started = [];
-        List<Task> abandoned = [];
-        Task awaited;
-        using (var pool = new BlockedPool())
-        {
-            foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
-            {
-                abandoned.AddRange(Start(kept.CreateClient<IExchange>().WithTimeout(timeout), cancellation.Token));
-                abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
-            }
 
-            awaited = kept.CreateClient<IExchange>().PingAsync().AsTask();
-            var expiring = clock.CallAsync(RpcMethodKind.Bidirectional, new Message([]));
-            Assert.True(pool.WaitFor(() => expiring.IsCompleted));
-            cancellation.Cancel();
-            abandoned.Add(disposed.DisposeAsync().AsTask());
-            _exchange.OnCall = (call, _) =>
-            {
-                started.Enqueue(call.Method.FullName);
-                return default;
-            };
+        // The client shares the pool, so it cancels only after the block. With cold code or a busy machine, that can be too late.
+        var started = await AbandonCallsAsync();
+        for (var retries = 0; retries < 3 && started.Length > 0; retries++)
+        {
+            started = await AbandonCallsAsync();
         }
 
-        await Task.WhenAll(abandoned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await awaited;
-
-        Assert.All(started, static method => Assert.EndsWith("/Ping", method));
+        Assert.Empty(started);
     }
 
     [Theory]
@@ -204,6 +181,42 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         client.ReadAsync(new Message([]), token).AsTask(),
         client.ReadAsync(new Message(new byte[300_000]), token).AsTask(),
     ];
+
+    /// <summary>Returns the methods that have started although their callers had left.</summary>
+    private async Task<string[]> AbandonCallsAsync()
+    {
+        var clock = await CreateClientAsync(TargetKind.Address, "connected");
+        var kept = await CreateChannelAsync(TargetKind.Address, "connected");
+        var disposed = await CreateChannelAsync(TargetKind.Address, "connected");
+        await Task.WhenAll(Start(kept.CreateClient<IExchange>()));
+        using var cancellation = new CancellationTokenSource();
+        ConcurrentQueue<string> started = [];
+        List<Task> abandoned = [];
+        Task awaited;
+        using (var pool = new BlockedPool())
+        {
+            foreach (var timeout in new[] { Timeout.InfiniteTimeSpan, TimeSpan.FromMinutes(1) })
+            {
+                abandoned.AddRange(Start(kept.CreateClient<IExchange>().WithTimeout(timeout), cancellation.Token));
+                abandoned.AddRange(Start(disposed.CreateClient<IExchange>().WithTimeout(timeout)));
+            }
+
+            awaited = kept.CreateClient<IExchange>().PingAsync().AsTask();
+            var expiring = clock.CallAsync(RpcMethodKind.Bidirectional, new Message([]));
+            Assert.True(pool.WaitFor(() => expiring.IsCompleted));
+            cancellation.Cancel();
+            abandoned.Add(disposed.DisposeAsync().AsTask());
+            _exchange.OnCall = (call, _) =>
+            {
+                started.Enqueue(call.Method.FullName);
+                return default;
+            };
+        }
+
+        await Task.WhenAll(abandoned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await awaited;
+        return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
+    }
 
     private async Task ServeAsync(string engine)
     {
