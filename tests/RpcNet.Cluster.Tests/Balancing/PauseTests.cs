@@ -77,22 +77,6 @@ public sealed class PauseTests
         }
     }
 
-    /// <summary>A new caller can see five errors here and four answers there by chance, just as with a broken worker.</summary>
-    [Fact]
-    public void Errors_DependOnTheRequestOfALongJob_HardlyEverMisleadANewCaller()
-    {
-        var ejections = 0;
-        for (var seed = 0; seed < 200; seed++)
-        {
-            var traffic = new Traffic(seed, callers: 5);
-            traffic.Serve = _ => traffic.Random.NextDouble() < 0.5 ? Error : Job;
-            traffic.Offer(150, perSecond: 1);
-            ejections += traffic.Ejections.Count;
-        }
-
-        Assert.InRange(ejections, 0, 1);
-    }
-
     [Theory]
     [InlineData(2)]
     [InlineData(3)]

@@ -61,7 +61,7 @@ internal sealed class OutlierDetector(EndpointPauses pauses)
     }
 
     /// <summary>Whether at least half of the other endpoints have done well since an endpoint's errors began.</summary>
-    public bool OthersSucceed(CallStatistics failing, int failuresBeforeEjection)
+    public bool OthersSucceed(CallStatistics failing)
     {
         var (succeeding, troubled) = (0, 0);
         var cleanCalls = 0;
@@ -75,9 +75,8 @@ internal sealed class OutlierDetector(EndpointPauses pauses)
             }
         }
 
-        // A few answers may be luck, all the more if others have errors too. Taking turns gives four between five errors.
-        var needed = Math.Min(failuresBeforeEjection, MinComparedCalls) - 1 + (MinComparedCalls * troubled);
-        return succeeding > 0 && succeeding >= troubled && cleanCalls >= needed;
+        // If others have errors too, a few answers may be luck.
+        return succeeding > 0 && succeeding >= troubled && cleanCalls >= MinComparedCalls * troubled;
     }
 
     /// <summary>Ends an interval and returns the outliers. The caller serializes access.</summary>

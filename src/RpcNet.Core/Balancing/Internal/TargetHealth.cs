@@ -87,7 +87,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
             // All calls with one key may go to the same server. It then refuses more than the others, but it isn't faulty.
             case CallOutcome.Refused when affinityKey is null:
                 var relapses = detector.Pauses.OnError(endpoint, _snapshot.Candidates, affinityKey, limit);
-                if (outcome == CallOutcome.Error && statistics.ErrorsInARow >= limit && detector.OthersSucceed(statistics, limit))
+                if (outcome == CallOutcome.Error && statistics.ErrorsInARow >= limit && detector.OthersSucceed(statistics))
                 {
                     Eject(endpoint, $"{statistics.ErrorsInARow} consecutive calls failed", EjectionCause.Errors);
                 }
