@@ -213,7 +213,8 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             };
         }
 
-        await Task.WhenAll(abandoned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Task.WhenAll(abandoned)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await awaited;
         return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
     }

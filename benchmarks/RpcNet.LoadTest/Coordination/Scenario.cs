@@ -39,7 +39,8 @@ internal enum WorkKind
 /// <param name="Title">What is done, for readers.</param>
 /// <param name="Kind">The work.</param>
 /// <param name="PayloadBytes">Bytes of each payload or message.</param>
-/// <param name="Concurrency">Calls, streams or connections at once; null takes the command line's. Of an overload: the load as a multiple of the capacity.</param>
+/// <param name="Concurrency">Calls, streams or connections at once; null takes the command line's.
+/// Of an overload: the load as a multiple of the capacity.</param>
 /// <param name="StreamShare">Of <see cref="WorkKind.UnaryBesideStream"/>: the stream's part of its full rate.</param>
 internal sealed record Scenario(
     string Name, string Title, WorkKind Kind, int PayloadBytes, int[]? Concurrency = null, double StreamShare = 1)

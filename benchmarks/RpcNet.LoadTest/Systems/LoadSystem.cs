@@ -73,7 +73,8 @@ internal sealed record LoadSystem(
 #if PEER_GRPC
         .. GrpcConfiguration.All.Select(static c =>
             new LoadSystem(
-                "grpc", c.Name, c.HasLimiter ? [WorkKind.Overload] : AllKinds, null, () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
+                "grpc", c.Name, c.HasLimiter ? [WorkKind.Overload] : AllKinds, null,
+                () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
             {
                 CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
             }),

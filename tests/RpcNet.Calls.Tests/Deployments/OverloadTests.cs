@@ -55,7 +55,8 @@ public sealed class OverloadTests : TargetTests
 
         var calls = await d.FinishAsync(Offer(d, d.Client(TargetKind.Cluster), new Job(), rate: 240, seconds: 7));
 
-        Assert.Equal([RpcStatusCode.DeadlineExceeded], calls.Select(c => c.Error).OfType<RpcFaultException>().Select(f => f.Status).Distinct());
+        Assert.Equal(
+            [RpcStatusCode.DeadlineExceeded], calls.Select(c => c.Error).OfType<RpcFaultException>().Select(f => f.Status).Distinct());
     }
 
     [Fact]

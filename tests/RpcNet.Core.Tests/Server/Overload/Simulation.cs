@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace RpcNet.Core.Tests.Server.Overload;
 
-/// <summary>Runs callers, handlers and controllers as events in time. The same seed gives the same calls with and without control.</summary>
+/// <summary>Runs callers, handlers and controllers as events in time. A seed gives the same calls with and without control.</summary>
 internal sealed class Simulation(int seed, bool isControlled)
 {
     private readonly PriorityQueue<Action, (double, long)> _events = new();

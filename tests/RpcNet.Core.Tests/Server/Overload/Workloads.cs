@@ -75,7 +75,8 @@ internal sealed class Workloads
         World.After(Patience * latency(World.Now / Patience, c.Size), () => c.End());
     });
 
-    private void Offer(SimulatedMethod method, double load, double from = 0, double until = 60, string caller = "main", double patience = 1) =>
+    private void Offer(
+        SimulatedMethod method, double load, double from = 0, double until = 60, string caller = "main", double patience = 1) =>
         World.Repeat(load * Capacity, from * Patience, until * Patience, () => World.Call(method, patience * Patience, _cancels, caller));
 
     private void Loops(SimulatedMethod method, double callers)

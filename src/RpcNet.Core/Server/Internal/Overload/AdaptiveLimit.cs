@@ -11,6 +11,7 @@ internal sealed class AdaptiveLimit
     private const int MinCalls = 1;
 
     private readonly double _patience;
+    private readonly bool _lacksThreads;
     private double _target;
     private double _lastOnTarget;
     private double _callsOnTarget;
@@ -22,6 +23,7 @@ internal sealed class AdaptiveLimit
     public AdaptiveLimit(Slump slump, double now)
     {
         Trial = new LimitTrial(slump, now);
+        _lacksThreads = slump.LacksThreads;
         _patience = slump.Patience;
         _target = TargetShare * _patience;
         Calls = Math.Max(2, slump.Capacity > 0 ? slump.Capacity * _target : slump.Crowd / 16);
@@ -124,8 +126,8 @@ internal sealed class AdaptiveLimit
         var growth = !isFull ? 1 : latency < _target / 4 ? 3 : 1.2;
         Calls = Math.Clamp(fitting, latency > _target ? MinCalls : Calls, growth * Calls);
 
-        // If a call can overtake the others, a refused one might have done so too.
-        var isSteady = _round.Fastest > _target / 8 && 4 * _round.Answers >= 3 * _round.Samples;
+        // If a call can overtake the others, a refused one might have done so too. But the thread pool keeps no order.
+        var isSteady = (_lacksThreads || _round.Fastest > _target / 8) && 4 * _round.Answers >= 3 * _round.Samples;
         _steadyRounds = isSteady ? _steadyRounds + 1 : 0;
         IsExceeded = isSteady && latency > _target / 3 && _round.Arrivals > _round.Ends;
     }

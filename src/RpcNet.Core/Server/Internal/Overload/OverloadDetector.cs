@@ -49,7 +49,7 @@ internal sealed class OverloadDetector(bool mayProbe)
         }
     }
 
-    /// <param name="lastTrial">When a method of the server was last starting a trial. It may wait for the same resource as this one.</param>
+    /// <param name="lastTrial">See <see cref="OverloadController"/>.</param>
     public bool SuspectsOverload(double now, double lastTrial)
     {
         if (Slump is null || IsHarmless(now, Slump))

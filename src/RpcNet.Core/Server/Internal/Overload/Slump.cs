@@ -71,7 +71,7 @@ internal sealed class Slump
     /// <summary>A call with a longer timeout outlasts the queue. Nobody knows that of callers who cancel.</summary>
     public double SafeTimeout => 2 * _atDeadline > _giveUps ? 1.5 * Patience : double.PositiveInfinity;
 
-    private bool LacksThreads => 2 * _withoutThread > _giveUps;
+    public bool LacksThreads => 2 * _withoutThread > _giveUps;
 
     private bool WorksForNobody => _rowLength >= 32 && _rowLast > Patience + Math.Max(_rowFirst, Patience);
 
