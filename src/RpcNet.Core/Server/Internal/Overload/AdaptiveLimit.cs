@@ -8,6 +8,7 @@ internal sealed class AdaptiveLimit
 {
     private const double TargetShare = 0.4;
     private const double LongWorkShare = 0.75;
+    private const int ThreadWaitWeight = 4;
     private const int MinCalls = 1;
 
     private readonly double _patience;
@@ -32,7 +33,7 @@ internal sealed class AdaptiveLimit
     public double Calls { get; private set; }
 
     /// <summary>The calls that the method can answer before their callers give up.</summary>
-    public double Servable => Calls * _patience / _target;
+    public double Servable => _patience * Math.Max(Calls / _target, _lacksThreads ? LongWorkShare * Trial.Goodput : 0);
 
     public LimitTrial Trial { get; }
 
@@ -63,8 +64,8 @@ internal sealed class AdaptiveLimit
     /// <param name="crowd">The running calls when the call started, including itself.</param>
     public void OnEnded(double now, double startedAt, int crowd, in CallEnd end)
     {
-        // Waiting for threads counts too, unless the calls from before the limit caused it.
-        var latency = now - startedAt + (now - end.Latency >= Trial.Since ? end.Queued : 0);
+        // Waiting for threads weighs more: it delays all other work, and keeps no order. Older calls waited for the backlog.
+        var latency = now - startedAt + (now - end.Latency >= Trial.Since ? ThreadWaitWeight * end.Queued : 0);
         _round.Ends++;
 
         // A call that was given up early doesn't show how long it would have taken.

@@ -10,7 +10,6 @@ internal sealed class LimitTrial(Slump slump, double limitedAt)
     private readonly bool _isPlain = slump.IsPlain(limitedAt);
     private double _goodputBefore;
     private double _highestGoodputBefore;
-    private double _goodput;
     private long _answers;
     private long _giveUps;
 
@@ -24,11 +23,14 @@ internal sealed class LimitTrial(Slump slump, double limitedAt)
 
     public bool IsMeasuring => double.IsFinite(Since);
 
+    /// <summary>Answers per second under the limit.</summary>
+    public double Goodput { get; private set; }
+
     /// <summary>Whether a call that started under the limit has succeeded.</summary>
     public bool HasAnswered { get; private set; }
 
     /// <summary>Whether more calls are known to have come than can be served. Until then, the limit must cost no call.</summary>
-    public bool HasSeenTooMany => _giveUps >= 4 && _largestCrowd > 0.9 * _goodput * slump.Patience;
+    public bool HasSeenTooMany => _giveUps >= 4 && _largestCrowd > 0.9 * Goodput * slump.Patience;
 
     /// <summary>Whether clearly more calls succeed than without the limit.</summary>
     public bool IsProven { get; private set; }
@@ -70,7 +72,7 @@ internal sealed class LimitTrial(Slump slump, double limitedAt)
         var expected = _goodputBefore * elapsed;
         var sureAnswers = _answers - (3 * Math.Sqrt(_answers));
         var isPromising = _answers > (1.1 * expected) + Math.Sqrt(expected);
-        _goodput = _answers / elapsed;
+        Goodput = _answers / elapsed;
         IsProven |= isSteady && sureAnswers > 1.2 * expected;
         IsOverdue = !IsProven && elapsed > (isPromising ? 10 : 1.5) * slump.Patience;
 
