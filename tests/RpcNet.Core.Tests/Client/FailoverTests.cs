@@ -159,6 +159,14 @@ public sealed class FailoverTests
         }
     }
 
+    [Fact]
+    public void Filters_OneServerConnectsSlowlyAndTheOtherIsDown_RunOnce()
+    {
+        var call = new ScriptedCall(Until(600, Link.Connecting), new ScriptedServer("b") { Connection = static _ => Link.Down }).Run();
+
+        Assert.Equal(("a", 1), (call.Result, call.FilterRuns));
+    }
+
     private static Func<double, T> Changing<T>(Random random, T[] choices)
     {
         var phases = random.GetItems(choices, 4);

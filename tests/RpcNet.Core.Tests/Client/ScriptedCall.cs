@@ -28,6 +28,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public int Budget { get; init; } = 10;
 
+    public int FilterRuns { get; private set; }
+
     public int Spent { get; private set; }
 
     public double Time { get; private set; }
@@ -62,6 +64,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
                 .ForEach(p => failover.OnWaitEnded(p, SlotOutcome.Granted));
             var server = kept ?? servers.FirstOrDefault(s => !failover.Excluded.Contains(s));
             var step = failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
+            FilterRuns += step.Kind == StepKind.Send ? 1 : 0;
             step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
             Assert.NotEmpty(step.Reason);
             kept = step.Kind == StepKind.WaitForCandidate ? server : null;

@@ -205,7 +205,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 _visits[candidate.Server] = new Visit(Standing.Running);
                 var waits = Places.Exist ? SlotTickets.WaitsElsewhere : SlotTickets.None;
                 return candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected") { SlotTicket = waits }
-                    : HasUntriedServer ? new Step(StepKind.SendIfConnected, "other servers are left")
+                    : ExpectsOtherServer(now) ? new Step(StepKind.SendIfConnected, "other servers are left")
                     : new Step(StepKind.Send, "the filters should see why the last server fails");
         }
     }
