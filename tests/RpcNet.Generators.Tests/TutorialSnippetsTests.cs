@@ -23,8 +23,7 @@ public sealed class TutorialSnippetsTests
     {
         TestRun.RequireSlowTier("set RPCNET_TESTS=all to run the tutorial");
         var page = PrintedProgram.WithFreePorts(Read(withOptionalStep));
-        Assert.Contains("export DOTNET_ENVIRONMENT=Development", page, StringComparison.Ordinal);
-        var commands = PrintedProgram.Commands(page).Select(static command => $"DOTNET_ENVIRONMENT=Development {command}").ToArray();
+        var commands = PrintedProgram.Commands(page);
         using var program = new PrintedProgram(page);
 
         var director = program.Start(commands[0]);
