@@ -39,6 +39,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private bool _mayHaveYieldingCalls;
     private RpcFaultException? _failure;
     private long _lateFrames;
+    private long _closeCode = RpcErrorCode.NoError;
     private int _streamCalls;
     private int _slotsOnStreams;
     private TaskCompletionSource? _drained;
@@ -154,9 +155,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Closes the connection. Calls in flight fail with <paramref name="message"/>.</summary>
     public async ValueTask CloseAsync(string message)
     {
+        var code = Volatile.Read(ref _closeCode);
         ConnectionMetrics.Client.Remove(this);
         Fail(Faults.Unavailable(message, mayHaveExecuted: true));
-        await _transport.CloseAsync(RpcErrorCode.NoError).ConfigureAwait(false);
+        await _transport.CloseAsync(code).ConfigureAwait(false);
         await Pauses.DisposeAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(false);
         await Task.WhenAll(_readers.Keys).ConfigureAwait(false);
@@ -394,18 +396,19 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             catch (RpcProtocolException e)
             {
                 LogProtocolViolation(_logger, _options.EndPoint.ToString()!, e.Message);
+
+                // Failing makes the owner close the connection too, and it may be first.
+                Volatile.Write(ref _closeCode, e.ErrorCode);
                 Fail(Faults.Unavailable($"The server at {_options.EndPoint} violated the protocol: {e.Message}", mayHaveExecuted: true, e));
                 await _transport.CloseAsync(e.ErrorCode).ConfigureAwait(false);
             }
-            catch (TransportException e) when (e.Error == TransportError.StreamAborted)
-            {
-                FailTransport(e);
-                await _transport.CloseAsync(RpcErrorCode.ProtocolViolation).ConfigureAwait(false);
-            }
             catch (Exception e)
             {
+                var isReset = e is TransportException { Error: TransportError.StreamAborted };
+                Interlocked.CompareExchange(
+                    ref _closeCode, isReset ? RpcErrorCode.ProtocolViolation : RpcErrorCode.InternalError, RpcErrorCode.NoError);
                 FailTransport(e);
-                await _transport.CloseAsync(RpcErrorCode.InternalError).ConfigureAwait(false);
+                await _transport.CloseAsync(Volatile.Read(ref _closeCode)).ConfigureAwait(false);
             }
         }
     }
