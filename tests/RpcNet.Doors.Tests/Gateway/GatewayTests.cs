@@ -126,6 +126,9 @@ public sealed class GatewayTests
                 .AddCheck("database", () => isHealthy ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(), ["doors.v1.Probe"]),
         }.StartAsync();
         var health = new Health.HealthClient(deployment.Front.Grpc);
+
+        // The gateway may not have heard of the worker yet.
+        await Eventually.True(() => health.Check(new HealthCheckRequest()).Status == ServingStatus.Serving);
         using var watch = health.Watch(new HealthCheckRequest { Service = "doors.v1.Probe" });
 
         Assert.Equal(ServingStatus.Serving, (await health.CheckAsync(new HealthCheckRequest())).Status);

@@ -65,7 +65,7 @@ public sealed class OverloadControllerTests
             var now = 0.2 + (Math.Max(0, i - callers) * 0.01);
             if (i >= callers)
             {
-                controller.OnEnded(now, running.Dequeue(), new CallEnd(0.3, callers, 1) { IsAnswered = true, Queued = 0.3 });
+                controller.OnEnded(now, running.Dequeue(), new CallEnd(0.3, callers, 1) { IsAnswered = true, Queued = 0.075 });
             }
 
             OverloadEntry call = null!;
