@@ -32,10 +32,11 @@ internal static class PathChange
             },
         };
 
-        // On a busy machine, compiling the TCP engine would use up the second for which a call waits for a new connection.
-        await using (var byTcp = new RpcChannel(new TcpTransport(), options))
+        // On a busy machine, compiling an engine takes so long that TCP wins over QUIC, or a call stops waiting for a connection.
+        foreach (var part in engine.Split('+'))
         {
-            await byTcp.CreateClient<ISizes>().ExchangeAsync([], 0);
+            await using var warmUp = new RpcChannel(Engines.Create(part), options);
+            await warmUp.CreateClient<ISizes>().ExchangeAsync([], 0);
         }
 
         await using var channel = new RpcChannel(Engines.Create(engine), options);
