@@ -46,6 +46,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
         var http = exchange.Http;
         try
         {
+            await backend.Doors.CatchUpAsync(http.RequestAborted).ConfigureAwait(false);
             await RequestHeaderRules.CheckAsync(http, model.TakesBytes, backend.Limits).ConfigureAwait(false);
             var fault = await backend.CallAsync(exchange, model).ConfigureAwait(false);
             if (fault is not null)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RpcNet.Threading;
 
 namespace RpcNet;
 
@@ -10,6 +11,29 @@ internal sealed class OutsideDoors(TimeProvider time)
 
     /// <summary>Cancelled when the drain is over. The web server would wait for streams until the whole stop times out.</summary>
     public CancellationToken Stopped => _stopped.Token;
+
+    /// <summary>Every request passes here first. After a stall, it waits while the web server finds out whose callers have left.</summary>
+    /// <exception cref="OperationCanceledException">The request was aborted while it waited.</exception>
+    public async ValueTask CatchUpAsync(CancellationToken aborted)
+    {
+        if (time != TimeProvider.System)
+        {
+            return;
+        }
+
+        var now = time.GetTimestamp();
+        ProcessStalls.Watch(now);
+        ProcessStalls.NoteRun(now, now);
+        var wait = time.GetElapsedTime(now, ProcessStalls.UndatedRecoveredAt);
+        if (wait > TimeSpan.Zero)
+        {
+            await Task.Delay(wait, time, aborted).ConfigureAwait(false);
+
+            // A timer overtakes the pool's queue, where the web server may have put the cancellation.
+            await Task.Yield();
+            aborted.ThrowIfCancellationRequested();
+        }
+    }
 
     public void AddChannel(IAsyncDisposable channel) => _channels.Enqueue(channel);
 

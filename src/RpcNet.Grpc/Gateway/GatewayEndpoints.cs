@@ -38,6 +38,7 @@ internal sealed class GatewayEndpoints
         var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _doors.Stopped), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder()
+            .Use(CatchUpAsync)
             .Use(RefuseOtherSitesAsync)
             .Use(GatewayBody.CloseIfBrokenAsync)
             .UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
@@ -49,6 +50,12 @@ internal sealed class GatewayEndpoints
         var endpoint = endpoints.Map(pattern, pipeline.Build()).WithDisplayName($"gRPC gateway to {channel.Target}");
         endpoint.Finally(built => route.Metadata = built.Metadata);
         return endpoint;
+    }
+
+    private async Task CatchUpAsync(HttpContext http, RequestDelegate next)
+    {
+        await _doors.CatchUpAsync(http.RequestAborted).ConfigureAwait(false);
+        await next(http).ConfigureAwait(false);
     }
 
     private static Task RefuseOtherSitesAsync(HttpContext http, RequestDelegate next)

@@ -1,4 +1,3 @@
-using RpcNet.Framing;
 using RpcNet.Threading;
 
 namespace RpcNet.Server.Internal;
@@ -10,29 +9,7 @@ internal sealed class CatchUp(DispatchQueue queue)
     private static readonly TimeProvider Time = TimeProvider.System;
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(2);
 
-    // A pause or a blocked pool stops the whole process. One connection can't tell that from waiting its turn.
-    private static long s_lastRun;
-
     private volatile Task _hold = Task.CompletedTask;
-
-    /// <summary>When the process has had time to read its sockets after the last stall.</summary>
-    public static long RecoveredAt { get; private set; }
-
-    /// <summary>Notes that a call has got a thread. If no call has for long, sockets weren't read either.</summary>
-    public static void NoteRun(long arrivedAt, long now)
-    {
-        var lastRun = Volatile.Read(ref s_lastRun);
-        if (now - lastRun > WireClock.Millisecond)
-        {
-            var stall = now - Math.Max(lastRun, arrivedAt);
-            if (stall > 200 * WireClock.Millisecond)
-            {
-                RecoveredAt = now + Math.Min(stall / 16, 50 * WireClock.Millisecond);
-            }
-
-            Volatile.Write(ref s_lastRun, now);
-        }
-    }
 
     /// <summary>Waits for a moment. All calls that wait share one timer.</summary>
     public async Task HoldAsync(CancellationToken cancellationToken)
@@ -44,7 +21,8 @@ internal sealed class CatchUp(DispatchQueue queue)
             _hold = ended.Task;
             Task.Delay(Step, Time, CancellationToken.None).ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() =>
             {
-                Volatile.Write(ref s_lastRun, Time.GetTimestamp());
+                var now = Time.GetTimestamp();
+                ProcessStalls.NoteRun(now, now);
                 ended.SetResult();
 
                 // The calls have waited for a thread once already.

@@ -1,4 +1,5 @@
 using RpcNet.Framing;
+using RpcNet.Threading;
 
 namespace RpcNet.Server.Internal;
 
@@ -10,14 +11,16 @@ namespace RpcNet.Server.Internal;
 /// Clocks drift and stop, so a stale request isn't dropped. It only waits for the cancellation that would be right behind it.
 /// Calls share this class without a lock; the next request corrects a lost update.
 /// </remarks>
-internal sealed class ClientClock(uint reading, TimeProvider time, CatchUp catchUp)
+/// <param name="reading">Null if the client doesn't send its clock. Only stalls of this process are found then.</param>
+internal sealed class ClientClock(uint? reading, TimeProvider time, CatchUp catchUp)
 {
     private const int Share = 8;
 
     private static readonly long Jitter = 20 * WireClock.Millisecond;
     private static readonly long LongestWait = 250 * WireClock.Millisecond;
 
-    private uint _difference = WireClock.Read(time.GetTimestamp()) - reading;
+    private readonly bool _isKnown = reading is not null;
+    private uint _difference = WireClock.Read(time.GetTimestamp()) - (reading ?? 0);
     private long _callerLeftAt;
 
     /// <summary>Returns how much longer than the fastest one a request has taken, in the units of a timestamp.</summary>
@@ -36,7 +39,12 @@ internal sealed class ClientClock(uint reading, TimeProvider time, CatchUp catch
     /// <summary>Called when a call gets a thread. Returns whether it needs <see cref="CatchUpAsync"/>.</summary>
     public bool IsStale(ServerCall call, long now)
     {
-        CatchUp.NoteRun(call.ArrivedAt, now);
+        if (!_isKnown)
+        {
+            ProcessStalls.Watch(now);
+        }
+
+        ProcessStalls.NoteRun(call.ArrivedAt, now);
         return now < GetStart(call, now);
     }
 
@@ -54,9 +62,10 @@ internal sealed class ClientClock(uint reading, TimeProvider time, CatchUp catch
         var share = _callerLeftAt > call.ArrivedAt ? Share / 2 : Share;
         var queued = call.Delay - call.Transfer;
         var caughtUpAt = queued < Jitter ? 0 : call.ArrivedAt - call.Transfer + Math.Min(queued / share, LongestWait);
+        var recoveredAt = _isKnown ? ProcessStalls.RecoveredAt : ProcessStalls.UndatedRecoveredAt;
 
         // A caller who still waits keeps at least half of the time that was left.
-        return Math.Min(Math.Max(CatchUp.RecoveredAt, caughtUpAt), call.ArrivedAt + ((expiry - call.ArrivedAt) / 2));
+        return Math.Min(Math.Max(recoveredAt, caughtUpAt), call.ArrivedAt + ((expiry - call.ArrivedAt) / 2));
     }
 
     public async Task CatchUpAsync(ServerCall call)
@@ -67,7 +76,7 @@ internal sealed class ClientClock(uint reading, TimeProvider time, CatchUp catch
         for (var now = time.GetTimestamp(); !call.HasCallerLeft && now < GetStart(call, now); now = time.GetTimestamp())
         {
             await catchUp.HoldAsync(call.CancellationToken).ConfigureAwait(false);
-            CatchUp.NoteRun(call.ArrivedAt, time.GetTimestamp());
+            ProcessStalls.NoteRun(call.ArrivedAt, time.GetTimestamp());
         }
 
         if (call.HasCallerLeft)

@@ -146,7 +146,7 @@ internal sealed partial class ServerConnection
         MaxMetadataBytes = Math.Min(settings.MaxMetadataBytes, ushort.MaxValue);
         Compression = PayloadCompression.Negotiate(Server.Options.Compression, settings, Logger);
         ResponseStreams.Allowed = WireLimits.MaxResponseStreams(settings.MaxCallsPerConnection);
-        ClientClock = settings.Clock is { } reading && Time == TimeProvider.System ? new(reading, Time, new(Dispatch)) : null;
+        ClientClock = Time == TimeProvider.System ? new(settings.Clock, Time, new(Dispatch)) : null;
         _pauses!.Apply(settings.Pauses);
         _peerSettings.TrySetResult(settings);
     }

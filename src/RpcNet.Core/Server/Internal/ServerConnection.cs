@@ -53,7 +53,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     /// <summary>Runs the calls.</summary>
     public DispatchQueue Dispatch { get; }
 
-    /// <summary>Null unless both sides have the system's clock.</summary>
+    /// <summary>Null unless the server has the system's clock.</summary>
     public ClientClock? ClientClock { get; private set; }
 
     public ConnectionCalls Calls { get; }
