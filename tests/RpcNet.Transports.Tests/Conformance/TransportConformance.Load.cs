@@ -51,17 +51,31 @@ public abstract partial class TransportConformance
 
         async Task ChurnAsync(int connections)
         {
+            // MsQuic waits three probe timeouts if its close isn't answered, which is optional (RFC 9000 section 10.2.2).
+            Queue<Task> closing = [];
             for (var i = 0; i < connections; i++)
             {
                 var accepting = listener.AcceptAsync(Limit).AsTask();
                 var client = await Client.ConnectAsync(new Settings().ForConnect(listener.LocalEndPoint), Limit);
                 var server = await accepting;
-                await EchoOnceAsync(new Pair(listener, client, server));
-                await client.CloseAsync(0, Limit);
-                await server.Closed.WaitAsync(Limit);
-                await client.DisposeAsync();
-                await server.DisposeAsync();
+                var pair = new Pair(listener, client, server);
+                await EchoOnceAsync(pair);
+                closing.Enqueue(CloseAsync(pair));
+                if (closing.Count > 8)
+                {
+                    await closing.Dequeue();
+                }
             }
+
+            await Task.WhenAll(closing);
+        }
+
+        async Task CloseAsync(Pair pair)
+        {
+            await pair.Client.CloseAsync(0, Limit);
+            await pair.Server.Closed.WaitAsync(Limit);
+            await pair.Client.DisposeAsync();
+            await pair.Server.DisposeAsync();
         }
     }
 
