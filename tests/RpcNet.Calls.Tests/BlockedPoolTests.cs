@@ -137,6 +137,31 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         }
     }
 
+    /// <summary>A client with a clock of its own sends no times, like RpcNet 0.3.</summary>
+    [Fact]
+    public async Task Calls_WithoutAClock_WaitAfterAStall()
+    {
+        await ServeAsync("Tcp");
+        var tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust };
+        await using var channel = new RpcChannel(_transport, new() { Target = _server, Tls = tls }, timeProvider: new OwnClock());
+        var client = channel.CreateClient<IExchange>();
+        await client.PingAsync();
+        var time = TimeProvider.System;
+        long releasedAt;
+        Task call;
+        using (var pool = new BlockedPool())
+        {
+            var blockedAt = time.GetTimestamp();
+            Assert.True(pool.WaitFor(() => time.GetElapsedTime(blockedAt).TotalSeconds > 1));
+            call = client.PingAsync().AsTask();
+            releasedAt = time.GetTimestamp();
+        }
+
+        await call;
+
+        Assert.InRange(ProcessStalls.UndatedRecoveredAt, releasedAt, time.GetTimestamp());
+    }
+
     [Fact]
     public async Task PoolDelay_ThePoolIsBlocked_GrowsUntilItIsFree()
     {
@@ -261,4 +286,6 @@ public sealed class BlockedPoolTests : IAsyncDisposable
             Limits = state == "full" ? new RpcLimits { CallsPerConnection = 1 } : new RpcLimits(),
         };
     }
+
+    private sealed class OwnClock : TimeProvider;
 }
