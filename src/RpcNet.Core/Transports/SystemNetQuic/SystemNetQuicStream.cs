@@ -65,6 +65,9 @@ internal sealed class SystemNetQuicStream : ITransportStream
 
             if (cancellationToken.CanBeCanceled || _readable is not null)
             {
+                // QuicStream signals data after storing it, so one signal can be for data that the last read has taken.
+                // Only a second wait proves that the read below, which can't be cancelled, won't wait.
+                await WaitUntilReadableAsync(cancellationToken).ConfigureAwait(false);
                 await WaitUntilReadableAsync(cancellationToken).ConfigureAwait(false);
             }
 
