@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Nerdbank.MessagePack;
@@ -59,7 +58,7 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
         return value is null or T ? (T)value! : throw new InvalidDataException($"The JSON isn't a {typeof(T).Name}");
     }
 
-    private protected override ITypeShape<T> CreateShape() => MessageShapes.WithConverter<T>(typeof(Converter));
+    private protected override ITypeShape<T> CreateShape() => CodecConverter<T>.ShapeOf(this);
 
     private static int CountTokens(ReadOnlySpan<byte> text)
     {
@@ -83,24 +82,6 @@ internal sealed class JsonCodec<T> : MessageCodec<T>
         else
         {
             JsonFormat.Write(ref writer, json);
-        }
-    }
-
-    private sealed class Converter : MessagePackConverter<T>
-    {
-        public override void Write(ref MessagePackWriter writer, in T? value, SerializationContext context)
-        {
-            var buffer = new ArrayBufferWriter<byte>();
-            var inner = new MessageWriter(buffer);
-            Instance.Write(ref inner, value!);
-            inner.Flush();
-            writer.WriteRaw(buffer.WrittenSpan);
-        }
-
-        public override T? Read(ref MessagePackReader reader, SerializationContext context)
-        {
-            var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray());
-            return Instance.Read(ref inner);
         }
     }
 }

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 using Nerdbank.MessagePack;
 using PolyType;
 using PolyType.Abstractions;
@@ -26,6 +28,18 @@ public static class MessageCodecs
 
     /// <summary>For the elements, documents and nodes of System.Text.Json.</summary>
     public static MessageCodec<T> Json<T>() => JsonCodec<T>.Instance;
+
+    /// <summary>For a type with [RpcJson], with the context that lists it and its own converter, if any.</summary>
+    public static MessageCodec<T> JsonText<T>(JsonSerializerContext? context, JsonConverter? converter) =>
+        new JsonTextCodec<T>(context, converter);
+
+    /// <summary>For object.</summary>
+    public static MessageCodec<object?> Untyped() => UntypedCodec.Instance;
+
+    /// <summary>For a message of Google.Protobuf. Without <paramref name="write"/>, it's written by its members.</summary>
+    public static MessageCodec<T> Protobuf<T>(
+        MessageCodec<T> members, Func<T, byte[]>? write, Func<ReadOnlySequence<byte>, T> parse, Func<(string, string)[]> fields) =>
+        new ProtobufCodec<T>(members, write, parse, fields);
 
     /// <summary>For a type that travels as its string.</summary>
     public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Scalar<string>);

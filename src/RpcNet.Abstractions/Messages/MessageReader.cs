@@ -22,7 +22,7 @@ public ref struct MessageReader
         _bytes = payload.Span;
     }
 
-    internal int Depth { get; private set; }
+    internal int Depth { get; set; }
 
     /// <summary>Whether the thread has an <see cref="AllocationLimit"/>.</summary>
     internal bool IsLimited { get; init; }
@@ -117,6 +117,12 @@ public ref struct MessageReader
     {
         Take(MessagePackPrimitives.TryReadBinHeader(Ahead, out var count, out var length), length, "bytes");
         return ReadRaw(count);
+    }
+
+    internal ReadOnlyMemory<byte> ReadBinaryMemory()
+    {
+        var length = ReadBinary().Length;
+        return _payload.Slice(_position - length, length);
     }
 
     internal ReadOnlySpan<byte> ReadExtension(out sbyte type)

@@ -15,6 +15,10 @@ internal static class MessageRegistry
         }
     }
 
+    /// <summary>Finds a certain kind of codec. An assembly that was built with an older release may have another one for the type.</summary>
+    public static TCodec? FindAs<TCodec>(Type type) =>
+        Volatile.Read(ref _assemblies).Select(find => find(type)).OfType<TCodec>().FirstOrDefault();
+
     public static MessageCodec<T>? Find<T>() => Cache<T>.Codec ?? Search<T>();
 
     public static MessageCodec? Find(Type type) => Volatile.Read(ref _assemblies).Select(find => find(type)).FirstOrDefault(static c => c is not null);

@@ -30,12 +30,14 @@ internal sealed class MessageShapes : ITypeShapeProvider, ITypeShapeFunc
     /// <summary>Stands for PolyType's shape, because all shapes of one message must have the same provider.</summary>
     public static ITypeShape<T> Declared<T>() => WithConverter<T>(typeof(DeclaredConverter<T>));
 
-    /// <summary>Returns the shape for which one from <see cref="Declared"/> stands; otherwise the given one.</summary>
+    /// <summary>Returns the shape with the members of a protobuf message, or of a shape from <see cref="Declared"/>; otherwise the given one.</summary>
     public static ITypeShape Resolve(ITypeShape shape) =>
-        shape.AttributeProvider.GetCustomAttribute<MessagePackConverterAttribute>()?.ConverterType is { IsGenericType: true } converter
-        && converter.GetGenericTypeDefinition() == typeof(DeclaredConverter<>)
-            ? RpcShapes.FindRegistered(shape.Type) ?? shape
-            : shape;
+        (HasConverter(shape, typeof(DeclaredConverter<>)) ? RpcShapes.FindRegistered(shape.Type) : CodecOf<IProtobufCodec>(shape)?.MembersShape)
+        ?? shape;
+
+    /// <summary>Returns the codec for which a shape stands, if it's of the given kind.</summary>
+    public static TCodec? CodecOf<TCodec>(ITypeShape shape) =>
+        HasConverter(shape, typeof(CodecConverter<>)) ? MessageRegistry.FindAs<TCodec>(shape.Type) : default;
 
     public static SourceGenAttributeInfo[] AttributesOf<T>() =>
         [.. Attribute.GetCustomAttributes(typeof(T), inherit: false).Select(static a => new SourceGenAttributeInfo { Attribute = a })];
@@ -53,6 +55,10 @@ internal sealed class MessageShapes : ITypeShapeProvider, ITypeShapeFunc
     public ITypeShape? GetTypeShape(Type type) => MessageRegistry.Find(type)?.UntypedShape ?? (ITypeShape?)RpcShapes.FindRegistered(type)?.Invoke(this);
 
     object? ITypeShapeFunc.Invoke<T>(ITypeShape<T> typeShape, object? state) => Declared<T>();
+
+    private static bool HasConverter(ITypeShape shape, Type definition) =>
+        shape.AttributeProvider.GetCustomAttribute<MessagePackConverterAttribute>()?.ConverterType is { IsGenericType: true } converter
+        && converter.GetGenericTypeDefinition() == definition;
 
     private sealed class DeclaredConverter<T> : MessagePackConverter<T>
     {

@@ -140,6 +140,7 @@ internal sealed class FormBuilder
         var isOpaque = HasOwnConverter(shape.AttributeProvider);
         if ((shape.Type.IsDefined(typeof(JsonConverterAttribute), inherit: false) && !shape.Type.IsEnum)
             || ((isOpaque || shape is ISurrogateTypeShape) && HasMemberWith<JsonIgnoreAttribute>(shape.Type))
+            || MessageShapes.CodecOf<IJsonTextCodec>(shape) is not null
             || HasMemberWith<JsonExtensionDataAttribute>(shape.Type)
             || shape.Invoke(new Typed(Typed.Question.IsAttributed)) is true)
         {
@@ -148,6 +149,7 @@ internal sealed class FormBuilder
 
         return shape switch
         {
+            _ when MessageShapes.CodecOf<UntypedCodec>(shape) is not null => UntypedForm.Instance,
             _ when isOpaque => AnyForm.WithoutNull,
             _ when _known.TryGetValue((shape.Type, shape is IUnionTypeShape), out var known) => known,
             IOptionalTypeShape optional => OrNull(Build(optional.ElementType, annotations), allowsNull: true),
@@ -225,6 +227,7 @@ internal sealed class FormBuilder
     private ObjectForm BuildObject(IObjectTypeShape shape)
     {
         var form = Remember(shape, new ObjectForm { Type = shape.Type });
+        form.Protobuf = MessageRegistry.FindAs<IProtobufCodec>(shape.Type)?.Fields;
         form.Members = new MemberIndex([.. SchemaBuilder.ListMembers(shape).Select(m => BuildMember(shape.Type, m.Property, m.IsRequired, m.IsNotNull))]);
         return form;
     }

@@ -34,7 +34,7 @@ internal static class LibraryOptions
     {
         if (converter is null)
         {
-            return (JsonTypeInfo<T>)Instance.GetTypeInfo(typeof(T));
+            return (JsonTypeInfo<T>)(MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info ?? Instance.GetTypeInfo(typeof(T)));
         }
 
         var guarded = new GuardedConverters(converter);
@@ -71,7 +71,8 @@ internal static class LibraryOptions
     {
         var type = Nullable.GetUnderlyingType(context.TypeInfo.Type) ?? context.TypeInfo.Type;
         var isConverted = context.PropertyInfo?.CustomConverter is not null || context.TypeInfo.Converter is IGuardedConverter;
-        if (type.IsValueType && !isConverted && ScalarForms.Find(type) is { } scalar)
+        var followsForms = context.TypeInfo.Options.TypeInfoResolver == Instance.TypeInfoResolver;
+        if (followsForms && type.IsValueType && !isConverted && ScalarForms.Find(type) is { } scalar)
         {
             return new SchemaSet().Describe(type == context.TypeInfo.Type ? scalar : new NullableForm(scalar));
         }

@@ -17,6 +17,9 @@ internal sealed class ObjectForm : JsonForm
     /// <summary>The index of the member for each key, or -1, if an object with all its members is an array on the wire.</summary>
     public int[]? Places { get; init; }
 
+    /// <summary>The fields, if the object can also be the bytes of a protobuf message.</summary>
+    public ProtobufField[]? Protobuf { get; set; }
+
     public override void Read(ref Utf8JsonReader json, PayloadWriter payload) => Read(ref json, payload, skipped: null);
 
     /// <param name="skipped">A property that isn't meant for a member.</param>
@@ -135,6 +138,13 @@ internal sealed class ObjectForm : JsonForm
     /// <param name="taken">A name that the object has already.</param>
     public void WriteMembers(ref MessageReader payload, Utf8JsonWriter json, JsonDialect dialect, string? taken)
     {
+        if (Protobuf is not null && payload.NextType == MessagePackType.Binary)
+        {
+            var map = new MessageReader(ProtobufMap.Convert(payload.ReadBinaryMemory(), Protobuf)) { Depth = payload.Depth };
+            WriteMembers(ref map, json, dialect, taken);
+            return;
+        }
+
         payload.Enter();
         var isMap = payload.NextType == MessagePackType.Map;
         var count = payload.ReadHeader(isMap);

@@ -55,6 +55,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.UnknownDerivedType,
         Rules.MissingMessagePack,
         Rules.IgnoreMemberWithoutEffect,
+        Rules.UntypedValue,
+        Rules.JsonNeedsContext,
     ];
 
     /// <inheritdoc/>
@@ -94,7 +96,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             }
 
             var model = ContractParser.Parse(
-                type, service, context.Compilation, context.ReportDiagnostic, p => _messages.Value.Check(p, context.ReportDiagnostic), context.CancellationToken);
+                type, service, context.Compilation, context.ReportDiagnostic, p => CheckPayload(p, context.ReportDiagnostic), context.CancellationToken);
             if (service.ConstructorArguments.FirstOrDefault().Value is string name)
             {
                 _services.Add((name, type));
@@ -110,7 +112,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         {
             foreach (var payload in UntypedCalls.IsCandidate(context.Node) ? UntypedCalls.Payloads(context.Node, context.SemanticModel, context.CancellationToken) : [])
             {
-                _messages.Value.Check(payload, context.ReportDiagnostic);
+                CheckPayload(payload, context.ReportDiagnostic);
             }
         }
 
@@ -129,6 +131,12 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             }
 
             _baseline?.CheckFile([.. _services.Select(s => s.Service)], context.ReportDiagnostic);
+        }
+
+        private void CheckPayload(Payload payload, Action<Diagnostic> report)
+        {
+            _messages.Value.Check(payload, report);
+            JsonReflectionCheck.Check(start.Options, _messages.Value.Model, payload, report);
         }
 
         private void CheckForeignBase(SymbolAnalysisContext context, INamedTypeSymbol type)

@@ -82,6 +82,7 @@ internal sealed class TypeComparer(ContractBaseline oldBaseline, ContractBaselin
     private static string Describe(BaselineValue value, BaselineType type) => type.Kind switch
     {
         WireKind.Error => $"the status {type.Format}",
+        _ when type.Format?.Split(' ')[0] is "protobuf" or "JSON" && type.Kind != WireKind.Scalar => $"{value.Type} (as {type.Format})",
         WireKind.Abstract => $"{value.Type} (abstract)",
         WireKind.Object or WireKind.Keyed =>
             $"{value.Type} (members by {(type.Kind == WireKind.Keyed ? "key" : "name")}{(type.Cases.Any() ? ", with derived types" : "")})",

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -29,7 +30,7 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
             : declared.IsValueType ? NullUse.Refused
             : nulls ?? (Symbols.IsNonNullable(declared) ? NullUse.Accepted : NullUse.Sent);
         (type, declared) = (type.Kind == MessageKind.Nullable ? type.Element! : type, Symbols.WithoutNullable(declared));
-        if (type.Kind == MessageKind.Scalar)
+        if (type.Kind == MessageKind.Scalar && FrameworkTypes.IsScalar(type.Name))
         {
             return new(type.Name) { Null = use };
         }
@@ -61,6 +62,13 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
             Format = converter.ToDisplayString(Unqualified),
             Element = type.Element is { } surrogate ? Describe(surrogate, surrogate.Symbol, NullUse.Accepted) : null,
         },
+        { Kind: MessageKind.Json } => new(WireKind.Opaque) { Format = $"JSON of {declared.ToDisplayString(Unqualified)}{DescribeOptions(type)}" },
+        { Protobuf: ProtobufForm.Bytes } => new(WireKind.Object)
+        {
+            Format = "protobuf",
+            Members = Sort(type.Members.Select(m =>
+                DescribeMember(m, declared, isAttributed: false) with { WireName = $"field {ProtobufTypes.NumberOf(m.Symbol)}" })),
+        },
         { Kind: MessageKind.Enum } => new(WireKind.Enum)
         {
             Format = type.Element!.Name,
@@ -78,6 +86,11 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
         },
         _ => new(WireKind.Opaque) { Format = declared.ToDisplayString(Unqualified) },
     };
+
+    private static string DescribeOptions(MessageType type) => string.Concat((JsonTypes.OptionsOf(type) is { } options
+        ? options.NamedArguments.Select(static a => $", {a.Key} = {a.Value.ToCSharpString()}")
+            .Concat(options.ConstructorArguments.Select(static a => ", " + a.ToCSharpString()))
+        : []).OrderBy(static text => text, StringComparer.Ordinal));
 
     private BaselineType DescribeCollection(MessageType type, CollectionForm form)
     {

@@ -212,6 +212,19 @@ internal static class Rules
         "WorkerLease isn't disposed",
         "The lease is never disposed, so its worker keeps looking busy. Declare it with 'using', or call HandOver() if someone else makes the call.");
 
+    public static readonly DiagnosticDescriptor UntypedValue = Create(
+        "RPCNET036",
+        DiagnosticSeverity.Warning,
+        "Only simple values travel as 'object'",
+        "'{0}' can carry only null, scalars, JSON, and arrays, lists and dictionaries of those as 'object': {1}");
+
+    public static readonly DiagnosticDescriptor JsonNeedsContext = Create(
+        "RPCNET037",
+        DiagnosticSeverity.Warning,
+        "Type with [RpcJson] needs a JsonSerializerContext",
+        "'{0}' travels as JSON, which needs a context with trimming and native AOT. In the project with its [RpcJson], add "
+        + "[RpcJson, JsonSerializable(typeof({0}))] partial class RpcJsonContext : JsonSerializerContext.");
+
     public static readonly DiagnosticDescriptor InvalidError = Create(
         "RPCNET041",
         DiagnosticSeverity.Error,

@@ -77,6 +77,7 @@ internal sealed class CodecWriter
             }
         }
 
+        ProtobufWriter.WriteHelpers(_code, _types);
         _accessors.WriteClasses(_code);
         _code.Close();
         return _code.ToString();
@@ -118,6 +119,9 @@ internal sealed class CodecWriter
         {
             MessageKind.Scalar when FrameworkTypes.IsJson(type.Name) => $"{Codecs}Json<{name}>()",
             MessageKind.Scalar when FrameworkTypes.IsText(type.Name) => $"{Codecs}Text<{name}>({name}.Parse)",
+            MessageKind.Scalar when type.IsUntyped => $"{Codecs}Untyped()",
+            MessageKind.Scalar when type.Name == ProtobufTypes.ByteString => $"{Codecs}Surrogate(new ByteStrings(), {Codecs}Scalar<byte[]>)",
+            MessageKind.Json => CreateJson(type),
             MessageKind.Enum => $"{Codecs}Enum<{name}, {TypeOf(type.Element!)}>(static () => new() {{ {EnumNames(type)} }})",
             MessageKind.Nullable => $"{Codecs}Nullable({CodecOf(type.Element!)})",
             MessageKind.List when type.Symbol is IArrayTypeSymbol { Rank: > 1 } => $"{Codecs}Grid<{name}, {ItemOf(type)}>({Lazy(type.Element!)})",
@@ -125,9 +129,28 @@ internal sealed class CodecWriter
             MessageKind.List or MessageKind.Dictionary => CreateCollection(type, "null"),
             MessageKind.Surrogate => $"{Codecs}Surrogate<{name}, {TypeOf(type.Element!)}>(new {converter}(), {Lazy(type.Element!)})",
             MessageKind.Converted => $"{Codecs}Converted<{name}>(typeof({converter}))",
+            MessageKind.Object when type.Protobuf != ProtobufForm.None => ProtobufWriter.CreateCodec(type, name, CreateObject(type)),
             MessageKind.Object => CreateObject(type),
             _ => $"{Codecs}{type.Kind}<{name}>()",
         };
+    }
+
+    private string CreateJson(MessageType type)
+    {
+        var converter = JsonTypes.ConverterOf(_model.Types, type.Symbol) is { } own ? $"new {own.ToDisplayString(Symbols.Runtime)}()" : "null";
+        var context = type.JsonContext switch
+        {
+            null => "null",
+            var known when _model.Types.CanName(known) => $"{known.ToDisplayString(Symbols.Runtime)}.Default",
+
+            // The trimmer follows constant names.
+            var hidden => $"(global::{JsonTypes.Namespace}.JsonSerializerContext)global::System.Type.GetType("
+                + $"\"{ReflectionName(hidden)}, {hidden.ContainingAssembly.Name}\", true).GetProperty(\"Default\").GetValue(null)",
+        };
+        return $"{Codecs}JsonText<{TypeOf(type)}>({context}, {converter})";
+
+        static string ReflectionName(INamedTypeSymbol t) =>
+            t.ContainingType is { } outer ? $"{ReflectionName(outer)}+{t.Name}" : t.ToDisplayString().Replace("@", "");
     }
 
     private string CreateObject(MessageType type)

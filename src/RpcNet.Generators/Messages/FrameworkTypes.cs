@@ -44,7 +44,6 @@ internal static class FrameworkTypes
     /// <summary>Why no value of the type can travel; null if values can.</summary>
     public static string? UnsupportedReason(ITypeSymbol type) => type switch
     {
-        { TypeKind: TypeKind.Dynamic } or { SpecialType: SpecialType.System_Object } => "its declaration doesn't say which types it can hold",
         { TypeKind: TypeKind.Delegate } => "it's a delegate",
         { TypeKind: TypeKind.Pointer or TypeKind.FunctionPointer } => "it's a pointer",
         { IsRefLikeType: true } => "it's a ref struct",

@@ -13,6 +13,8 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
     private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
     private readonly bool _hasMessagePack = Symbols.HasMessagePackCSharp(compilation);
 
+    public MessageModel Model => model;
+
     public void Check(Payload payload, Action<Diagnostic> report)
     {
         if (model.Find(payload.Type.ToDisplayString(Symbols.Readable)) is not { } root)
@@ -72,7 +74,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         }
         else if (part.InMessagePackCSharp && type.Kind != MessageKind.Attributed)
         {
-            if (type.Kind == MessageKind.Object ? !FrameworkTypes.Contains(type.Symbol) : type is { Kind: MessageKind.Scalar, ExceedsShape: true })
+            if (type.Kind == MessageKind.Object ? !FrameworkTypes.Contains(type.Symbol) : type is { Kind: MessageKind.Scalar or MessageKind.Json, ExceedsShape: true })
             {
                 Warn(MessageLoss.OfMember(subject, $"MessagePack-CSharp writes the message, so '{type.Name}' needs [MessagePackObject] or a formatter"));
             }
@@ -83,7 +85,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         }
         else
         {
-            type.Losses.ForEach(l => Warn(FrameworkTypes.Contains(type.Symbol) && l.Rule.Id == Rules.LostMember.Id ? l with { Symbol = subject } : l));
+            type.Losses.ForEach(l => Warn(FrameworkTypes.Contains(type.Symbol) && l.Rule.Id != Rules.NeedsConverter.Id ? l with { Symbol = subject } : l));
             if (!part.IsCase)
             {
                 _derived.Check(type, payload, report);

@@ -29,6 +29,9 @@ internal enum MessageKind
     /// <summary>As the application's converter writes it.</summary>
     Converted,
 
+    /// <summary>As the text that System.Text.Json writes. The model doesn't know its parts.</summary>
+    Json,
+
     /// <summary>As MessagePack-CSharp writes its members and cases.</summary>
     Attributed,
 
@@ -54,6 +57,14 @@ internal sealed class MessageType(ITypeSymbol symbol, string name)
     public MessageType? Key { get; set; }
 
     public CollectionForm? Collection { get; set; }
+
+    /// <summary>The JsonSerializerContext of a type that travels as JSON; null if it has none.</summary>
+    public INamedTypeSymbol? JsonContext { get; set; }
+
+    public ProtobufForm Protobuf { get; set; }
+
+    /// <summary>Whether it's object or dynamic, so that only some values travel.</summary>
+    public bool IsUntyped => Kind == MessageKind.Scalar && symbol.SpecialType == SpecialType.System_Object;
 
     /// <summary>The converter or marshaler.</summary>
     public INamedTypeSymbol? Converter { get; set; }

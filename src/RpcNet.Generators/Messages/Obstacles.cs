@@ -8,7 +8,8 @@ internal static class Obstacles
     /// <summary>Returns the reason and what to do; null if the member can travel.</summary>
     public static string? Find(MessageType owner, MessageMember member)
     {
-        if (MessageType.Reach([member.Type], t => Parts(t, static m => !m.ExceedsShape)).Find(static t => t is { Kind: MessageKind.Opaque, NeedsShape: false }) is { } opaque)
+        var parts = MessageType.Reach([member.Type], t => Parts(t, static m => !m.ExceedsShape));
+        if (parts.Find(static t => t is { Kind: MessageKind.Opaque, NeedsShape: false }) is { } opaque)
         {
             return $"'{opaque.Name}' can't be sent, because {opaque.UnsupportedReason ?? opaque.Losses.FirstOrDefault()?.Explanation}. "
                 + "Change the type, add a converter, or add [IgnoreDataMember] to leave the member out";
@@ -17,6 +18,11 @@ internal static class Obstacles
         if (MessageAttributes.Policy(member.Symbol) is not null)
         {
             return null;
+        }
+
+        if (parts.Exists(static t => t.IsUntyped))
+        {
+            return "it has no public setter, and an 'object' in it may hold a value that fails the call. " + MessageLoss.Decide;
         }
 
         if (member.Type.Element?.Members.Find(m => m.Type == owner && !m.ExceedsShape) is { } back)

@@ -14,6 +14,7 @@ internal sealed class TypeParser(TypeTable types)
     private const int ObjectKind = 1;
 
     private readonly Converters _converters = new(types.Compilation);
+    private readonly List<JsonMarks> _json = JsonMarks.Of(types.Compilation);
 
     public void Parse(MessageType type)
     {
@@ -30,7 +31,7 @@ internal sealed class TypeParser(TypeTable types)
         }
 
         if ((type.Losses.Any(static l => l.Rule.Id != Rules.HiddenMember.Id) || type.UnsupportedReason is not null) && type.Kind is MessageKind.Object or MessageKind.Opaque
-            && type.Members.All(static m => m.ExceedsShape) && _converters.Declared(type.Symbol) is { } converter && types.CanCreate(converter))
+            && type.Members.All(static m => m.ExceedsShape) && DeclaredConverter(type.Symbol) is { } converter)
         {
             (type.Kind, type.Converter, type.UnsupportedReason, type.ExceedsShape) = (MessageKind.Converted, converter, null, true);
             type.Members.Clear();
@@ -39,10 +40,21 @@ internal sealed class TypeParser(TypeTable types)
         }
     }
 
+    private INamedTypeSymbol? DeclaredConverter(ITypeSymbol type) => _converters.Declared(type) is { } only && types.CanCreate(only) ? only : null;
+
+    /// <summary>Whether the application converts the type of a protobuf field, as release 0.3 advises.</summary>
+    private bool IsConvertedField(ITypeSymbol type) => !type.IsValueType
+        && (Converters.Named(type, type) ?? _converters.Setting(type, "Marshaler") ?? (type.Name == "ByteString" ? DeclaredConverter(type) : null))
+            is not null;
+
     private bool ParseCustom(MessageType type)
     {
         var symbol = type.Symbol;
-        if (symbol is INamedTypeSymbol named && MessageAttributes.IsOfMessagePackCSharp(named))
+        if (_json.Find(m => m.Contains(symbol)) is { } marks && !FrameworkTypes.IsScalar(type.Name))
+        {
+            JsonTypes.Parse(type, marks.ContextOf(symbol));
+        }
+        else if (symbol is INamedTypeSymbol named && MessageAttributes.IsOfMessagePackCSharp(named))
         {
             type.Kind = MessageKind.Attributed;
             AttributedParser.Parse(types, type);
@@ -91,6 +103,20 @@ internal sealed class TypeParser(TypeTable types)
                 type.Losses.Add(MessageLoss.OfMember(symbol, "only its number or name travels, so it may not equal the original. Send that instead"));
             }
         }
+        else if (symbol.SpecialType == SpecialType.System_Object || type.Name == ProtobufTypes.ByteString)
+        {
+            type.Converter = DeclaredConverter(symbol);
+            type.Kind = type.Converter is null ? MessageKind.Scalar : MessageKind.Converted;
+            type.ExceedsShape = true;
+            if (type.IsUntyped)
+            {
+                type.Losses.Add(new(Rules.UntypedValue, symbol, "any other value fails the call. Declare the type if you can"));
+            }
+        }
+        else if (ProtobufTypes.IsMessage(symbol))
+        {
+            ProtobufTypes.Parse(types, type, IsConvertedField);
+        }
         else if (symbol is INamedTypeSymbol { EnumUnderlyingType: { } number })
         {
             (type.Kind, type.Element) = (MessageKind.Enum, types.Get(number));
@@ -125,7 +151,7 @@ internal sealed class TypeParser(TypeTable types)
         // By its shape, a stack is reversed, and keys are compared by their members instead of their Equals.
         type.ExceedsShape = Storage.Hierarchy(type.Symbol).Any(static t => t.Name.EndsWith("Stack", StringComparison.Ordinal))
             || (form.Comparison == KeyComparison.Hashed && (form.Key ?? form.Element) is { TypeKind: not TypeKind.Enum } key && !FrameworkTypes.Contains(key));
-        if (!FrameworkTypes.Contains(type.Symbol))
+        if (!FrameworkTypes.Contains(type.Symbol) && type.Symbol.ContainingAssembly.Name != ProtobufTypes.Library)
         {
             StateCheck.Collection(type);
         }

@@ -52,4 +52,10 @@ internal static class Keywords
 
     /// <summary>The wire type of a member that holds JSON, whose numbers keep their digits.</summary>
     public const string Json = "json";
+
+    /// <summary>The wire type of a value that's declared as object, or has [RpcJson].</summary>
+    public const string Untyped = "untyped";
+
+    /// <summary>The layout of a property's field, for objects that can also be the bytes of a protobuf message.</summary>
+    public const string Protobuf = "x-protobuf";
 }

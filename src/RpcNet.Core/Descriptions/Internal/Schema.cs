@@ -103,6 +103,7 @@ internal sealed class Schema : JsonForm
         var fits = NotNull switch
         {
             EnumForm => payload.NextType == MessagePackType.Integer,
+            ObjectForm { Protobuf: not null } when payload.NextType == MessagePackType.Binary => true,
             ObjectForm => payload.NextType is MessagePackType.Map or MessagePackType.Array,
             ListForm => payload.NextType == MessagePackType.Array,
             ScalarForm scalar => Resolved.Wire is not null && scalar != ScalarForms.Text,
@@ -118,6 +119,7 @@ internal sealed class Schema : JsonForm
     private JsonForm Build() => Kind switch
     {
         _ when Wire == Keywords.Json => AnyForm.WithNil,
+        _ when Wire == Keywords.Untyped => UntypedForm.Instance,
         null => WireForm.Instance,
         "object" when Find("additionalProperties") is { ValueKind: JsonValueKind.Object } values =>
             new DictionaryForm(Nested("propertyNames", isElement: false) ?? (JsonForm)WireForm.Instance)

@@ -104,6 +104,11 @@ internal sealed class SchemaBuilder
 
         return shape switch
         {
+            _ when MessageShapes.CodecOf<MessageCodec>(shape) is not null => new()
+            {
+                ["description"] = shape.Type == typeof(object) ? "Any JSON" : $"The JSON of {NameOf(shape.Type)}",
+                [Keywords.Type] = Keywords.Untyped,
+            },
             _ when HasOwnConverter(shape.AttributeProvider) || shape.Invoke(Attributed.Instance) is true => Unknown(shape.Type),
             IOptionalTypeShape optional => Describe(optional, isNotNull: false),
             ISurrogateTypeShape surrogate => DescribeSurrogate(surrogate),
@@ -268,6 +273,16 @@ internal sealed class SchemaBuilder
             if (isRequired)
             {
                 required.Add((JsonNode)property.Name);
+            }
+        }
+
+        var fields = MessageRegistry.FindAs<IProtobufCodec>(shape.Type)?.Fields ?? [];
+        foreach (var field in fields)
+        {
+            properties[field.Name]?[Keywords.Protobuf] = field.Layout;
+            if (field.Oneof is not null && field != Array.Find(fields, f => f.Oneof == field.Oneof))
+            {
+                properties[field.Name]?[Keywords.Examples] = new JsonArray();
             }
         }
 

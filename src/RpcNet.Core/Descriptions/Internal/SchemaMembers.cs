@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Nerdbank.MessagePack;
 using RpcNet.JsonForms;
+using RpcNet.Messages;
 
 namespace RpcNet.Descriptions.Internal;
 
@@ -19,6 +20,11 @@ internal sealed class SchemaMembers
         HasDefaults = schema.TryGetProperty(Keywords.HasDefaults, out var hasDefaults) && hasDefaults.ValueKind == JsonValueKind.True;
         All = [.. properties.EnumerateObject().Select(Read).DistinctBy(static m => m.Name)];
         Form = new ObjectForm { Members = new MemberIndex([.. All]), IsArguments = isArguments, Places = FindPlaces() };
+        var fields = All.Where(static m => m.Schema.Find(Keywords.Protobuf) is not null).ToList();
+        if (fields.Count > 0 || All.Count == 0)
+        {
+            Form.Protobuf = [.. fields.Select(static m => ProtobufField.Parse(m.Name, m.Schema.Find(Keywords.Protobuf).ToString()!))];
+        }
 
         SchemaMember Read(JsonProperty property)
         {

@@ -1,0 +1,19 @@
+namespace RpcNet;
+
+/// <summary>Sends a type as the JSON that System.Text.Json writes for it, instead of member by member.</summary>
+/// <remarks>It applies to the contracts of this project, and of the projects that reference it.</remarks>
+[AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class, AllowMultiple = true, Inherited = false)]
+public sealed class RpcJsonAttribute : Attribute
+{
+    /// <summary>On a JsonSerializerContext: sends the types that it lists as JSON, with its options. Works with native AOT.</summary>
+    public RpcJsonAttribute()
+    {
+    }
+
+    /// <summary>Sends one type as JSON. It uses reflection, unless a JsonSerializerContext of this project lists the type.</summary>
+    /// <param name="type">The type, which can be an open generic one.</param>
+    public RpcJsonAttribute(Type type) => Type = type;
+
+    /// <summary>The type; null if the attribute is on a context, or on the type itself.</summary>
+    public Type? Type { get; }
+}
