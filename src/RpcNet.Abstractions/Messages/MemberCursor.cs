@@ -69,6 +69,9 @@ public ref struct MemberCursor
         return Search(ref reader);
     }
 
+    /// <summary>Passes over a member that isn't written.</summary>
+    public void Skip() => Position++;
+
     /// <summary>Whether the message has the member. Errors that follow name it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Has(int index) => IsSeen(Position = index);

@@ -33,4 +33,7 @@ public enum MemberTraits
 
     /// <summary>It may be a view of other members, so it's set after them.</summary>
     SetLast = 128,
+
+    /// <summary>It's left out while it isn't set, which its getter shows as null.</summary>
+    OmitsNull = 256,
 }

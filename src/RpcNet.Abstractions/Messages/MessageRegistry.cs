@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace RpcNet.Messages;
 
 /// <summary>Finds the generated codec of a type among those of all loaded assemblies.</summary>
@@ -22,6 +24,10 @@ internal static class MessageRegistry
     public static MessageCodec<T>? Find<T>() => Cache<T>.Codec ?? Search<T>();
 
     public static MessageCodec? Find(Type type) => Volatile.Read(ref _assemblies).Select(find => find(type)).FirstOrDefault(static c => c is not null);
+
+    /// <summary>The assemblies whose contracts can reach a type. A type of MessagePack-CSharp has no codec, so it may be in any.</summary>
+    public static IEnumerable<Assembly> AssembliesWith(Type type) => Volatile.Read(ref _assemblies)
+        .Where(find => find(type) is not null || Find(type) is null).Select(static find => find.Method.Module.Assembly);
 
     private static MessageCodec<T>? Search<T>()
     {

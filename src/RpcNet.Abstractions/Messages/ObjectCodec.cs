@@ -14,10 +14,16 @@ namespace RpcNet.Messages;
 public abstract class ObjectCodec<T> : MessageCodec<T>
 {
     private readonly MemberLayout _layout;
+    private readonly Type _type = typeof(T);
+    private readonly int[] _omissible;
 
     /// <summary>Creates the codec.</summary>
     /// <param name="members">The members in their order on the wire. The key is -1 if they travel by name.</param>
-    protected ObjectCodec(params (string Name, int Key, MemberTraits Traits)[] members) => _layout = new(members);
+    protected ObjectCodec(params (string Name, int Key, MemberTraits Traits)[] members)
+    {
+        _layout = new(members);
+        _omissible = [.. Enumerable.Range(0, members.Length).Where(i => members[i].Traits.HasFlag(MemberTraits.OmitsNull))];
+    }
 
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value)
@@ -28,11 +34,22 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             return;
         }
 
+        if (!typeof(T).IsValueType && !ReferenceEquals(value.GetType(), _type))
+        {
+            DerivedValues<T>.Check(value.GetType());
+        }
+
+        var count = _layout.Count;
+        foreach (var index in _omissible)
+        {
+            count -= GetMember(value, index) is null ? 1 : 0;
+        }
+
         var members = new MemberCursor(_layout);
         try
         {
             writer.Enter();
-            writer.WriteHeader(!_layout.HasKeys, _layout.Count);
+            writer.WriteHeader(!_layout.HasKeys, count);
             WriteMembers(ref writer, ref members, value);
             writer.Leave();
         }

@@ -59,7 +59,7 @@ public sealed class ObjectShape<T>
             DeclaringType = Shape,
             PropertyType = written.Shape,
             AttributeFactory = () => infos,
-            Getter = traits.HasFlag(MemberTraits.NotWritten) ? null : (ref value) => (TWritten)_codec.GetMember(value, index)!,
+            Getter = traits.HasFlag(MemberTraits.NotWritten) ? null : (ref value) => (TWritten)Get(value, index)!,
             Setter = traits.HasFlag(MemberTraits.Parameter) ? null : (ref value, member) => _codec.SetMember(ref value, index, member),
             IsGetterPublic = true,
             IsSetterPublic = true,
@@ -85,6 +85,12 @@ public sealed class ObjectShape<T>
                 state.MarkArgumentSet(index);
             },
         });
+    }
+
+    private object? Get(T value, int index)
+    {
+        DerivedValues<T>.Check(value!.GetType());
+        return _codec.GetMember(value, index);
     }
 
     private SourceGenConstructorShape<T, LargeArgumentState<object?[]>> CreateConstructor()

@@ -1,12 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
 using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Errors;
-using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Analysis;
@@ -53,6 +51,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.HiddenMember,
         Rules.NeedsConverter,
         Rules.UnknownDerivedType,
+        Rules.Unproven,
         Rules.MissingMessagePack,
         Rules.IgnoreMemberWithoutEffect,
         Rules.UntypedValue,
@@ -70,7 +69,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             {
                 var analysis = new Analysis(start);
                 start.RegisterSymbolAction(analysis.OnType, SymbolKind.NamedType);
-                start.RegisterSyntaxNodeAction(analysis.OnCall, SyntaxKind.InvocationExpression);
+                start.RegisterSemanticModelAction(analysis.OnFile);
                 start.RegisterCompilationEndAction(analysis.OnEnd);
             }
         });
@@ -78,7 +77,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
 
     private sealed class Analysis(CompilationStartAnalysisContext start)
     {
-        private readonly Lazy<MessageCheck> _messages = new(() => new(start.Compilation, ContractMessages.Of(start.Compilation, CancellationToken.None)));
+        private readonly Lazy<List<Diagnostic>> _messages = new(() => CheckMessages(start.Compilation, start.Options));
         private readonly ForeignBaseCheck _foreignBases = new(start.Compilation);
         private readonly BaselineCheck? _baseline = BaselineCheck.Of(start.Options, start.CancellationToken);
         private readonly ConcurrentBag<(string Service, INamedTypeSymbol Contract)> _services = [];
@@ -96,7 +95,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             }
 
             var model = ContractParser.Parse(
-                type, service, context.Compilation, context.ReportDiagnostic, p => CheckPayload(p, context.ReportDiagnostic), context.CancellationToken);
+                type, service, context.Compilation, context.ReportDiagnostic, payloads: null, context.CancellationToken);
             if (service.ConstructorArguments.FirstOrDefault().Value is string name)
             {
                 _services.Add((name, type));
@@ -108,13 +107,8 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             }
         }
 
-        public void OnCall(SyntaxNodeAnalysisContext context)
-        {
-            foreach (var payload in UntypedCalls.IsCandidate(context.Node) ? UntypedCalls.Payloads(context.Node, context.SemanticModel, context.CancellationToken) : [])
-            {
-                CheckPayload(payload, context.ReportDiagnostic);
-            }
-        }
+        public void OnFile(SemanticModelAnalysisContext context) =>
+            _messages.Value.FindAll(d => d.Location.SourceTree == context.FilterTree).ForEach(context.ReportDiagnostic);
 
         public void OnEnd(CompilationAnalysisContext context)
         {
@@ -133,10 +127,17 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
             _baseline?.CheckFile([.. _services.Select(s => s.Service)], context.ReportDiagnostic);
         }
 
-        private void CheckPayload(Payload payload, Action<Diagnostic> report)
+        private static List<Diagnostic> CheckMessages(Compilation compilation, AnalyzerOptions options)
         {
-            _messages.Value.Check(payload, report);
-            JsonReflectionCheck.Check(start.Options, _messages.Value.Model, payload, report);
+            var model = ContractMessages.UnlessRefused(compilation, CancellationToken.None);
+            var ofJson = new List<Diagnostic>();
+            foreach (var payload in ContractMessages.Payloads(compilation, CancellationToken.None))
+            {
+                JsonReflectionCheck.Check(options, model, payload, ofJson.Add);
+            }
+
+            var first = ofJson.GroupBy(static d => d.Properties["JsonType"]).Select(static same => same.First());
+            return [.. ContractMessages.Check(compilation, model, CancellationToken.None), .. first];
         }
 
         private void CheckForeignBase(SymbolAnalysisContext context, INamedTypeSymbol type)

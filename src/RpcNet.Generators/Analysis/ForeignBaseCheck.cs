@@ -8,42 +8,32 @@ namespace RpcNet.Generators.Analysis;
 /// <summary>Finds classes of this project that derive from a message of another assembly's contract. Safe for concurrent use.</summary>
 internal sealed class ForeignBaseCheck(Compilation compilation)
 {
-    private readonly Lazy<Dictionary<string, (MessageType Type, Payload Payload)>> _messages = new(() => FindMessages(compilation));
+    private readonly Lazy<ILookup<string, (MessageType Type, Payload Payload)>> _messages = new(() => FindMessages(compilation));
 
     public void Check(INamedTypeSymbol type, Action<Diagnostic> report)
     {
-        foreach (var other in Storage.Hierarchy(type).Where(IsOfAnotherApplicationAssembly))
+        var loss = Storage.Hierarchy(type).Where(IsOfAnotherApplicationAssembly)
+            .SelectMany(other => _messages.Value[other.OriginalDefinition.ToDisplayString(Symbols.Readable)])
+            .Select(message => DerivedTypeCheck.Check(type, message.Type, message.Payload)).FirstOrDefault(static l => l is not null);
+        if (loss is not null)
         {
-            if (_messages.Value.TryGetValue(other.OriginalDefinition.ToDisplayString(Symbols.Readable), out var message)
-                && DerivedTypeCheck.Check(type, message.Type, message.Payload with { Place = Symbols.LocationOf(type) }, report))
-            {
-                return;
-            }
+            report(loss.At(Symbols.LocationOf(type)));
         }
     }
 
     private bool IsOfAnotherApplicationAssembly(INamedTypeSymbol type) =>
-        !FrameworkTypes.Contains(type) && !type.ContainingAssembly.Name.StartsWith("Microsoft.", StringComparison.Ordinal)
-        && type.ContainingAssembly.Name is not ("RpcNet.Abstractions" or "RpcNet.Core")
+        !FrameworkTypes.Contains(type) && type.ContainingAssembly.Name is not ("RpcNet.Abstractions" or "RpcNet.Core")
         && !SymbolEqualityComparer.Default.Equals(type.ContainingAssembly, compilation.Assembly);
 
-    private static Dictionary<string, (MessageType, Payload)> FindMessages(Compilation compilation)
+    private static ILookup<string, (MessageType, Payload)> FindMessages(Compilation compilation)
     {
         var payloads = compilation.SourceModule.ReferencedAssemblySymbols
-            .Where(static a => a.Modules.First().ReferencedAssemblies.Any(static r => r.Name == "RpcNet.Abstractions"))
+            .Where(static a => Symbols.References(a, "RpcNet.Abstractions"))
             .SelectMany(a => ContractMessages.Payloads(a, compilation, CancellationToken.None))
             .ToList();
-        var model = new MessageModel(compilation, payloads.Select(static p => p.Type), CancellationToken.None);
-        var messages = new Dictionary<string, (MessageType, Payload)>(StringComparer.Ordinal);
+        var model = new MessageModel(compilation, payloads.Select(static p => p.Type), static _ => false, CancellationToken.None);
         var seen = new HashSet<MessageType>();
-        foreach (var payload in payloads)
-        {
-            foreach (var type in MessageType.Reach([model.Types.Get(payload.Type)], t => t.Parts.Where(seen.Add)))
-            {
-                messages[type.Symbol.OriginalDefinition.ToDisplayString(Symbols.Readable)] = (type, payload);
-            }
-        }
-
-        return messages;
+        return payloads.SelectMany(p => MessageType.Reach([model.Types.Get(p.Type)], t => t.Parts.Where(seen.Add)).Select(t => (Type: t, p)))
+            .ToLookup(static m => m.Type.Symbol.OriginalDefinition.ToDisplayString(Symbols.Readable));
     }
 }

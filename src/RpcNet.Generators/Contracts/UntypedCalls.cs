@@ -24,7 +24,7 @@ internal static class UntypedCalls
             : []);
 
     /// <summary>A call whose handler uses generated code has only candidates while the generator runs.</summary>
-    public static IEnumerable<Payload> Payloads(SyntaxNode call, SemanticModel semantics, CancellationToken cancellationToken) =>
+    private static IEnumerable<Payload> Payloads(SyntaxNode call, SemanticModel semantics, CancellationToken cancellationToken) =>
         semantics.GetSymbolInfo(call, cancellationToken) is var found
         && (found.Symbol ?? found.CandidateSymbols.FirstOrDefault()) is IMethodSymbol { ContainingAssembly.Name: "RpcNet.Core" or "RpcNet.Hosting" } method
         && method.Parameters.Any(static p => p.Type.SpecialType == SpecialType.System_String)

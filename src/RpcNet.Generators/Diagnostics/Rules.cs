@@ -172,7 +172,7 @@ internal static class Rules
         "RPCNET030",
         DiagnosticSeverity.Warning,
         "Derived type is serialized as its base type",
-        "'{0}' derives from '{1}', which '{2}' uses. There it's serialized as '{1}', without its own members. To keep them, add a [{3}] for '{0}' to '{1}'.");
+        "'{0}' derives from '{1}', which '{2}' uses, and its own members don't travel there. To keep them, add a [{3}] for '{0}' to '{1}'.");
 
     public static readonly DiagnosticDescriptor MissingMessagePack = Create(
         "RPCNET031",
@@ -203,8 +203,16 @@ internal static class Rules
         "RPCNET035",
         DiagnosticSeverity.Warning,
         "Type needs a converter",
-        "'{0}' doesn't arrive as it was sent: {1}. Add a converter: write a class M that implements PolyType's IMarshaler<{0}, string> (or another "
-        + "type that travels), and add [assembly: TypeShapeExtension(typeof({0}), Marshaler = typeof(M))].");
+        "'{0}' doesn't arrive as it was sent: {1}. " + AddConverter);
+
+    public const string AddConverter = "Add a converter: write a class M that implements PolyType's IMarshaler<{0}, string> (or another "
+        + "type that travels), and add [assembly: TypeShapeExtension(typeof({0}), Marshaler = typeof(M))].";
+
+    public static readonly DiagnosticDescriptor Unproven = Create(
+        "RPCNET039",
+        DiagnosticSeverity.Warning,
+        "Code isn't known to keep a value",
+        "'{0}' may not arrive as it was sent: {1}. Store the value as it is, or suppress this warning if a test shows that it arrives.");
 
     public static readonly DiagnosticDescriptor LeaseNotDisposed = Create(
         "RPCNET040",

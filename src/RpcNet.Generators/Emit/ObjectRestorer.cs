@@ -10,20 +10,19 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
 {
     private readonly string _name = codecs.TypeOf(type);
 
-    /// <summary>The default value of a struct exists without its constructor, which may refuse it.</summary>
-    public bool AcceptsDefault { get; } =
-        type.Symbol.IsValueType && members.Count > 0 && members.All(static m => m is { Parameter: not null, Fields.Count: 1 } && m.Type == m.ReadType
-            && (m.Symbol is not IPropertySymbol property || Storage.IsAutomatic(property.GetMethod)))
-        && Storage.Fields(type.Symbol).Count() == members.Count;
+    public string Get(MessageMember member) =>
+        member.Presence is { } isSet ? $"(value.{isSet.Name} ? {accessors.Get(member.Getter!)} : null)"
+        : member is { Fallback: null, IsComputed: false } ? accessors.Get(member.Getter!)
+        : $"Get{members.IndexOf(member)}(value)";
 
-    public string Get(MessageMember member) => member.Fallback is null ? accessors.Get(member.Getter!) : $"Get{members.IndexOf(member)}(value)";
-
+    /// <summary>A getter may throw where no state is lost by that.</summary>
     public void WriteGetters(CodeWriter code)
     {
-        foreach (var member in members.Where(static m => m.Fallback is not null))
+        foreach (var member in members.Where(static m => m.Fallback is not null || m.IsComputed))
         {
+            var filter = member.Fallback is null ? "" : $"when (IsDefault({accessors.Get(member.Fallback)})) ";
             code.Line($"private static {codecs.TypeOf(member.Type)} Get{members.IndexOf(member)}({_name} value) {{ try {{ return {accessors.Get(member.Getter!)}; }} "
-                + $"catch (global::System.Exception) when (IsDefault({accessors.Get(member.Fallback!)})) {{ return default; }} }}");
+                + $"catch (global::System.Exception) {filter}{{ return default; }} }}");
         }
     }
 
@@ -69,10 +68,10 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
             + (members.FindIndex(m => SymbolEqualityComparer.Default.Equals(m.Parameter, p)) is >= 0 and var i ? Argument(i) : Default(p)) + ")");
         var isDirect = types.CanUse(constructor) && constructor.Parameters.All(static p => p.RefKind == RefKind.None)
             && !Storage.Members(constructor.ContainingType).Any(Storage.IsRequired);
-        var ifDefault = AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => $"IsDefault({member(i)})"))} ? default : " : "";
+        var ifDefault = type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => $"IsDefault({member(i)})"))} ? default : " : "";
         return $"{ifDefault}{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
 
-        string Argument(int index) => AcceptsDefault && members[index].RefusesNull
+        string Argument(int index) => type.AcceptsDefault && members[index].RefusesNull
             ? $"{Names.Rpc}RpcMarshaller.EnsureNotNull({member(index)}, {Names.Literal(members[index].Name)})"
             : member(index);
 

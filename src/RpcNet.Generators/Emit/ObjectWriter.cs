@@ -45,7 +45,8 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
             var write = member.Getter is null ? ""
                 : IsDirect(member.Type) ? $" writer.Write({Restorer.Get(member)});"
                 : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {Restorer.Get(member)});";
-            code.Line("writer.Next(ref members);" + write);
+            var statements = "writer.Next(ref members);" + write;
+            code.Line(member.Presence is { } isSet ? $"if (value.{isSet.Name}) {{ {statements} }} else members.Skip();" : statements);
         }
 
         code.Close();
@@ -92,7 +93,8 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         foreach (var i in Indexes.Where(Restorer.IsAssigned))
         {
             var member = $"({Restorer.ReadType(i)})member";
-            code.Line($"if (index == {i}) {Restorer.Assign(i, Restorer.TakesItems(i) ? $"{Restorer.Reader(i)}.ItemsOf({member})" : member)}");
+            var isSet = _members[i].Presence is null ? "" : " && member is not null";
+            code.Line($"if (index == {i}{isSet}) {Restorer.Assign(i, Restorer.TakesItems(i) ? $"{Restorer.Reader(i)}.ItemsOf({member})" : member)}");
         }
 
         code.Close();
@@ -168,12 +170,14 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         string?[] traits =
         [
             member.IsRequired ? "Required" : null,
-            member.RefusesNull && !Restorer.AcceptsDefault ? "RefusesNull" : null,
+            member.RefusesNull && !type.AcceptsDefault ? "RefusesNull" : null,
             isNotNullable ? "NotNullable" : null,
             member.Parameter is not null || type.IsTuple ? "Parameter" : null,
             member.Getter is null ? "NotWritten" : null,
             Restorer.IsSetFirst(member) ? "SetFirst" : null,
             member.MayBeView ? "SetLast" : null,
+            member.Presence is null ? null : "OmitsNull",
+            member.Presence is null ? null : "NilIsMissing",
             member is { Key: not null } and ({ Getter: null } or { ExceedsShape: true })
                 && (isNotNullable || member.Type is { Symbol.IsValueType: true, Kind: not MessageKind.Nullable }) ? "NilIsMissing" : null,
         ];

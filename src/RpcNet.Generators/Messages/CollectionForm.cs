@@ -27,6 +27,9 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
     private const string Map = "items.Into(new " + Generic + "Dictionary<$A>(items.Count, comparer))";
     private const string Empty = "items.Into(new $T())";
 
+    /// <summary>The constructor or Add method of the application that <see cref="Create"/> calls.</summary>
+    public IMethodSymbol? Entry { get; init; }
+
     /// <summary>Returns null if the type isn't a collection that can be made from its items.</summary>
     public static CollectionForm? Of(ITypeSymbol type) => type switch
     {
@@ -112,10 +115,10 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
             }
 
             ITypeSymbol[] expected = map is null ? [item] : [.. map.TypeArguments];
-            if (adds.Any(m => m.Parameters.Select(static p => p.Type).SequenceEqual(expected, SymbolEqualityComparer.Default)))
+            if (adds.Find(m => m.Parameters.Select(static p => p.Type).SequenceEqual(expected, SymbolEqualityComparer.Default)) is { } entry)
             {
                 var add = map is null ? "item" : "item.Key, item.Value";
-                return form with { Create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}" };
+                return form with { Entry = entry, Create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}" };
             }
         }
 
@@ -125,6 +128,7 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
                 item, t is INamedTypeSymbol { Name: "ReadOnlySpan" } span ? span.TypeArguments[0] : ItemOf(t)));
         foreach (var argument in arguments)
         {
+            form = form with { Entry = constructors.Find(c => ReferenceEquals(c.Parameters.FirstOrDefault()?.Type, argument)) };
             if (argument.Name is "ReadOnlySpan" or "IEnumerable")
             {
                 return form with { Create = $"new $T(({argument.ToDisplayString(Symbols.Runtime)})items.ToArray())" };

@@ -37,7 +37,7 @@ internal static class JsonTypes
 
     private static AttributeData? Find(ISymbol? symbol, string name) => MessageAttributes.Find(symbol, Namespace, name);
 
-    private static bool HasConverter(ISymbol symbol) => symbol.GetAttributes()
+    public static bool HasConverter(ISymbol symbol) => symbol.GetAttributes()
         .SelectMany(static a => Storage.Hierarchy(a.AttributeClass!)).Any(static t => Symbols.Is(t, Namespace, "JsonConverterAttribute"));
 
     private static bool IsIgnored(ISymbol member) => Find(member, "JsonIgnore") is { } ignore && ignore.Named("Condition") is null or 1;

@@ -27,9 +27,11 @@ internal static class MessageAttributes
     public static AttributeData? Policy(ISymbol member) =>
         Find(member, "PolyType", "PropertyShape") ?? (IsInDataContract(member) ? Find(member, DataContracts, "DataMember") : null);
 
-    public static bool IsLeftOut(ISymbol member) => Policy(member) is { } policy
-        ? policy.Named("Ignore") is true
-        : IsInDataContract(member) || Find(member, DataContracts, "IgnoreDataMember") is not null;
+    public static bool IsLeftOut(ISymbol member) => IsIgnored(member) || (Policy(member) is null && IsInDataContract(member));
+
+    /// <summary>Whether an attribute on the member itself leaves it out.</summary>
+    public static bool IsIgnored(ISymbol member) =>
+        Policy(member) is { } policy ? policy.Named("Ignore") is true : Find(member, DataContracts, "IgnoreDataMember") is not null;
 
     /// <summary>The name of an attribute that hides the member from another serializer.</summary>
     public static string? HiddenBy(ISymbol? member)

@@ -75,6 +75,9 @@ internal sealed class MessageType(ITypeSymbol symbol, string name)
     /// <summary>Null if the receiver creates an object without a constructor.</summary>
     public IMethodSymbol? Constructor { get; set; }
 
+    /// <summary>Whether the default value of a struct is made without its constructor, which may refuse or change it.</summary>
+    public bool AcceptsDefault { get; set; }
+
     public bool IsTuple { get; set; }
 
     /// <summary>With cases, a value travels as [tag, value], where the tag is nil for the type itself.</summary>

@@ -66,11 +66,13 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
         type.Members.AddRange(candidates.Select(m => parser.Parse(m, parameters[m].FirstOrDefault())).OfType<MessageMember>());
 
         RemoveViews();
+        FindShownFields();
         SetRequirements();
         StateCheck.Object(type);
         CheckHiddenMembers();
         CheckNamesAndKeys();
-        type.ExceedsShape |= type.Members.Any(static m => m.ExceedsShape || m.IsFilled)
+        AcceptDefault();
+        type.ExceedsShape |= type.Members.Any(static m => m.ExceedsShape || m.IsFilled || m.IsComputed || m.Presence is not null)
             || (type.Constructor is { } chosen ? chosen.DeclaredAccessibility != Accessibility.Public && !Constructors.IsMarked(chosen) : _symbol.IsReferenceType || _symbol.InstanceConstructors.Length > 1);
     }
 
@@ -83,6 +85,27 @@ internal sealed class ObjectParser(TypeTable types, MessageType type)
     {
         var sent = new HashSet<ISymbol>(type.Members.Where(static m => !m.ExceedsShape).SelectMany(static m => m.Fields), SymbolEqualityComparer.Default);
         type.Members.RemoveAll(m => m is { ExceedsShape: true, Fields.Count: 1 } && !sent.Add(m.Fields[0]));
+    }
+
+    private void FindShownFields()
+    {
+        var proof = new StorageProof(types, type);
+        foreach (var member in type.Members.Where(static m => m is { Getter: not null, IsComputed: false }))
+        {
+            member.Shown = member.Getter!.IsField ? member.Fields.FirstOrDefault() : proof.Shown(member.Symbol);
+        }
+    }
+
+    /// <summary>In the default value, a nullable member is null even if the constructor doesn't take that.</summary>
+    private void AcceptDefault()
+    {
+        type.AcceptsDefault = !FrameworkTypes.Contains(_symbol) && new StorageProof(types, type).AcceptsDefault();
+        foreach (var member in type.Members.Where(m => type.AcceptsDefault && m.Type != m.ReadType && m.Type.Symbol.IsValueType))
+        {
+            var dropsNull = SymbolEqualityComparer.Default.Equals(Symbols.WithoutNullable(member.Type.Symbol), member.ReadType.Symbol);
+            member.ReadType = dropsNull ? member.Type : member.ReadType;
+            type.ExceedsShape |= dropsNull;
+        }
     }
 
     /// <summary>Refuses what Nerdbank.MessagePack refuses. It checks for null only in types that can't be created empty.</summary>

@@ -86,7 +86,7 @@ internal static class StateCheck
 
     private static IEnumerable<IFieldSymbol> Remaining(MessageType type)
     {
-        var carried = new HashSet<ISymbol?>(type.Members.SelectMany(static m => m.Fields), SymbolEqualityComparer.Default);
+        var carried = new HashSet<ISymbol?>(type.Members.SelectMany(static m => m.Fields.Append(m.Shown)), SymbolEqualityComparer.Default);
         foreach (var member in type.Members.Where(static m => m.Getter is not null))
         {
             for (var p = (member.Symbol as IPropertySymbol)?.OverriddenProperty; p is not null; p = p.OverriddenProperty)
@@ -104,8 +104,7 @@ internal static class StateCheck
         type.Losses.AddRange(lost.Where(static f => Storage.HasSource(f.ContainingType)).Select(f => MessageLoss.OfMember(Storage.Declaration(f), explanation)));
         if (lost.FindAll(static f => !Storage.HasSource(f.ContainingType)) is { Count: > 0 } foreign)
         {
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))} "
-                + "(if the type is yours, name such a field like its property, or mark it [IgnoreDataMember])"));
+            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Code;
 using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Messages;
@@ -12,6 +13,8 @@ internal sealed class TypeTable(Compilation compilation)
     private readonly ConcurrentDictionary<IAssemblySymbol, GeneratedShapes> _shapes = new(SymbolEqualityComparer.Default);
 
     public Compilation Compilation => compilation;
+
+    public MethodBodies Bodies { get; } = new(compilation, FrameworkTypes.Contains, Storage.IsStripped);
 
     /// <summary>The types in the order in which they were found.</summary>
     public List<MessageType> All { get; } = [];
@@ -42,6 +45,11 @@ internal sealed class TypeTable(Compilation compilation)
     /// <summary>Whether PolyType generates a shape for the type, here or in the type's own assembly.</summary>
     public bool HasShape(ITypeSymbol type) =>
         new[] { compilation.Assembly, type.ContainingAssembly }.Any(a => a is not null && _shapes.GetOrAdd(a, GeneratedShapes.Of).Contains(type));
+
+    /// <summary>Whether the user can't add attributes to the type. The output of a project is in its bin or obj folder.</summary>
+    public bool IsOfPackage(ITypeSymbol type) =>
+        compilation.GetMetadataReference(type.ContainingAssembly) is PortableExecutableReference { FilePath: { } path }
+        && !path.Split('/', '\\').Any(static folder => folder is "bin" or "obj");
 
     public bool CanUse(ISymbol symbol) =>
         compilation.IsSymbolAccessibleWithin(symbol, compilation.Assembly) && MessageAttributes.Find(symbol, "System", "Obsolete").Argument(1) is not true;

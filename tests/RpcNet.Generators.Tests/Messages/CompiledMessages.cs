@@ -16,6 +16,7 @@ public enum Home
 {
     Source,
     OtherAssembly,
+    OptimizedAssembly,
     ReferenceAssembly,
 }
 
@@ -32,11 +33,14 @@ internal sealed class CompiledMessages
     private readonly MessageModel _model;
     private readonly Assembly _types;
 
-    public CompiledMessages(string source, IEnumerable<string> names, Home home)
+    public CompiledMessages(string source, IEnumerable<string> names, Home home, params string[] packages)
     {
+        _context.Resolving += (context, name) =>
+            packages.FirstOrDefault(p => Path.GetFileNameWithoutExtension(p) == name.Name) is { } path ? context.LoadFromAssemblyPath(path) : null;
         var methods = string.Concat(names.Select((n, i) => $"Task Send{i}({n} value);"));
         var types = GeneratorHarness.Parse(TypeGenerator.Usings + source, "Types.cs");
         var contract = GeneratorHarness.Compile(GeneratorHarness.Parse(TypeGenerator.Usings + $"[RpcService(\"s\")] public interface IService {{ {methods} }}"));
+        contract = contract.AddReferences(packages.Select(p => MetadataReference.CreateFromFile(p)));
         Assembly? other = null;
         if (home == Home.Source)
         {
@@ -45,18 +49,31 @@ internal sealed class CompiledMessages
         else
         {
             var library = GeneratorHarness.Compile(types).WithAssemblyName("Types");
-            var image = Emit(library, new());
+            var level = home == Home.OptimizedAssembly ? OptimizationLevel.Release : OptimizationLevel.Debug;
+            var image = Emit(library.WithOptions(library.Options.WithOptimizationLevel(level)), new());
             other = _context.LoadFromStream(new MemoryStream(image));
-            contract = contract.AddReferences(
-                MetadataReference.CreateFromImage(home == Home.OtherAssembly ? image : Emit(library, new(metadataOnly: true, includePrivateMembers: false))));
+            contract = contract.AddReferences(Save(home != Home.ReferenceAssembly ? image : Emit(library, new(metadataOnly: true, includePrivateMembers: false))));
         }
 
         GeneratorHarness.Driver().RunGeneratorsAndUpdateCompilation(contract, out _compilation, out var failures);
         Assert.Empty(failures.Where(d => d.Id.StartsWith("CS", StringComparison.Ordinal)).Select(d => d.Descriptor.Description + d.GetMessage()));
         var loaded = _context.LoadFromStream(new MemoryStream(Emit(_compilation, new())));
         RuntimeHelpers.RunModuleConstructor(loaded.ManifestModule.ModuleHandle);
+        Types = [.. loaded.GetType("IService")!.GetMethods().Select(m => m.GetParameters()[0].ParameterType)];
         _types = other ?? loaded;
         _model = ContractMessages.Of(_compilation, CancellationToken.None);
+    }
+
+    /// <summary>The types, in the order of their names.</summary>
+    public List<Type> Types { get; }
+
+    /// <summary>The generator reads an assembly's code from its file.</summary>
+    public static MetadataReference Save(byte[] image)
+    {
+        var path = Path.GetTempFileName();
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => File.Delete(path);
+        File.WriteAllBytes(path, image);
+        return MetadataReference.CreateFromFile(path);
     }
 
     public List<Diagnostic> DiagnosticsOf(string name)
@@ -65,6 +82,9 @@ internal sealed class CompiledMessages
         new MessageCheck(_compilation, _model).Check(new(_model.Find(name)!.Symbol, "Send", Location.None), all.Add);
         return all;
     }
+
+    /// <summary>The diagnostics that say that something is lost. Without any, a value arrives even where the build can't prove it.</summary>
+    public List<Diagnostic> LossesOf(string name) => DiagnosticsOf(name).FindAll(d => d.Id != "RPCNET039");
 
     /// <summary>Calls a generic method of a test with the result of the type's method Make.</summary>
     public void WithValue(string name, Action<object> test)
@@ -91,7 +111,7 @@ internal sealed class CompiledMessages
 
     public static T Read<T>(IRpcSerializer serializer, byte[] bytes) => RpcMarshaller.Value<T>().Read(serializer, bytes);
 
-    private static byte[] Emit(Compilation compilation, EmitOptions options)
+    public static byte[] Emit(Compilation compilation, EmitOptions options)
     {
         using var image = new MemoryStream();
         var errors = compilation.WithOptions(compilation.Options.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress)).Emit(image, options: options).Diagnostics

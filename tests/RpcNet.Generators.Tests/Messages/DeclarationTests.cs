@@ -65,7 +65,7 @@ public sealed class DeclarationTests
         var compiled = new CompiledMessages("using System.Runtime.Serialization; using Nerdbank.MessagePack;\n" + source, cases.Select(c => c.Name), home);
         Assert.All(cases, c =>
         {
-            if (compiled.DiagnosticsOf(c.Name) is [var diagnostic, ..])
+            if (compiled.LossesOf(c.Name) is [var diagnostic, ..])
             {
                 Assert.True(home == Home.ReferenceAssembly, diagnostic.ToString());
                 return;

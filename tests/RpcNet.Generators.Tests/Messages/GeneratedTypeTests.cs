@@ -20,7 +20,7 @@ public sealed class GeneratedTypeTests(ITestOutputHelper output)
         var diagnosed = 0;
         AssertEach(types, type =>
         {
-            if (compiled.DiagnosticsOf(type.Name) is [var diagnostic, ..])
+            if (compiled.LossesOf(type.Name) is [var diagnostic, ..])
             {
                 diagnosed++;
                 Assert.True(type.Promise > (home == Home.Source ? Promise.ArrivesFromSource : Promise.Arrives), diagnostic.ToString());

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -12,9 +13,12 @@ internal static class State
     public static string Of(object? value) => value switch
     {
         null => "null",
+        _ when !RuntimeHelpers.TryEnsureSufficientExecutionStack() => throw new InvalidDataException("The value has a cycle."),
+        Delegate or MemberInfo or Pointer => value.ToString()!,
         string text => $"\"{text}\"",
         JsonElement { ValueKind: JsonValueKind.Undefined } => "undefined",
         JsonElement or JsonDocument or JsonNode => "json " + JsonSerializer.Serialize(value),
+        DateTime { Kind: DateTimeKind.Unspecified } time => Of(DateTime.SpecifyKind(time, DateTimeKind.Utc)),
         DateTime or DateTimeOffset or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
         _ when !IsOfFramework(value.GetType()) && value is not Enum => Fields(value) + (value is IEnumerable own ? Items(own) : ""),
         IFormattable or System.Net.EndPoint or bool => Convert.ToString(value, CultureInfo.InvariantCulture)!,
@@ -37,7 +41,7 @@ internal static class State
     private static string Fields(object value)
     {
         var fields = new List<FieldInfo>();
-        for (var type = value.GetType(); type == value.GetType() || !IsOfFramework(type); type = type.BaseType!)
+        for (var type = value.GetType(); type == value.GetType() || type is not null && !IsOfFramework(type); type = type.BaseType!)
         {
             fields.AddRange(type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
         }
