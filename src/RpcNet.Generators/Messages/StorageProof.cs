@@ -33,10 +33,12 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
     }
 
     /// <summary>Whether a struct whose members all have their default values is known to be the default struct.</summary>
+    /// <remarks>A member with an initializer rules that out, because an older sender may not have the member.</remarks>
     public bool AcceptsDefault() =>
         type.Symbol.IsValueType && type.Members.Any(static m => m.Parameter is not null)
         && Storage.Fields(type.Symbol).All(f => type.Members.Any(m => KeyOf(m) == Value.KeyOf(f)))
-        && type.Members.All(m => KeyOf(m) is { } key && !m.IsFilled && (m.Parameter is not null || Construction.State[key] == Value.Zero));
+        && type.Members.All(m => KeyOf(m) is { } key && !m.IsFilled
+            && (m.Parameter is not null || Construction.State[key].Relation != Relation.Independent));
 
     /// <summary>Whether a getter always throws, or changes something outside its object.</summary>
     public bool IsHarmful(ISymbol property) =>

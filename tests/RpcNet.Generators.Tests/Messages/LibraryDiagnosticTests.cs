@@ -55,7 +55,7 @@ public sealed class LibraryDiagnosticTests
     {
         var source = GeneratorHarness.Parse($"{AnalyzerHarness.Usings}{pragma}\n[RpcService(\"s\")] public interface IService {{ Task A({type} a); }}");
         var files = GeneratorHarness.Generate(GeneratorHarness.Compile(source).AddReferences(Library));
-        Assert.Equal(hasCode, files.Values.Any(text => text.Contains("Part300", StringComparison.Ordinal)));
+        Assert.Equal(hasCode, files.GetValueOrDefault("RpcNet.Messages.g.cs", "").Contains("Part300", StringComparison.Ordinal));
     }
 
     private static async Task<IEnumerable<Diagnostic>> AnalyzeAsync(string parameters) =>

@@ -20,6 +20,10 @@ internal static class State
         JsonElement or JsonDocument or JsonNode => "json " + JsonSerializer.Serialize(value),
         DateTime { Kind: DateTimeKind.Unspecified } time => Of(DateTime.SpecifyKind(time, DateTimeKind.Utc)),
         DateTime or DateTimeOffset or TimeOnly => ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture),
+
+        // These have several inner forms for one value.
+        IEnumerable items when value.GetType().Namespace == "Google.Protobuf.Collections" => Items(items),
+        _ when value.GetType().FullName == "k8s.Models.ResourceQuantity" => value.ToString()!,
         _ when !IsOfFramework(value.GetType()) && value is not Enum => Fields(value) + (value is IEnumerable own ? Items(own) : ""),
         IFormattable or System.Net.EndPoint or bool => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         IEnumerable items => Items(items),

@@ -41,6 +41,7 @@ public sealed class StorageProofTests
         ("struct X(double a, DayOfWeek b) { [PropertyShape] readonly double _a = a; [PropertyShape] readonly DayOfWeek? _b = b; }", "default"),
         ("struct X(double a, DayOfWeek b) { [PropertyShape] readonly double _a = a; [PropertyShape] readonly DayOfWeek? _b = b; }", "new(0, 0)"),
         ("struct X { readonly int _a; public X(int a) { _a = a > 0 ? a : throw new Exception(); } public int A => _a; public int B { get; set; } }", "default"),
+        ("struct X(string a) { public string A { get; } = a; public int Length { get; } = a.Length; }", "default"),
         ("class X { public IDictionary<string, string> All => throw new Exception(); }", "new()"),
         ("class X { public string A { get; set; } public List<string> All => [.. A.Split(',')]; }", "new()"),
         ("class X { public int A { get; set; } public Dictionary<string, Action> All => new() { [\"a\"] = () => { } }; }", "new()"),
