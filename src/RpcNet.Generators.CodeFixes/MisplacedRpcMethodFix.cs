@@ -14,10 +14,14 @@ public sealed class MisplacedRpcMethodFix : NodeFix<AttributeSyntax>
     /// <inheritdoc/>
     public override ImmutableArray<string> FixableDiagnosticIds => ["RPCNET012"];
 
-    private protected override Change? Find(Place place, AttributeSyntax node) => new("Remove [RpcMethod]", async token =>
-    {
-        var editor = await DocumentEditor.CreateAsync(place.Document, token).ConfigureAwait(false);
-        editor.RemoveNode(node);
-        return editor.GetChangedDocument();
-    });
+    // A contract in another project can inherit an interface's method, and would lose the wire name.
+    private protected override Change? Find(Place place, AttributeSyntax node) =>
+        node.Parent?.Parent is MethodDeclarationSyntax { Parent: InterfaceDeclarationSyntax, Body: null, ExpressionBody: null }
+            ? null
+            : new("Remove [RpcMethod]", async token =>
+            {
+                var editor = await DocumentEditor.CreateAsync(place.Document, token).ConfigureAwait(false);
+                editor.RemoveNode(node);
+                return editor.GetChangedDocument();
+            });
 }

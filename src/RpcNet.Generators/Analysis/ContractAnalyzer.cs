@@ -174,7 +174,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         private static bool IsBaseOfContract(INamedTypeSymbol type, Compilation compilation) =>
             Symbols.Types(compilation.Assembly).Any(t =>
                 t.TypeKind == TypeKind.Interface
-                && t.AllInterfaces.Contains(type, SymbolEqualityComparer.Default)
+                && t.AllInterfaces.Select(i => i.OriginalDefinition).Contains(type, SymbolEqualityComparer.Default)
                 && Symbols.Attribute(t, Symbols.RpcService) is not null);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using RpcNet.Generators.Diagnostics;
 using RpcNet.Generators.Errors;
@@ -251,11 +250,11 @@ internal sealed partial class ContractParser
         }
         else if (other.Name == method.Name)
         {
-            FailName(Rules.Overload, method, method.Name, wireName);
+            Fail(Rules.Overload, Symbols.LocationOf(method), method.Name, wireName);
         }
         else
         {
-            FailName(Rules.DuplicateWireName, method, method.Name, wireName, other.Name);
+            Fail(Rules.DuplicateWireName, Symbols.LocationOf(method), method.Name, wireName, other.Name);
         }
     }
 
@@ -265,35 +264,8 @@ internal sealed partial class ContractParser
         var types = method.Parameters.Select(p => p.Type.ToDisplayString(Symbols.Readable));
         if (!seen.Add($"{method.Name}({string.Join(",", types)})") && !_failed)
         {
-            FailName(Rules.Overload, method, method.Name, wireName);
+            Fail(Rules.Overload, Symbols.LocationOf(method), method.Name, wireName);
         }
-    }
-
-    /// <summary>Reports a wire name that's taken, with a free one for the code fix.</summary>
-    private void FailName(DiagnosticDescriptor rule, IMethodSymbol method, params object[] arguments)
-    {
-        _failed = true;
-        var fix = ImmutableDictionary<string, string?>.Empty.Add("WireName", SuggestWireName(method.OriginalDefinition));
-        _report?.Invoke(Diagnostic.Create(rule, Place(Symbols.LocationOf(method)), fix, arguments));
-    }
-
-    private static string SuggestWireName(IMethodSymbol method)
-    {
-        var taken = new HashSet<string>(
-            method.ContainingType.AllInterfaces.Prepend(method.ContainingType)
-                .SelectMany(i => i.GetMembers().OfType<IMethodSymbol>())
-                .Select(WireName),
-            StringComparer.Ordinal);
-        var argument = method.Parameters.FirstOrDefault(p => !Symbols.IsCancellationToken(p.Type))?.Name;
-        var start = WireName(method)
-            + (argument is null ? "" : $"By{char.ToUpperInvariant(argument[0])}{argument.Substring(1)}");
-        var name = start;
-        for (var i = 2; taken.Contains(name); i++)
-        {
-            name = start + i;
-        }
-
-        return name;
     }
 
     /// <summary>RpcMethodAttribute.Name, or the C# name without "Async" at the end.</summary>

@@ -170,5 +170,6 @@ internal sealed partial class ContractParser
         _report?.Invoke(Diagnostic.Create(rule, Place(location), arguments));
 
     /// <summary>A member inherited from another assembly has no location in this project, so the contract's location is used.</summary>
-    private Location Place(Location location) => location.IsInSource ? location : Symbols.LocationOf(_contract);
+    private Location Place(Location location) =>
+        location.SourceTree is { } tree && _compilation.ContainsSyntaxTree(tree) ? location : Symbols.LocationOf(_contract);
 }

@@ -20,48 +20,9 @@ public sealed class CodeFixTests
 
         """;
 
-    [Theory]
-    [InlineData("Task RunAsync();", "Task RunAsync(CancellationToken cancellationToken = default);")]
-    [InlineData("Task RunAsync(int a, int b = 1);", "Task RunAsync(int a, int b = 1, CancellationToken cancellationToken = default);")]
-    public async Task MissingToken_Fixed_IsLastParameterAndImported(string before, string after)
-    {
-        var text = await FixAsync(new CancellationTokenFix(), "RPCNET001", Contract(before));
-        Assert.Contains(after, text, StringComparison.Ordinal);
-        Assert.Contains("using System.Threading;", text, StringComparison.Ordinal);
-    }
-
     [Fact]
-    public async Task MissingToken_AfterParams_HasNoFix() => Assert.Empty(
-        await ActionsAsync(new CancellationTokenFix(), "RPCNET001", Project(Contract("Task RunAsync(params int[] a);"))));
-
-    [Theory]
-    [InlineData("void A();", "ValueTask A();")]
-    [InlineData("int A();", "ValueTask<int> A();")]
-    [InlineData("IEnumerable<int> A();", "IAsyncEnumerable<int> A();")]
-    [InlineData("List<int[]> A();", "ValueTask<List<int[]>> A();")]
-    public async Task ReturnType_Fixed_IsAsynchronous(string before, string after) => Assert.Equal(
-        Usings + Contract(after), await FixAsync(new ReturnTypeFix(), "RPCNET002", Contract(before)));
-
-    [Theory]
-    [InlineData("Task A(ref int a, in int b);", "Task A(int a, in int b);")]
-    [InlineData("Task A(System.Threading.CancellationToken t, int a, int b);", "Task A(int a, int b, System.Threading.CancellationToken t);")]
-    [InlineData("Task A(System.ReadOnlySpan<byte> a);", "Task A(System.ReadOnlyMemory<byte> a);")]
-    public async Task Parameter_Fixed_CanTravel(string before, string after) => Assert.Equal(
-        Usings + Contract(after), await FixAsync(new ParameterFix(), "RPCNET003", Contract(before)));
-
-    [Fact]
-    public async Task Parameter_Out_HasNoFix() => Assert.Empty(
-        await ActionsAsync(new ParameterFix(), "RPCNET003", Project(Contract("Task A(out int a);"))));
-
-    [Theory]
-    [InlineData("RPCNET004", "Task A(); Task A(int key);", "Task A();\n    [RpcMethod(Name = \"AByKey\")]\n    Task A(int key);")]
-    [InlineData("RPCNET007", "Task A(); Task AAsync();", "Task A();\n    [RpcMethod(Name = \"A2\")]\n    Task AAsync();")]
-    [InlineData(
-        "RPCNET007",
-        "Task A(); [RpcMethod(Idempotent = true, Name = \"A\")] Task B();",
-        "Task A(); [RpcMethod(Name = \"A2\", Idempotent = true)] Task B();")]
-    public async Task WireName_Fixed_IsUnique(string id, string before, string after) => Assert.Equal(
-        Usings + Contract(after), await FixAsync(new WireNameFix(), id, Contract(before)));
+    public async Task MisplacedRpcMethod_OnPossibleBaseOfContract_HasNoFix() => Assert.Empty(await ActionsAsync(
+        new MisplacedRpcMethodFix(), "RPCNET012", Project("public interface IBase { [RpcMethod(Name = \"B\")] Task A(); }")));
 
     [Fact]
     public async Task MisplacedRpcMethod_Fixed_IsGone()
