@@ -27,7 +27,10 @@ public sealed class ContractFixTests
     {
         var workspace = new FixWorkspace([Contract(before)]);
         Assert.Equal(Contract(after), (await workspace.FixAsync(scope: null))[0]);
-        await workspace.AssertReportsAsync();
+        if (TestRun.IsSlowTier)
+        {
+            await workspace.AssertReportsAsync();
+        }
     }
 
     [Theory]
@@ -43,6 +46,7 @@ public sealed class ContractFixTests
     [Fact]
     public async Task Overloads_OfEveryForm_Build()
     {
+        Assert.SkipUnless(TestRun.IsSlowTier, "Slow tier only.");
         string[] returns = ["void", "int", "Task", "ValueTask<int>"];
         string[] lists =
         [
@@ -66,6 +70,7 @@ public sealed class ContractFixTests
     [InlineData("RPCNET007")]
     public async Task PartialAndInherited_FixedFromAnyRule_Build(string rule)
     {
+        Assert.SkipUnless(TestRun.IsSlowTier || rule == "RPCNET004", "Slow tier only.");
         var workspace = new FixWorkspace([
             Contract("Task A(); Task AAsync(); new Task Same();", bases: " : IBase<int>"),
             "public partial interface IA { void B(in int a); }",
