@@ -65,7 +65,7 @@ public sealed class ContractFix : CodeFixProvider
             var current = DocumentationCommentId.GetFirstSymbolForDeclarationId(contract.GetDocumentationCommentId()!, compilation!);
             var methods = current is INamedTypeSymbol type ? MethodPlan.Of(type, result) : [];
             MethodNames.Assign(methods, contracts);
-            result = await ContractEditor.ApplyAsync(result, methods, token).ConfigureAwait(false);
+            result = await new ContractEditor(result, token).ApplyAsync(methods).ConfigureAwait(false);
         }
 
         return result;

@@ -8,7 +8,7 @@ using static RpcNet.Generators.CodeFixes.MethodPlan;
 
 namespace RpcNet.Generators.CodeFixes;
 
-/// <summary>Writes the planned signature into a declaration of the interface.</summary>
+/// <summary>Writes the planned signature into a declaration of the interface or of an implementation.</summary>
 internal static class Declarations
 {
     private static readonly SymbolDisplayFormat Full = SymbolDisplayFormat.FullyQualifiedFormat.AddMiscellaneousOptions(
@@ -17,6 +17,7 @@ internal static class Declarations
     public static MethodDeclarationSyntax Rewrite(MethodDeclarationSyntax node, IMethodSymbol method, MethodPlan plan)
     {
         var list = node.ParameterList.Parameters;
+        var canBeOptional = node.ExplicitInterfaceSpecifier is null;
         list = SeparatedList(list.Select((p, i) => ByValue(p, method.Parameters[i], plan)), list.GetSeparators());
         var token = plan.MovesToken ? list[method.Parameters.First(IsToken).Ordinal].WithoutTrivia() : null;
         if (plan.AddsToken)
@@ -29,7 +30,7 @@ internal static class Declarations
         if (token is not null)
         {
             var none = EqualsValueClause(LiteralExpression(SyntaxKind.DefaultLiteralExpression));
-            list = Append(list, token.WithDefault(token.Default ?? none), LineEnd(node));
+            list = Append(list, canBeOptional ? token.WithDefault(token.Default ?? none) : token, LineEnd(node));
         }
 
         foreach (var removed in method.Parameters.Reverse().Where(p => p.RefKind == RefKind.Out || (plan.MovesToken && IsToken(p))))
@@ -49,6 +50,40 @@ internal static class Declarations
         .AddParameterListParameters([.. method.Parameters.Select(p =>
             Parameter(ParseToken(p.ToDisplayString(Full))).WithType(Type(p.Type)))])
         .WithSemicolonToken(Token(SyntaxKind.SemicolonToken));
+
+    /// <summary>Implements the new method by calling the old member. It's explicit, because the class may already use the name.</summary>
+    public static MethodDeclarationSyntax Forward(IMethodSymbol method, MethodPlan plan)
+    {
+        var contract = method.ContainingType.AllInterfaces.FirstOrDefault(i => i.GetMembers(plan.Method.Name).Any(m =>
+            m.Locations[0] == plan.Method.Locations[0]));
+        var node = contract is null
+            ? Declare(method).AddModifiers(Token(SyntaxKind.PublicKeyword))
+            : Declare(method).WithExplicitInterfaceSpecifier(ExplicitInterfaceSpecifier((NameSyntax)Type(contract)));
+        var outputs = method.Parameters.Where(IsOutput).Select(p => p.ToDisplayString(Full)).ToList();
+        node = Rewrite(node, method, plan);
+        node = plan.BecomesTask || outputs.Count > 0 ? node.AddModifiers(Token(SyntaxKind.AsyncKeyword)) : node;
+        var call = (outputs.Count > 0 && !plan.BecomesTask ? "await " : "") + Call(method, plan.Method);
+        if (outputs.Count > 0 && Result(method) is null)
+        {
+            return node.WithBody(Block(Statement($"{call};"), Statement($"return {Tuple(outputs)};"))).WithSemicolonToken(default);
+        }
+
+        return node.WithExpressionBody(ArrowExpressionClause(ParseExpression(Tuple([call, .. outputs]))));
+
+        static StatementSyntax Statement(string text) => ParseStatement(text).WithTrailingTrivia(ElasticMarker);
+    }
+
+    private static string Call(IMethodSymbol method, IMethodSymbol declared)
+    {
+        var arguments = method.Parameters.Select(p =>
+            p.RefKind switch { RefKind.None => "", RefKind.Out => "out var ", RefKind.Ref => "ref ", _ => "in " }
+            + p.ToDisplayString(Full));
+        var name = (declared.AssociatedSymbol ?? declared).ToDisplayString(Full);
+        return declared.AssociatedSymbol is IPropertySymbol property
+            ? name + (property.IsIndexer ? $"[{string.Join(", ", arguments.Take(property.Parameters.Length))}]" : "")
+                + (method.ReturnsVoid ? " = value" : "")
+            : $"{name}({string.Join(", ", arguments)})";
+    }
 
     private static TypeSyntax ReturnType(TypeSyntax old, IMethodSymbol method, MethodPlan plan)
     {

@@ -15,7 +15,7 @@ internal sealed class MethodPlan
         Stem = method.AssociatedSymbol is null
             ? Regex.Replace(method.Name, "(?<=.)Async$", "")
             : (method.ReturnsVoid ? "Set" : "Get") + method.AssociatedSymbol.MetadataName;
-        IsReplaced = IsEditable && method.AssociatedSymbol is not null;
+        IsReplaced = IsEditable && (BecomesTask || method.AssociatedSymbol is not null || method.Parameters.Any(IsOutput));
         AddsToken = IsEditable && !method.Parameters.Any(p => p.IsParams || IsToken(p));
     }
 
@@ -23,7 +23,7 @@ internal sealed class MethodPlan
 
     public bool IsEditable { get; }
 
-    /// <summary>Whether a method with another C# name takes its place.</summary>
+    /// <summary>Whether a new method takes its place. Implementations then keep their code and get a method that calls it.</summary>
     public bool IsReplaced { get; set; }
 
     public bool AddsToken { get; set; }
@@ -50,8 +50,8 @@ internal sealed class MethodPlan
     public bool MovesToken => Method.Parameters.Count(IsToken) == 1 && !IsToken(Method.Parameters.Last());
 
     /// <summary>Whether the signature has an error that the fix removes.</summary>
-    public bool IsInvalid => IsEditable && (IsReplaced || BecomesTask || UnwrapsStream || MovesToken
-        || Method.Parameters.Any(p => p.RefKind != RefKind.None || SpanItem(p) is not null));
+    public bool IsInvalid => IsEditable
+        && (IsReplaced || UnwrapsStream || MovesToken || Inputs.Any(p => p.RefKind != RefKind.None || SpanItem(p) is not null));
 
     public static List<MethodPlan> Of(INamedTypeSymbol contract, Solution solution) =>
     [

@@ -8,17 +8,17 @@ public sealed class ContractFixTests
     private const string Token = "CancellationToken cancellationToken = default";
 
     [Theory]
-    [InlineData("void A();", $"Task A({Token});")]
-    [InlineData("IEnumerable<int> A(int a = 1);", $"Task<IEnumerable<int>> A(int a = 1, {Token});")]
+    [InlineData("void A();", $"Task AAsync({Token});")]
+    [InlineData("IEnumerable<int> A(int a = 1);", $"Task<IEnumerable<int>> AAsync(int a = 1, {Token});")]
     [InlineData("Task<IAsyncEnumerable<int>> A();", $"IAsyncEnumerable<int> A({Token});")]
-    [InlineData("int A(params int[] a);", "Task<int> A(params int[] a);")]
+    [InlineData("int A(params int[] a);", "Task<int> AAsync(params int[] a);")]
     [InlineData("Task A(int cancellationToken);", "Task A(int cancellationToken, CancellationToken cancellationToken2 = default);")]
     [InlineData("Task A(CancellationToken t, int a = 1);", "Task A(int a = 1, CancellationToken t = default);")]
     [InlineData("Task A(CancellationToken t, params int[] a);", "Task A(int[] a, CancellationToken t = default);")]
     [InlineData("Task A(in int a, scoped ReadOnlySpan<byte> b);", $"Task A(int a, byte[] b, {Token});")]
-    [InlineData("void A(ref int a);", $"Task<int> A(int a, {Token});")]
-    [InlineData("bool A(int a, out long total);", $"Task<(bool Result, long Total)> A(int a, {Token});")]
-    [InlineData("void A(\n        int a, // kept\n        out int b);", $"Task<int> A(\n        int a, // kept\n        {Token});")]
+    [InlineData("void A(ref int a);", $"Task<int> AAsync(int a, {Token});")]
+    [InlineData("bool A(int a, out long total);", $"Task<(bool Result, long Total)> AAsync(int a, {Token});")]
+    [InlineData("void A(\n        int a, // kept\n        out int b);", $"Task<int> AAsync(\n        int a, // kept\n        {Token});")]
     [InlineData("int P { get; set; }", $"Task<int> GetPAsync({Token});\n\n    Task SetPAsync(int value, {Token});")]
     [InlineData("int this[int @in] { get; }", $"Task<int> GetItemAsync(int @in, {Token});")]
     [InlineData("Task AAsync() => null; Task A();", $"Task AAsync() => null; Task A({Token});")]
@@ -39,7 +39,7 @@ public sealed class ContractFixTests
     [InlineData("Task A(); Task A(int größe);", "[RpcMethod(Name = \"AByInt32\")]")]
     [InlineData("Task A(); Task AAsync(); Task A2();", "[RpcMethod(Name = \"A3\")]")]
     [InlineData("Task A(); [RpcMethod(Idempotent = true, Name = \"A\")] Task B();", "[RpcMethod(Name = \"B2\", Idempotent = true)]")]
-    [InlineData("int Get(int id); Task<int> GetAsync(int id);", "[RpcMethod(Name = \"GetById\")]")]
+    [InlineData("int Get(int id); Task<int> GetAsync(int id);", "Task<int> GetByIdAsync(")]
     public async Task WireName_Taken_GetsReadableName(string members, string expected) =>
         Assert.Contains(expected, (await new FixWorkspace([Contract(members)]).FixAsync())[0], StringComparison.Ordinal);
 
@@ -56,7 +56,9 @@ public sealed class ContractFixTests
         ];
         var methods = returns.SelectMany((type, i) => lists.Select(list => $"{type} GetP{i % 2}{(i < 2 ? "" : "Async")}({list})")).ToList();
         var contract = Contract(string.Concat(methods.Select(m => m + ";\n")) + "int P0 { get; set; }");
-        var workspace = new FixWorkspace([contract]);
+        var bodies = string.Concat(methods.Select(m => $"public {m} => throw null;\n"));
+        var service = $"class C : IA {{ {bodies} public int P0 {{ get; set; }} }}";
+        var workspace = new FixWorkspace([contract, Usings + service]);
         await workspace.FixAsync();
         await workspace.AssertReportsAsync();
     }
