@@ -146,7 +146,7 @@ internal sealed class Trace
             }
         }
 
-        if (method.Name.StartsWith("ThrowIf", StringComparison.Ordinal))
+        if (values.Length > 0 && method.Name.StartsWith("ThrowIf", StringComparison.Ordinal))
         {
             Guards.Add(method.Name.Contains("Null") ? values[0].Compare(Value.Zero) : Value.Compute(values));
         }

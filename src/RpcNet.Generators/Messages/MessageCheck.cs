@@ -59,7 +59,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         var arguments = new HashSet<ISymbol>(Symbols.AllTypeArguments(type), SymbolEqualityComparer.Default);
         var within = part.Walk([], p => arguments.Contains(p.Type.Symbol) ? [] : p.Next()).ToLookup(p => arguments.Contains(p.Type.Symbol));
         var causes = own.Concat(within[false].SelectMany(p => Losses(p, payload)))
-            .GroupBy(static l => (l.Rule.Id, l.Subject)).Select(static g => g.First()).ToList();
+            .GroupBy(static l => (l.Rule.Id, l.Symbol.OriginalDefinition.ToString())).Select(static g => g.First()).ToList();
         var isNear = causes.Any(c => !c.DependsOnValue && (own.Contains(c) || c.Symbol.ContainingAssembly?.Name == type.ContainingAssembly.Name));
         var hasJson = isNear && !causes.Any(RemainsInJson) && JsonTypes.CanTravel(model.Types, type);
         var isOfPackage = model.Types.IsOfPackage(type);

@@ -206,7 +206,14 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
             : c.Parameters.Any(p => !SymbolEqualityComparer.Default.Equals(p.Type, type.Symbol)));
         return member.Shown is { IsReadOnly: true } or { DeclaredAccessibility: Accessibility.Private }
             && constructors.Select(c => After(c, Value.Zero)).All(v => IsNormal(v) || v.Relation == Relation.Independent)
-            && writers.All(m => IsNormal(After(m, normal)));
+            && writers.All(m => IsNormal(After(m, normal)))
+            && !member.Shown.ContainingType.GetMembers().OfType<IMethodSymbol>().Any(m => m.IsStatic && WritesDirectly(types.Bodies.Of(m) ?? []));
+
+        bool WritesDirectly(List<Instruction> factory) => factory.Zip(factory.Skip(1), (step, next) => step.Symbol switch
+        {
+            IMethodSymbol method => method.Name == "set_" + member.Symbol.Name && Storage.IsAutomatic(method),
+            var field => field?.Name == member.Shown!.Name && next.Op == Op.Write,
+        }).Contains(true);
 
         Value After(IMethodSymbol method, Value before) =>
             Follow(method, key => key == normal.Source ? before : Value.Unknown, [.. method.Parameters.Select(_ => Value.Of(normal.Source!))])

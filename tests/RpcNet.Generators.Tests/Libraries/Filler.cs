@@ -6,7 +6,9 @@ using System.Text.Json;
 namespace RpcNet.Generators.Tests.Libraries;
 
 /// <summary>Makes random values as a program could: with public constructors, static values, factories, setters and Add.</summary>
-internal sealed class Filler(int seed)
+/// <param name="seed">The seed.</param>
+/// <param name="isForJson">Whether a member of type object gets a JsonElement, which is what System.Text.Json reads there.</param>
+internal sealed class Filler(int seed, bool isForJson)
 {
     private const int MaxDepth = 3;
 
@@ -35,14 +37,14 @@ internal sealed class Filler(int seed)
     private object? Scalar(Type type) =>
         type.IsEnum ? Pick([.. Enum.GetValues(type).Cast<object>()])
         : type == typeof(bool) ? _random.Next(2) == 0
-        : type == typeof(string) || type == typeof(object) ? Pick(Texts)
+        : type == typeof(string) || (type == typeof(object) && !isForJson) ? Pick(Texts)
         : (type.IsPrimitive && type != typeof(nint) && type != typeof(nuint)) || type == typeof(decimal) ? Convert.ChangeType(_random.Next(13), type, null)
         : type == typeof(DateTime) ? DateTime.UnixEpoch.AddSeconds(_random.Next())
         : type == typeof(DateTimeOffset) ? DateTimeOffset.UnixEpoch.AddSeconds(_random.Next())
         : type == typeof(TimeSpan) ? TimeSpan.FromMinutes(_random.Next(600))
         : type == typeof(Guid) ? new Guid(_random.Next(), 1, 2, new byte[8])
         : type == typeof(Uri) ? new Uri("https://example.org/a")
-        : type == typeof(JsonElement) ? JsonElement.Parse("[1]")
+        : type == typeof(JsonElement) || type == typeof(object) ? JsonElement.Parse("[1]")
         : null;
 
     private object? Composite(Type type, int depth)
@@ -101,6 +103,7 @@ internal sealed class Filler(int seed)
             if (isNeeded || (seed > 0 && depth < MaxDepth && _random.Next(2) == 0))
             {
                 Try(() => property.GetSetMethod() is not { } setter ? AddItems(property.PropertyType.IsGenericType ? property.GetValue(value) : null, depth)
+                    : IsLeft(nullability) ? setter.Invoke(value, [null])
                     : Make(property.PropertyType, depth + 1) is { } member ? setter.Invoke(value, [member]) : null);
             }
         }

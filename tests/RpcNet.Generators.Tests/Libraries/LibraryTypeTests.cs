@@ -43,7 +43,7 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         var clean = names.FindAll(name => diagnostics[name].All(d => d.Id == "RPCNET036"));
         foreach (var (name, type) in clean.Zip(new CompiledMessages(lines, clean, Home.Source, files).Types))
         {
-            var values = Values(type);
+            var values = Enumerable.Range(0, ValuesPerType).Select(seed => new Filler(seed, lines.Length > 0).Make(type)).OfType<object>().ToList();
             output.WriteLine($"{name}: {values.Count} values, {diagnostics[name].Count} diagnostics");
             failures.AddRange(values.Select(v => Send(type, v)).OfType<Exception>().Take(1).Select(e => $"{name}: {e.Message}"));
         }
@@ -66,8 +66,6 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         names.ForEach(name => new MessageCheck(compilation, model).Check(new(model.Find(name)!.Symbol, "Send", Location.None), all[name].Add));
         return all;
     }
-
-    private static List<object> Values(Type type) => [.. Enumerable.Range(0, ValuesPerType).Select(seed => new Filler(seed).Make(type)).OfType<object>()];
 
     private static Exception? Send(Type type, object value) => Record.Exception(() => typeof(CompiledMessages)
         .GetMethod(nameof(CompiledMessages.AssertArrives))!.MakeGenericMethod(type).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [value], null));

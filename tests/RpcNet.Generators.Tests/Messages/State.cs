@@ -24,6 +24,7 @@ internal static class State
         // These have several inner forms for one value.
         IEnumerable items when value.GetType().Namespace == "Google.Protobuf.Collections" => Items(items),
         _ when value.GetType().FullName == "k8s.Models.ResourceQuantity" => value.ToString()!,
+        _ when value.GetType().GetInterface("Stripe.IStripeEntity") is not null => JsonSerializer.Serialize(value),
         _ when !IsOfFramework(value.GetType()) && value is not Enum => Fields(value) + (value is IEnumerable own ? Items(own) : ""),
         IFormattable or System.Net.EndPoint or bool => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         IEnumerable items => Items(items),

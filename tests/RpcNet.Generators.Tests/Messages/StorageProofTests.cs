@@ -70,6 +70,7 @@ public sealed class StorageProofTests
         ("class X { public List<int> Log { get; set; } = []; public int A { get; set { field = value; Log.Add(value); } } }", "new() { A = 1 }"),
         ("class X(int a) { public int A { get; } = a / 10; }", "new(50)"),
         ("class X(string a) { public string A { get; set; } = a.Trim(); }", "new(\"\") { A = \" a\" }"),
+        ("class X(int a) { public int A { get; private set; } = Math.Abs(a); public static X Debt() => new(0) { A = -1 }; }", "X.Debt()"),
         ("record X(int A) { public int A { get; init; } = Math.Abs(A); }", "new X(1) with { A = -1 }"),
         ("class X { public X(List<int> a) { A = a; a.Add(0); } public List<int> A { get; } }", "new([1])"),
         ("class X { public X(int a) { a /= 10; A = a; } public int A { get; } }", "new(50)"),
