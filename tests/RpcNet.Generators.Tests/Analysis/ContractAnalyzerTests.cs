@@ -42,8 +42,8 @@ public sealed class ContractAnalyzerTests
         { "[RpcMethod(TimeoutMilliseconds = -1)] ValueTask A();", "RPCNET017" },
         { "[RpcMethod] ValueTask A() => default;", "RPCNET012" },
         { "ValueTask ServiceClient();", "RPCNET015" },
-        { "ValueTask<object> A();", "RPCNET016" },
-        { "ValueTask<List<dynamic>> A();", "RPCNET016" },
+        { "ValueTask<object> A();", "RPCNET036" },
+        { "ValueTask<List<dynamic>> A();", "RPCNET036" },
         { "ValueTask A(Stream[] a);", "RPCNET016" },
         { "IAsyncEnumerable<Stream> A();", "RPCNET016" },
         { "ValueTask A(MemoryStream a);", "RPCNET050" },
@@ -76,9 +76,9 @@ public sealed class ContractAnalyzerTests
     /// <summary>Messages that would lose all or some of their members without an error at run time.</summary>
     public static TheoryData<string, string> Losses => new()
     {
-        { "[GenerateShape] public partial record Message(object A);", "RPCNET016" },
-        { "[GenerateShape] public partial record Message(List<Inner> A); public record Inner { public object? B { get; set; } }", "RPCNET016" },
-        { "[GenerateShape] public partial record Message(Dictionary<string, object> A);", "RPCNET016" },
+        { "[GenerateShape] public partial record Message(object A);", "RPCNET036" },
+        { "[GenerateShape] public partial record Message(List<Inner> A); public record Inner { public object? B { get; set; } }", "RPCNET036" },
+        { "[GenerateShape] public partial record Message(Dictionary<string, object> A);", "RPCNET036" },
         { "[GenerateShape] public partial record Message(Exception A);", "RPCNET016" },
         { "[GenerateShape] public partial record Message(Action A);", "RPCNET016" },
         { "[GenerateShape] public abstract partial record Message(int A);", "RPCNET016" },

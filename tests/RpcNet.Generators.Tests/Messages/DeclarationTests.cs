@@ -98,7 +98,7 @@ public sealed class DeclarationTests
     [InlineData("public class Y { public int A { get; set; } } public class X : Y { public new string? A { get; set; } }", "RPCNET033", "Y.A")]
     [InlineData("public class X { public List<Y> Lines { get; } = []; } public class Y { public X? Order { get; private set; } }", "RPCNET033", "Y.Order")]
     [InlineData("public class X { public object Tag { get; } = 1; }", "RPCNET033", "X.Tag")]
-    [InlineData("[DerivedTypeShape(typeof(Y))] public record X; public record Y(object A) : X;", "RPCNET033", "Y.A")]
+    [InlineData("[DerivedTypeShape(typeof(Y))] public record X; public record Y(Action A) : X;", "RPCNET033", "Y.A")]
     [InlineData("public class X { [Nerdbank.MessagePack.Key(0)] public int A { get; set; } public int B { get; private set; } }", "RPCNET033", "X.B")]
     [InlineData("public record X(SortedSet<Y> A); public record Y;", "RPCNET033", "X.A")]
     [InlineData("public record X(System.Text.StringBuilder A);", "RPCNET035", "IMarshaler<System.Text.StringBuilder")]
@@ -137,7 +137,7 @@ public sealed class DeclarationTests
     [InlineData("((RpcNet.Client.RpcChannel)null!).CallAsync<int, X>(\"a/b\", 1)")]
     public async Task Type_OfAMethodWithoutAContract_IsAMessageToo(string call)
     {
-        var source = GeneratorHarness.Compile(GeneratorHarness.Parse($"public record X(int A, object B) {{ static object M() => {call}; }}"));
+        var source = GeneratorHarness.Compile(GeneratorHarness.Parse($"public record X(int A, System.Action B) {{ static object M() => {call}; }}"));
         Assert.Contains("typeof(global::X)", Assert.Single(GeneratorHarness.Generate(source)).Value, StringComparison.Ordinal);
         Assert.Equal(DiagnosticSeverity.Warning, Assert.Single(await AnalyzerHarness.AnalyzeAsync(source)).DefaultSeverity);
     }
