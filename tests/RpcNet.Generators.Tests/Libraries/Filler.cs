@@ -2,12 +2,13 @@ using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace RpcNet.Generators.Tests.Libraries;
 
 /// <summary>Makes random values as a program could: with public constructors, static values, factories, setters and Add.</summary>
 /// <param name="seed">The seed.</param>
-/// <param name="isForJson">Whether a member of type object gets a JsonElement, which is what System.Text.Json reads there.</param>
+/// <param name="isForJson">Whether to make only what JSON can say: an object is a JsonElement, and extension data isn't null.</param>
 internal sealed class Filler(int seed, bool isForJson)
 {
     private const int MaxDepth = 3;
@@ -103,7 +104,7 @@ internal sealed class Filler(int seed, bool isForJson)
             if (isNeeded || (seed > 0 && depth < MaxDepth && _random.Next(2) == 0))
             {
                 Try(() => property.GetSetMethod() is not { } setter ? AddItems(property.PropertyType.IsGenericType ? property.GetValue(value) : null, depth)
-                    : IsLeft(nullability) ? setter.Invoke(value, [null])
+                    : IsLeft(nullability) && !(isForJson && property.IsDefined(typeof(JsonExtensionDataAttribute))) ? setter.Invoke(value, [null])
                     : Make(property.PropertyType, depth + 1) is { } member ? setter.Invoke(value, [member]) : null);
             }
         }
