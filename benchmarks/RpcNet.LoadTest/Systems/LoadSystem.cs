@@ -68,6 +68,9 @@ internal sealed record LoadSystem(
                 CreateBalancingClient = workers => new RpcNetClusterClient(e.Create(), workers),
             },
             new("rpcnet-noscope", e.Name, AllKinds, e.Unavailable, () => new ScopelessLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a)),
+            new(
+                "rpcnet-keys", e.Name, [WorkKind.Order], e.Unavailable,
+                () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a) { UsesKeys = true }),
             new("bare", e.Name, BareKinds, e.Unavailable, () => new BareLoadServer(e.Create()), a => new BareLoadClient(e.Create(), a)),
         }).OrderByDescending(static s => s.Name, StringComparer.Ordinal),
 #if PEER_GRPC

@@ -10,6 +10,8 @@ internal sealed class EchoService : IEcho
 
     public ValueTask<Order> OrderAsync(Order order, CancellationToken cancellationToken) => new(order);
 
+    public ValueTask<KeyedOrder> KeyedOrderAsync(KeyedOrder order, CancellationToken cancellationToken) => new(order);
+
     public ValueTask<long> ComputeAsync(int steps, CancellationToken cancellationToken) => new(Computation.Run(steps));
 
     public async IAsyncEnumerable<EchoMessage> ReceiveAsync(

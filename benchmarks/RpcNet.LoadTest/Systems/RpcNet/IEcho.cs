@@ -8,6 +8,8 @@ public interface IEcho
 
     ValueTask<Order> OrderAsync(Order order, CancellationToken cancellationToken = default);
 
+    ValueTask<KeyedOrder> KeyedOrderAsync(KeyedOrder order, CancellationToken cancellationToken = default);
+
     ValueTask<long> ComputeAsync(int steps, CancellationToken cancellationToken = default);
 
     IAsyncEnumerable<EchoMessage> ReceiveAsync(StreamOrder order, CancellationToken cancellationToken = default);

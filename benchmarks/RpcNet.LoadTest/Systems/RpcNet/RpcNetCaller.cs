@@ -13,6 +13,9 @@ internal abstract class RpcNetCaller : LoadClient
     private IEcho _calls = null!;
     private IEcho _streams = null!;
 
+    /// <summary>Whether orders are sent as <see cref="KeyedOrder"/>.</summary>
+    public bool UsesKeys { get; init; }
+
     public override async Task CallAsync(byte[] payload, int worker, Workload workload)
     {
         var message = new EchoMessage(payload);
@@ -35,11 +38,15 @@ internal abstract class RpcNetCaller : LoadClient
 
     public override async Task OrderAsync(Order order, Workload workload)
     {
+        var keyed = UsesKeys ? KeyedOrder.From(order) : null;
         while (await workload.NextCallAsync() is { } due)
         {
             try
             {
-                Check((await _calls.OrderAsync(order)).Lines.Count, order.Lines.Count);
+                var lines = keyed is null
+                    ? (await _calls.OrderAsync(order)).Lines.Count
+                    : (await _calls.KeyedOrderAsync(keyed)).Lines.Count;
+                Check(lines, order.Lines.Count);
                 workload.Completed(due);
             }
             catch (Exception e)
