@@ -38,7 +38,7 @@ public sealed class MessagePackCSharpRpcSerializer : IRpcSerializer
                 WireResolver.Instance,
                 BuiltinResolver.Instance,
                 AttributeFormatterResolver.Instance,
-                new UnionCaseResolver(CompositeResolver.Create([SourceGeneratedFormatterResolver.Instance, .. last])),
+                new UnionCaseResolver(new KeyCheckResolver(CompositeResolver.Create([SourceGeneratedFormatterResolver.Instance, .. last]))),
             ])));
 
     /// <summary>

@@ -8,7 +8,8 @@ namespace RpcNet.Messages;
 /// <typeparam name="TKey">The part of an item that's compared.</typeparam>
 /// <typeparam name="TComparer">IEqualityComparer or IComparer of the key; object if the collection takes neither.</typeparam>
 internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
-    Func<MessageCodec<TKey>> key, Func<TItem, TKey> keyOf, Func<MessageItems<TItem>, TComparer?, T> create, TComparer? named)
+    Func<MessageCodec<TKey>> key, Func<TItem, TKey> keyOf, Action<Span<TItem>, object> prepare,
+    Func<MessageItems<TItem>, TComparer?, T> create, TComparer? named)
     where TComparer : class
 {
     /// <summary>These collections defend themselves against colliding strings, and are faster without a comparer.</summary>
@@ -35,20 +36,13 @@ internal sealed class CollectionFactory<T, TItem, TKey, TComparer>(
             comparer = _keyed ??= new KeyComparer<TKey>(key()) as TComparer;
         }
 
-        CheckCollisions(items, comparer);
-        var value = create(items, comparer);
+        // A sender can't aim keyed hash codes at a bucket, so they need no second check against the size of the table.
+        KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, comparer, buckets: null);
+        var value = create(comparer is KeyComparer<TKey> ? items : items with { Prepare = prepare }, comparer);
         items.Release();
         return value;
     }
 
     public T Create(ReadOnlySpan<TItem> items, in CollectionConstructionOptions<TKey> options) =>
         Create(new MessageItems<TItem>(items), options.EqualityComparer ?? (object?)options.Comparer);
-
-    public void CheckCollisions(MessageItems<TItem> items, object? comparer, int? buckets = null)
-    {
-        if (comparer is IEqualityComparer<TKey> hashed)
-        {
-            KeyComparer<TKey>.CheckCollisions(items.Span, keyOf, hashed, (uint?)buckets ?? uint.MaxValue);
-        }
-    }
 }

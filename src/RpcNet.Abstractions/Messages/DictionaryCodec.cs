@@ -14,7 +14,8 @@ internal sealed class DictionaryCodec<T, TKey, TValue, TComparer>(
     where TKey : notnull
     where TComparer : class
 {
-    private readonly CollectionFactory<T, KeyValuePair<TKey, TValue>, TKey, TComparer> _factory = new(keys, static p => p.Key, create, comparer);
+    private readonly CollectionFactory<T, KeyValuePair<TKey, TValue>, TKey, TComparer> _factory =
+        new(keys, static p => p.Key, Prepare, create, comparer);
 
     private protected override MessageCodec<KeyValuePair<TKey, TValue>> Item => field ??= new Entry(keys(), values());
 
@@ -27,11 +28,8 @@ internal sealed class DictionaryCodec<T, TKey, TValue, TComparer>(
 
     public override T Create(MessageItems<KeyValuePair<TKey, TValue>> items, T initial) => _factory.Create(items, ComparerOf(initial));
 
-    public override bool Fill(MessageItems<KeyValuePair<TKey, TValue>> items, T target)
-    {
-        _factory.CheckCollisions(items, ComparerOf(target), (target as Dictionary<TKey, TValue>)?.EnsureCapacity(items.Count));
-        return base.Fill(items, target);
-    }
+    public override bool Fill(MessageItems<KeyValuePair<TKey, TValue>> items, T target) =>
+        base.Fill(items with { Prepare = Prepare }, target);
 
     private protected override ITypeShape<T> CreateShape() => new SourceGenDictionaryTypeShape<T, TKey, TValue>
     {
@@ -46,7 +44,23 @@ internal sealed class DictionaryCodec<T, TKey, TValue, TComparer>(
         ParameterizedConstructor = _factory.Create,
     };
 
-    private static object? ComparerOf(T value) => value switch
+    private static void Prepare(Span<KeyValuePair<TKey, TValue>> items, object target)
+    {
+        if (target is SortedList<TKey, TValue> list)
+        {
+            // It moves all later entries for each new one.
+            items.Sort(ByKey(list.Comparer));
+            return;
+        }
+
+        var buckets = (target as Dictionary<TKey, TValue>)?.EnsureCapacity(items.Length)
+            ?? (target as OrderedDictionary<TKey, TValue>)?.EnsureCapacity(items.Length);
+        KeyComparer<TKey>.CheckCollisions<KeyValuePair<TKey, TValue>>(items, static p => p.Key, ComparerOf(target), buckets);
+    }
+
+    private static Comparison<KeyValuePair<TKey, TValue>> ByKey(IComparer<TKey> comparer) => (a, b) => comparer.Compare(a.Key, b.Key);
+
+    private static object? ComparerOf(object? value) => value switch
     {
         null => null,
         Dictionary<TKey, TValue> dictionary => dictionary.Comparer,

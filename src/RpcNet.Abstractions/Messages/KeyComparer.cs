@@ -13,9 +13,9 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
     public int GetHashCode(T obj) => obj is null ? 0 : codec.Hash(obj);
 
     /// <summary>Refuses keys that collide where no secret helps: in a type's own GetHashCode, or in a collection that the application made.</summary>
-    public static void CheckCollisions<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, IEqualityComparer<T> comparer, uint buckets)
+    public static void CheckCollisions<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, object? comparer, int? buckets)
     {
-        if (items.Length <= 2 * MaxCollisions || typeof(T) == typeof(string) || (comparer is KeyComparer<T> && (typeof(T).IsPrimitive || typeof(T) == typeof(Guid))))
+        if (items.Length <= 2 * MaxCollisions || comparer is not IEqualityComparer<T> hashed || IsKeyed(hashed))
         {
             return;
         }
@@ -24,7 +24,7 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
         var hashes = buffer.AsSpan(0, items.Length);
         for (var i = 0; i < items.Length; i++)
         {
-            hashes[i] = keyOf(items[i]) is { } key ? (int)((uint)comparer.GetHashCode(key) % buckets) : 0;
+            hashes[i] = keyOf(items[i]) is { } key ? (int)((uint)hashed.GetHashCode(key) % ((uint?)buckets ?? uint.MaxValue)) : 0;
         }
 
         hashes.Sort();
@@ -41,4 +41,8 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
             throw new InvalidDataException("Too many keys have the same hash code");
         }
     }
+
+    private static bool IsKeyed(IEqualityComparer<T> comparer) => comparer is KeyComparer<T>
+        ? typeof(T).IsPrimitive || typeof(T) == typeof(Guid) || typeof(T) == typeof(string)
+        : comparer is StringComparer || ReferenceEquals(comparer, EqualityComparer<string>.Default);
 }

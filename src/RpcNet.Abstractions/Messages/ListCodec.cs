@@ -12,7 +12,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
     : CollectionCodec<T, TItem>(isMap: false)
     where TComparer : class
 {
-    private readonly CollectionFactory<T, TItem, TItem, TComparer> _factory = new(item, static i => i, create, comparer);
+    private readonly CollectionFactory<T, TItem, TItem, TComparer> _factory = new(item, static i => i, Prepare, create, comparer);
     private readonly bool _isArray = typeof(T) == typeof(TItem[]);
     private readonly bool _isList = typeof(T).IsAssignableFrom(typeof(List<TItem>));
 
@@ -69,8 +69,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         if (_isList && !items.IsNull && initial is HashSet<TItem> { Comparer: var initialComparer })
         {
             var set = new HashSet<TItem>(items.Count, ReferenceEquals(initialComparer, EqualityComparer<TItem>.Default) ? new KeyComparer<TItem>(Item) : initialComparer);
-            _factory.CheckCollisions(items, set.Comparer);
-            if (items.Into(set).Count == items.Count)
+            if ((items with { Prepare = Prepare }).Into(set).Count == items.Count)
             {
                 items.Release();
                 return (T)(object)set;
@@ -80,11 +79,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         return _factory.Create(items, ComparerOf(initial));
     }
 
-    public override bool Fill(MessageItems<TItem> items, T target)
-    {
-        _factory.CheckCollisions(items, ComparerOf(target), (target as HashSet<TItem>)?.EnsureCapacity(items.Count));
-        return base.Fill(items, target);
-    }
+    public override bool Fill(MessageItems<TItem> items, T target) => base.Fill(items with { Prepare = Prepare }, target);
 
     private protected override ITypeShape<T> CreateShape() => new SourceGenEnumerableTypeShape<T, TItem>
     {
@@ -103,6 +98,14 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         ConstructionStrategy = CollectionConstructionStrategy.Parameterized,
         ParameterizedConstructor = _factory.Create,
     };
+
+    private static void Prepare(Span<TItem> items, object target)
+    {
+        if (target is HashSet<TItem> set)
+        {
+            KeyComparer<TItem>.CheckCollisions<TItem>(items, static i => i, set.Comparer, set.EnsureCapacity(items.Length));
+        }
+    }
 
     private static object? ComparerOf(T value) => value switch
     {

@@ -28,6 +28,9 @@ public struct MessageItems<T>
     /// <summary>The number of items.</summary>
     public int Count { readonly get; private set; }
 
+    /// <summary>Sorts or refuses the items before they're put into a collection, if adding them would take quadratic time.</summary>
+    internal Action<Span<T>, object>? Prepare { get; init; }
+
     internal readonly bool IsNull => _buffer is null;
 
     internal readonly ReadOnlySpan<T> Span => new(_buffer, 0, Count);
@@ -56,6 +59,7 @@ public struct MessageItems<T>
                     collection.Clear();
                 }
 
+                Prepare?.Invoke(_buffer.AsSpan(0, Count), collection);
                 return AddAll(collection, static (c, item) => c.Add(item), backwards: false);
             case Queue<T> queue:
                 queue.Clear();

@@ -48,6 +48,10 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
         && SymbolEqualityComparer.Default.Equals(a.Key, b.Key) && SymbolEqualityComparer.Default.Equals(a.Element, b.Element)
         && FrameworkTypes.IsScalar(first.ToDisplayString(Symbols.Readable)) == FrameworkTypes.IsScalar(second.ToDisplayString(Symbols.Readable));
 
+    /// <summary>Whether a sender can choose keys that take quadratic time, unless a codec sorts or checks them first.</summary>
+    public static bool NeedsKeyCheck(ITypeSymbol type) => Storage.Hierarchy(type).Where(FrameworkTypes.Contains)
+        .Any(t => t.Name == "SortedList" || (!FrameworkTypes.Contains(type) && OfFramework(t) is { Comparison: KeyComparison.Hashed }));
+
     private static CollectionForm? OfFramework(INamedTypeSymbol type)
     {
         const KeyComparison None = KeyComparison.None, Hashed = KeyComparison.Hashed, Sorted = KeyComparison.Sorted;

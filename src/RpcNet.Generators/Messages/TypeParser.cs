@@ -150,6 +150,7 @@ internal sealed class TypeParser(TypeTable types)
 
         // By its shape, a stack is reversed, and keys are compared by their members instead of their Equals.
         type.ExceedsShape = Storage.Hierarchy(type.Symbol).Any(static t => t.Name.EndsWith("Stack", StringComparison.Ordinal))
+            || CollectionForm.NeedsKeyCheck(type.Symbol)
             || (form.Comparison == KeyComparison.Hashed && (form.Key ?? form.Element) is { TypeKind: not TypeKind.Enum } key && !FrameworkTypes.Contains(key));
         if (!FrameworkTypes.Contains(type.Symbol) && type.Symbol.ContainingAssembly.Name != ProtobufTypes.Library)
         {
