@@ -2,10 +2,13 @@ namespace RpcNet;
 
 /// <summary>Sends a type as the JSON that System.Text.Json writes for it, instead of member by member.</summary>
 /// <remarks>It applies to the contracts of this project, and of the projects that reference it.</remarks>
-[AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class, AllowMultiple = true, Inherited = false)]
+[AttributeUsage(
+    AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Interface,
+    AllowMultiple = true,
+    Inherited = false)]
 public sealed class RpcJsonAttribute : Attribute
 {
-    /// <summary>On a JsonSerializerContext: sends the types that it lists as JSON, with its options. Works with native AOT.</summary>
+    /// <summary>Sends this type as JSON or, on a JsonSerializerContext, the types that it lists. A context works with native AOT.</summary>
     public RpcJsonAttribute()
     {
     }

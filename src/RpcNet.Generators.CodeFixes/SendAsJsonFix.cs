@@ -76,7 +76,8 @@ public sealed class SendAsJsonFix : CodeFixProvider
                 var diagnostics = await (fixAllContext.Scope == FixAllScope.Document
                     ? fixAllContext.GetDocumentDiagnosticsAsync(fixAllContext.Document!)
                     : fixAllContext.GetAllDiagnosticsAsync(project)).ConfigureAwait(false);
-                solution = await AddAsync(solution.GetProject(project.Id)!, diagnostics, fixAllContext.CancellationToken).ConfigureAwait(false);
+                solution = await AddAsync(solution.GetProject(project.Id)!, diagnostics, fixAllContext.CancellationToken)
+                    .ConfigureAwait(false);
             }
 
             return CodeAction.Create(Title, _ => Task.FromResult(solution));

@@ -17,7 +17,7 @@ internal static class MessageRegistry
         }
     }
 
-    /// <summary>Finds a certain kind of codec. An assembly that was built with an older release may have another one for the type.</summary>
+    /// <summary>Finds a certain kind of codec. An assembly of an older release may have another one for the type.</summary>
     public static TCodec? FindAs<TCodec>(Type type) =>
         Volatile.Read(ref _assemblies).Select(find => find(type)).OfType<TCodec>().FirstOrDefault();
 

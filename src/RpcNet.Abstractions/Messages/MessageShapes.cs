@@ -30,9 +30,10 @@ internal sealed class MessageShapes : ITypeShapeProvider, ITypeShapeFunc
     /// <summary>Stands for PolyType's shape, because all shapes of one message must have the same provider.</summary>
     public static ITypeShape<T> Declared<T>() => WithConverter<T>(typeof(DeclaredConverter<T>));
 
-    /// <summary>Returns the shape with the members of a protobuf message, or of a shape from <see cref="Declared"/>; otherwise the given one.</summary>
+    /// <summary>Returns the shape that has the members, also for a protobuf message and for <see cref="Declared"/>.</summary>
     public static ITypeShape Resolve(ITypeShape shape) =>
-        (HasConverter(shape, typeof(DeclaredConverter<>)) ? RpcShapes.FindRegistered(shape.Type) : CodecOf<IProtobufCodec>(shape)?.MembersShape)
+        (HasConverter(shape, typeof(DeclaredConverter<>)) ? RpcShapes.FindRegistered(shape.Type)
+            : CodecOf<IProtobufCodec>(shape)?.MembersShape)
         ?? shape;
 
     /// <summary>Returns the codec for which a shape stands, if it's of the given kind.</summary>

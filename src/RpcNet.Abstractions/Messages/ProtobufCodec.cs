@@ -12,7 +12,7 @@ internal interface IProtobufCodec
     ProtobufField[] Fields { get; }
 }
 
-/// <summary>Writes a protobuf message as bytes or as a map of its members. It reads both, because a new field can change the form.</summary>
+/// <summary>Writes a protobuf message as bytes or as a map. It reads both, because a new field can change the form.</summary>
 internal sealed class ProtobufCodec<T>(
     MessageCodec<T> members, Func<T, byte[]>? write, Func<ReadOnlySequence<byte>, T> parse, Func<(string Name, string Layout)[]> fields)
     : MessageCodec<T>, IProtobufCodec
@@ -54,7 +54,7 @@ internal sealed class ProtobufCodec<T>(
 
     private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
-    /// <summary>Refuses a map that would be misread: release 0.3 sends all fields of a oneof, and a naming policy changes the names.</summary>
+    /// <summary>Refuses a map that would be misread: 0.3 sends all fields of a oneof, and a naming policy changes the names.</summary>
     private void CheckNames(MessageReader ahead)
     {
         HashSet<string> oneofs = [];

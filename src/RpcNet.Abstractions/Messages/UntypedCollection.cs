@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace RpcNet.Messages;
 
-/// <summary>An array, list or dictionary within an object. It isn't generic, because native AOT would compile it for hundreds of kinds.</summary>
+/// <summary>A collection within an object. It isn't generic, because native AOT would compile it for hundreds of kinds.</summary>
 internal sealed class UntypedCollection(string name, Type type, Func<ICollection> create, Func<ICollection, object>? finish = null)
     : UntypedKind(name, type)
 {

@@ -76,7 +76,8 @@ internal static class UntypedKinds
 
     private static UntypedCollection Map<TKey, T>(UntypedKind key, UntypedKind item, KeyComparer<TKey>? comparer)
         where TKey : notnull =>
-        new($"map {key.Name} {item.Name}", typeof(Dictionary<TKey, T>), () => new Dictionary<TKey, T>(comparer)) { Key = key, Element = item };
+        new($"map {key.Name} {item.Name}", typeof(Dictionary<TKey, T>), () => new Dictionary<TKey, T>(comparer))
+        { Key = key, Element = item };
 
     private sealed class Boxed<T>(MessageCodec<T> codec) : UntypedKind(typeof(T).Name, typeof(T))
     {

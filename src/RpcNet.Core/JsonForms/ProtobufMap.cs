@@ -104,7 +104,8 @@ internal static class ProtobufMap
         _ => Varint,
     };
 
-    private static ILookup<int, Value> Split(ReadOnlyMemory<byte> message) => Unpack(message, wireType: null).ToLookup(static v => v.Number);
+    private static ILookup<int, Value> Split(ReadOnlyMemory<byte> message) =>
+        Unpack(message, wireType: null).ToLookup(static v => v.Number);
 
     /// <summary>Reads the fields of a message or, with a wire type, the items of a packed field, which have no tags.</summary>
     private static IEnumerable<Value> Unpack(ReadOnlyMemory<byte> rest, int? wireType)

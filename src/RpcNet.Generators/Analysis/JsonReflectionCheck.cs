@@ -16,7 +16,8 @@ internal static class JsonReflectionCheck
     public static void Check(AnalyzerOptions options, MessageModel model, Payload payload, Action<Diagnostic> report)
     {
         options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(Trimming, out var value);
-        if (!"true".Equals(value, StringComparison.OrdinalIgnoreCase) || model.Find(payload.Type.ToDisplayString(Symbols.Readable)) is not { } root)
+        if (!"true".Equals(value, StringComparison.OrdinalIgnoreCase)
+            || model.Find(payload.Type.ToDisplayString(Symbols.Readable)) is not { } root)
         {
             return;
         }

@@ -62,7 +62,8 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
             Format = converter.ToDisplayString(Unqualified),
             Element = type.Element is { } surrogate ? Describe(surrogate, surrogate.Symbol, NullUse.Accepted) : null,
         },
-        { Kind: MessageKind.Json } => new(WireKind.Opaque) { Format = $"JSON of {declared.ToDisplayString(Unqualified)}{DescribeOptions(type)}" },
+        { Kind: MessageKind.Json } =>
+            new(WireKind.Opaque) { Format = $"JSON of {declared.ToDisplayString(Unqualified)}{DescribeOptions(type)}" },
         { Protobuf: ProtobufForm.Bytes } => new(WireKind.Object)
         {
             Format = "protobuf",

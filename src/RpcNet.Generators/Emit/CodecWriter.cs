@@ -120,7 +120,8 @@ internal sealed class CodecWriter
             MessageKind.Scalar when FrameworkTypes.IsJson(type.Name) => $"{Codecs}Json<{name}>()",
             MessageKind.Scalar when FrameworkTypes.IsText(type.Name) => $"{Codecs}Text<{name}>({name}.Parse)",
             MessageKind.Scalar when type.IsUntyped => $"{Codecs}Untyped()",
-            MessageKind.Scalar when type.Name == ProtobufTypes.ByteString => $"{Codecs}Surrogate(new ByteStrings(), {Codecs}Scalar<byte[]>)",
+            MessageKind.Scalar when type.Name == ProtobufTypes.ByteString =>
+                $"{Codecs}Surrogate(new ByteStrings(), {Codecs}Scalar<byte[]>)",
             MessageKind.Json => CreateJson(type),
             MessageKind.Enum => $"{Codecs}Enum<{name}, {TypeOf(type.Element!)}>(static () => new() {{ {EnumNames(type)} }})",
             MessageKind.Nullable => $"{Codecs}Nullable({CodecOf(type.Element!)})",
@@ -137,7 +138,9 @@ internal sealed class CodecWriter
 
     private string CreateJson(MessageType type)
     {
-        var converter = JsonTypes.ConverterOf(_model.Types, type.Symbol) is { } own ? $"new {own.ToDisplayString(Symbols.Runtime)}()" : "null";
+        var converter = JsonTypes.ConverterOf(_model.Types, type.Symbol) is { } own
+            ? $"new {own.ToDisplayString(Symbols.Runtime)}()"
+            : "null";
         var context = type.JsonContext switch
         {
             null => "null",

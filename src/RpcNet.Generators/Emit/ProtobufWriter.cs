@@ -47,7 +47,8 @@ internal static class ProtobufWriter
             code.Line(Layout);
         }
 
-        var written = types.Where(static t => t.Protobuf == ProtobufForm.Bytes).SelectMany(static t => ProtobufTypes.Reach(t.Symbol, _ => true));
+        var written = types.Where(static t => t.Protobuf == ProtobufForm.Bytes)
+            .SelectMany(static t => ProtobufTypes.Reach(t.Symbol, _ => true));
         foreach (var message in written.Distinct<ITypeSymbol>(SymbolEqualityComparer.Default))
         {
             WriteDepthCheck(code, message);
@@ -63,8 +64,9 @@ internal static class ProtobufWriter
         code.Line("if (depth >= 100) throw new global::System.IO.InvalidDataException(\"The message has a cycle or over 100 levels\");");
         foreach (var field in ProtobufTypes.Fields(message).Where(static f => ProtobufTypes.IsMessage(ProtobufTypes.ValueOf(f))))
         {
+            var item = field.Type.Name == "MapField" ? "i.Value, depth + 2" : "i, depth + 1";
             code.Line(field.SetMethod is not null ? $"CheckDepth(m.{field.Name}, depth + 1);"
-                : $"foreach (var i in m.{field.Name}) CheckDepth({(field.Type.Name == "MapField" ? "i.Value, depth + 2" : "i, depth + 1")});");
+                : $"foreach (var i in m.{field.Name}) CheckDepth({item});");
         }
 
         code.Line("return m;");

@@ -39,7 +39,8 @@ internal static class ArgumentTypes
                 kept.Add(new(NameOf(type), NeedsMethods: Symbols.Is(type, "System", "Memory", 1) || Symbols.Is(type, "System", "ReadOnlyMemory", 1)));
             }
 
-            foreach (var next in Next(type))
+            // Validation never reads protobuf's descriptors, and keeping their fields is a warning of the trimmer.
+            foreach (var next in Next(type).Where(static t => !Symbols.Is(t, "Google.Protobuf.Reflection", "MessageDescriptor")))
             {
                 open.Enqueue(next);
             }

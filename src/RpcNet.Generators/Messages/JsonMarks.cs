@@ -12,7 +12,8 @@ internal sealed class JsonMarks
     private JsonMarks(IAssemblySymbol assembly)
     {
         var attributed = Symbols.Types(assembly).Where(static t => !t.GetAttributes().IsEmpty).ToList();
-        _contexts = [.. attributed.Where(static t => Listed(t).Any()).OrderBy(static t => !Marks(t).Any()).ThenBy(static t => t.Name, StringComparer.Ordinal)];
+        _contexts = [.. attributed.Where(static t => Listed(t).Any())
+            .OrderBy(static t => !Marks(t).Any()).ThenBy(static t => t.Name, StringComparer.Ordinal)];
         foreach (var owner in attributed.Prepend<ISymbol>(assembly))
         {
             _marked.UnionWith(Marks(owner).SelectMany(mark => mark.Argument(0) switch
@@ -45,6 +46,7 @@ internal sealed class JsonMarks
 
     private static IEnumerable<AttributeData> Marks(ISymbol owner) => MessageAttributes.All(owner, "RpcNet", "RpcJson");
 
-    private static IEnumerable<ITypeSymbol> Listed(ISymbol context) => MessageAttributes.All(context, JsonTypes.Namespace, "JsonSerializable")
-        .Select(static a => a.Argument(0)).OfType<ITypeSymbol>().Select(Symbols.WithoutNullable);
+    private static IEnumerable<ITypeSymbol> Listed(ISymbol context) =>
+        MessageAttributes.All(context, JsonTypes.Namespace, "JsonSerializable")
+            .Select(static a => a.Argument(0)).OfType<ITypeSymbol>().Select(Symbols.WithoutNullable);
 }

@@ -74,13 +74,15 @@ internal static class JsonTypes
         {
             open.Add(item);
             var isCreated = CollectionForm.Of(type) is { } form && (form.IsMutable || FrameworkTypes.Contains(type));
-            return isCreated && Storage.Fields(type).Count() <= (type.BaseType?.BaseType is null ? 1 : 0) ? null : $"can't restore '{name}'";
+            var fieldsForItems = type.BaseType?.BaseType is null ? 1 : 0;
+            return isCreated && Storage.Fields(type).Count() <= fieldsForItems ? null : $"can't restore '{name}'";
         }
 
         var derived = MessageAttributes.All(type, Namespace, "JsonDerivedType").Select(static a => a.Argument(0)).OfType<ITypeSymbol>();
         open.AddRange(derived);
         return type.IsAbstract && derived.Any() ? null
-            : type is INamedTypeSymbol { IsAbstract: false } named && (!FrameworkTypes.Contains(type) || FrameworkTypes.IsTransparent(named))
+            : type is INamedTypeSymbol { IsAbstract: false } named
+                && (!FrameworkTypes.Contains(type) || FrameworkTypes.IsTransparent(named))
                 && ConstructorOf(named) is { } constructor ? CheckMembers(named, constructor, open)
             : $"can't create '{name}'";
     }

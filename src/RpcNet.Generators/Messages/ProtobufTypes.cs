@@ -28,7 +28,8 @@ internal static class ProtobufTypes
 
     /// <summary>Generated codecs need version 3.13 of the library, which added IBufferMessage.</summary>
     public static bool IsMessage(ITypeSymbol type) =>
-        type.AllInterfaces.Any(static i => Symbols.Is(i, Library, "IMessage", 1) && i.ContainingNamespace.GetTypeMembers("IBufferMessage").Any())
+        type.AllInterfaces.Any(static i => Symbols.Is(i, Library, "IMessage", 1)
+            && i.ContainingNamespace.GetTypeMembers("IBufferMessage").Any())
         && type.GetMembers("Parser").Any(static m => m.IsStatic) && type.GetMembers("Descriptor").Any(static m => m.IsStatic);
 
     /// <summary>The type of a field's values, also if it's repeated or a map.</summary>

@@ -56,7 +56,8 @@ public sealed class SendAsJsonFixTests
     private static async Task<Project> FixAllAsync(Project project, IEnumerable<Diagnostic> diagnostics)
     {
         var fix = new SendAsJsonFix();
-        var context = new FixAllContext(project, fix, FixAllScope.Solution, null, fix.FixableDiagnosticIds, new Given(diagnostics), default);
+        var context =
+            new FixAllContext(project, fix, FixAllScope.Solution, null, fix.FixableDiagnosticIds, new Given(diagnostics), default);
         var operations = await (await fix.GetFixAllProvider().GetFixAsync(context))!.GetOperationsAsync(default);
         return operations.OfType<ApplyChangesOperation>().Single().ChangedSolution.GetProject(project.Id)!;
     }
