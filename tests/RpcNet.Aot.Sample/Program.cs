@@ -24,7 +24,8 @@ using var certificate = CreateCertificate();
 var compression = new RpcCompressionOptions { Algorithm = RpcCompressionAlgorithm.Brotli };
 var filtered = 0;
 var server = new RpcServer(
-    new RpcServiceMap().AddService<IReadings>(new Readings()).AddService<IStock>(new Stock()).AddValidation().AddBuiltInServices(),
+    new RpcServiceMap().AddService<IReadings>(new Readings()).AddService<IStock>(new Stock()).AddService<IParcels>(new Parcels())
+        .AddValidation().AddBuiltInServices(),
     new RpcServerOptions
     {
         Compression = compression,
@@ -70,6 +71,7 @@ var describe = new RpcUnaryMethod<string, List<string>>("rpcnet.Describe", "Meth
 Check("describe", (await channel.InvokeUnaryAsync(describe, "aot.", null, default)).Count == 6);
 Check($"filter ({filtered} calls)", filtered == 7); // It does not see the call to a built-in service.
 await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
+await Parcels.CheckAsync(channel.CreateClient<IParcels>(), channel, Check);
 Limits.Check(Check);
 Check("drain", await server.DrainAsync("done", TimeSpan.FromSeconds(5)));
 Console.WriteLine("aot: all passed");

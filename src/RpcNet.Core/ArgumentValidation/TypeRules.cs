@@ -42,7 +42,10 @@ internal sealed class TypeRules
     /// <summary>Null unless the type is an entry of a dictionary.</summary>
     public Func<object, (object? Key, object? Value)>? GetPair { get; }
 
-    public static bool IsOfTheFramework(Type type) => type.IsArray || type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
+    /// <remarks>Protobuf's collections count too. They have no rules, and a trimmed application doesn't keep their private views.</remarks>
+    public static bool IsOfTheFramework(Type type) => type.IsArray
+        || type.Namespace is "System" or "Google.Protobuf" or "Google.Protobuf.Collections"
+        || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
 
     /// <summary>False if a value of this declared type consists of the framework's types only, such as a list of strings.</summary>
     public static bool MayHaveRules(Type type) =>
