@@ -85,7 +85,7 @@ internal static class ProtobufTypes
         message.GetTypeMembers().Any(static t => t.Name.EndsWith("OneofCase", StringComparison.Ordinal));
 
     private static bool NeedsBytes(IPropertySymbol field) =>
-        Symbols.Is(field.Type, Library + ".Collections", "MapField", 2) || Symbols.Is(ValueOf(field), Library, "ByteString")
+        Symbols.Is(ValueOf(field), Library, "ByteString")
         || (field.Type.IsValueType && field.ContainingType.GetMembers("Has" + field.Name).Any(static m => NumberOf(m) is null)
             && field.ContainingType.GetMembers("Clear" + field.Name).Any());
 

@@ -30,10 +30,17 @@ public sealed class ProtobufTests
         Assert.Equal([0x81, 0xA4, .. "Text"u8, 0xA1, .. "a"u8], Wire.Write(new Label { Text = "a" }));
 
     [Fact]
+    public void Message_WithAMapField_KeepsTheBytesOfRelease03()
+    {
+        var message = new WithMap { Added = { ["a"] = 1 } };
+        Assert.Equal([0x82, 0xA4, .. "Text"u8, 0xA0, 0xA5, .. "Added"u8, 0x81, 0xA1, .. "a"u8, 1], Wire.Write(message));
+        Wire.AssertArrives(message);
+    }
+
+    [Fact]
     public void Field_ThatChangesTheForm_IsReadByBothVersions()
     {
         Check(new WithBytes { Text = "a" });
-        Check(new WithMap { Text = "a" });
         Check(new WithOneof { Text = "a" });
         Check(new WithOptional { Text = "a" });
         Check(new WithInner { Text = "a" });
