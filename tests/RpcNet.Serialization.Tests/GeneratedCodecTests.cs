@@ -263,6 +263,7 @@ public sealed partial class GeneratedCodecTests
 
         public int Priority { get; set => field = Math.Min(value, 5); }
 
+        [System.Diagnostics.CodeAnalysis.SuppressMessage("RpcNet", "RPCNET039", Justification = "The test is about normalizing.")]
         public ImmutableArray<int> Labels { get; set => field = value.IsDefault ? [] : [.. value.Distinct()]; }
     }
 }

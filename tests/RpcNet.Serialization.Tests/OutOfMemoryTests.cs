@@ -12,6 +12,7 @@ public sealed class Hungry
     private string _step = "";
 
     [DataMember(Order = 0)]
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("RpcNet", "RPCNET039", Justification = "It returns the value or throws.")]
     public string Step
     {
         get => Starve(_step, "write");

@@ -27,6 +27,7 @@ internal sealed record ChatCall
     /// The answer so far: a ChatResponseUpdate as JSON. The client reads it from <see cref="Received"/> each time it sends the call.
     /// </summary>
     [Key(4)]
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("RpcNet", "RPCNET039", Justification = "The receiver needs only the JSON.")]
     public byte[]? Answer
     {
         get => field ?? Received?.ToJson();

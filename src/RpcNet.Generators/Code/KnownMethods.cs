@@ -36,6 +36,7 @@ internal static class KnownMethods
                 or "ReadOnlyCollection" or "ReadOnlyDictionary" or "ReadOnlySet" => input,
             ".ctor" when owner is "HashSet" or "SortedSet" => input.After(owner),
             "ToHashSet" or "ToImmutableHashSet" or "ToFrozenSet" or "Distinct" or "Order" => input.After(method.Name),
+            "Max" or "Clamp" when arguments.Contains(Value.Zero) => input.After(method.Name + "Zero"),
             "Trim" or "TrimStart" or "TrimEnd" or "ToLower" or "ToUpper" or "ToLowerInvariant" or "ToUpperInvariant" or "ToUniversalTime"
                 or "get_Date" or "Min" or "Max" or "Clamp" or "Abs" or "Round" or "Floor" or "Ceiling" => input.After(method.Name),
             "get_HasValue" when owner == "Nullable" => input.Compare(Value.Zero),

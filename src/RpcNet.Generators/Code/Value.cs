@@ -87,7 +87,7 @@ internal sealed record Value(Relation Relation, string? Source = null, string De
         var testsNull = conditions.Count > 0 && conditions.All(static c => c.Relation == Relation.NullTest);
         var skipsEqual = other.Relation == Relation.Previous && conditions.All(static c => c.Relation == Relation.ChangeTest);
         return skipsEqual || (testsNull && other == Zero) ? carrier
-            : carrier.After(other.IsCarrier ? other.Detail : testsNull ? IfNull : "or");
+            : carrier.After(other.IsCarrier ? other.Detail : testsNull ? IfNull : other == Zero ? "orZero" : "or");
     }
 
     public Value After(string step)

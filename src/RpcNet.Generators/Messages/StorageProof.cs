@@ -197,7 +197,7 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
     private bool IsAlwaysNormal(MessageMember member, Value normal)
     {
         var steps = normal.Detail.Split(' ');
-        var keepsZero = (member.IsRequired && member.Parameter is null) || !steps.Any(static s => s is Value.IfNull or "or" or "Min" or "Max" or "Clamp");
+        var keepsZero = (member.IsRequired && member.Parameter is null) || !steps.Any(static s => s is Value.IfNull or "or" or "Max" or "Clamp");
         var writers = Methods().Where(m => m.IsInitOnly || !member.Shown!.IsReadOnly);
 
         // Constructors for a database or for copying get their values from an object that has passed the others.

@@ -196,6 +196,7 @@ public sealed class Many
     [JsonConverter(typeof(ForgivingConverter<List<Initialized>>))]
     public List<Initialized>? Forgiven { get; set; }
 
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("RpcNet", "RPCNET039", Justification = "The length is the value.")]
     public int Reserved { get; set => field = new byte[value].Length; }
 }
 

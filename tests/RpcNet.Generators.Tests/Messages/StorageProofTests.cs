@@ -12,6 +12,7 @@ public sealed class StorageProofTests
         ("class X { public string A { get; set => field = value ?? throw new Exception(); } = \"\"; }", "new()"),
         ("class X { public string A { get; set => field = value?.Trim(); } }", "new() { A = \" a\" }"),
         ("class X { public int A { get; set => field = Math.Clamp(value, 1, 9); } = 1; }", "new() { A = 10 }"),
+        ("class X { public int A { get; set => field = Math.Max(0, value); } public int B { get; set => field = value < 0 ? 0 : value; } }", "new()"),
         ("class X { int _a; public int A { get { lock (this) return _a; } set { lock (this) _a = value; } } }", "new() { A = 1 }"),
         ("class X { List<int> _a; public List<int> A { get => _a ??= []; set => _a = value; } }", "new() { A = [1] }"),
         ("class X { public int A { get; set; } public int Twice { get => A * 2; set => A = value / 2; } }", "new() { A = 3 }"),
