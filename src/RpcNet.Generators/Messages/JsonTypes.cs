@@ -82,7 +82,7 @@ internal static class JsonTypes
         open.AddRange(derived);
         return type.IsAbstract && derived.Any() ? null
             : type is INamedTypeSymbol { IsAbstract: false } named
-                && (!FrameworkTypes.Contains(type) || FrameworkTypes.IsTransparent(named))
+                && Storage.Hierarchy(type).Where(FrameworkTypes.Contains).All(FrameworkTypes.IsTransparent)
                 && ConstructorOf(named) is { } constructor ? CheckMembers(named, constructor, open)
             : $"can't create '{name}'";
     }
