@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.CodeDom.Compiler;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 
 namespace RpcNet;
 
@@ -7,6 +9,8 @@ namespace RpcNet;
 /// <typeparam name="T">The type of the value.</typeparam>
 public abstract class RpcMarshaller<T>
 {
+    private object? _isGenerated;
+
     /// <summary>Writes the payload.</summary>
     public abstract void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value);
 
@@ -26,6 +30,11 @@ public abstract class RpcMarshaller<T>
 
     /// <summary>Returns the marshaller that writes the arguments for a server whose method has so many parameters.</summary>
     internal virtual RpcMarshaller<T> ForServer(int parameters) => this;
+
+    /// <summary>Whether nothing but the serializer writes or reads the payload's bytes.</summary>
+    /// <remarks>That's known for the marshallers that RpcNet generates within a contract's class.</remarks>
+    internal virtual bool HasOnlyValues => (bool)(_isGenerated ??=
+        GetType().DeclaringType?.GetCustomAttribute<GeneratedCodeAttribute>()?.Tool == "RpcNet.Generators");
 }
 
 /// <summary>Receives the types of a payload's values, to describe them to tools.</summary>
@@ -97,6 +106,8 @@ public static class RpcMarshaller
     private abstract class SingleMarshaller<T> : RpcMarshaller<T>
     {
         private FirstOfList? _firstOfList;
+
+        internal sealed override bool HasOnlyValues => true;
 
         internal sealed override RpcMarshaller<T> ForCaller(ArgumentForm form) =>
             form is ArgumentForm.ListWithOneRequired or ArgumentForm.OptionalList ? _firstOfList ??= new FirstOfList(this) : this;

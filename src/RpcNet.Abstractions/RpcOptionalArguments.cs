@@ -129,6 +129,8 @@ public abstract class RpcOptionalArguments<T> : RpcMarshaller<T>
     /// <summary>The payload of a version with no argument, with one, or with a list.</summary>
     private sealed class Variant(RpcOptionalArguments<T> owner, int count) : RpcMarshaller<T>
     {
+        internal override bool HasOnlyValues => owner.HasOnlyValues;
+
         public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value)
         {
             if (count > 1)

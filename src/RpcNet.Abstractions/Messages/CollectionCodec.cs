@@ -79,6 +79,7 @@ public abstract class CollectionCodec<T, TItem> : MessageCodec<T>
     {
         writer.Enter();
         writer.WriteHeader(_isMap, items.Length);
+        writer.ExpectsRepeats |= items.Length >= OmittedNames.MinItems;
         var (codec, i) = (Item, 0);
         try
         {

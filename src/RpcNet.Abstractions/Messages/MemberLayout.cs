@@ -34,7 +34,20 @@ internal sealed class MemberLayout
                 Count = key + 1;
             }
         }
+
+        if (!HasKeys && Count > 0 && members.All(static m => (m.Traits & (MemberTraits.NotWritten | MemberTraits.OmitsNull)) == 0))
+        {
+            MessagePackPrimitives.TryWriteArrayHeader(header, (uint)Count, out var length);
+            Names = [.. header[..length], .. Prefixes.SelectMany(static p => p.Bytes)];
+            ByPosition = new([.. members.Select(static (m, i) => (m.Name, i, m.Traits))]);
+        }
     }
+
+    /// <summary>The entry for <see cref="OmittedNames"/>.</summary>
+    public byte[] Names { get; } = [];
+
+    /// <summary>The layout without names; null unless each object has all names.</summary>
+    public MemberLayout? ByPosition { get; }
 
     public (string Name, int Key, MemberTraits Traits)[] Members { get; }
 

@@ -15,6 +15,7 @@ public ref struct MessageReader
     private readonly ReadOnlyMemory<byte> _payload;
     private readonly ReadOnlySpan<byte> _bytes;
     private int _position;
+    private OmittedNames? _omitted;
 
     internal MessageReader(ReadOnlyMemory<byte> payload)
     {
@@ -156,6 +157,20 @@ public ref struct MessageReader
 
         _position++;
         return count;
+    }
+
+    /// <summary>Reads what comes before an object's members.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal MemberCursor BeginObject(MemberLayout layout)
+    {
+        if (NextCode == OmittedNames.Marker)
+        {
+            _omitted ??= OmittedNames.Reading ?? throw Unexpected("a map");
+            return new(_omitted.Match(ReadRaw(2)[1], layout), layout.Count, isArray: true);
+        }
+
+        var isArray = (layout.HasKeys || layout.Count == 0) && NextType != MessagePackType.Map;
+        return new(layout, ReadHeader(!isArray), isArray);
     }
 
     internal void Skip()

@@ -19,6 +19,7 @@ public ref struct MessageWriter
     private readonly IBufferWriter<byte> _output;
     private Span<byte> _buffer;
     private int _position;
+    private OmittedNames? _omitted;
 
     internal MessageWriter(IBufferWriter<byte> output)
     {
@@ -26,6 +27,9 @@ public ref struct MessageWriter
     }
 
     internal int Depth { get; private set; }
+
+    /// <summary>Whether a long collection has begun, so that the next object asks the output whether names can be left out.</summary>
+    internal bool ExpectsRepeats { get; set; }
 
     /// <summary>Begins the next member of an object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -148,6 +152,28 @@ public ref struct MessageWriter
         {
             WriteLongHeader(isMap, (uint)count);
         }
+    }
+
+    /// <summary>Writes what comes before an object's members, and returns the layout for them.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal MemberLayout BeginObject(MemberLayout layout, int count)
+    {
+        if (ExpectsRepeats)
+        {
+            _omitted ??= (_output as IOmitsNames)?.BeginOmitting();
+            ExpectsRepeats = false;
+        }
+
+        var number = _omitted is null || layout.ByPosition is null ? -1 : _omitted.Add(layout);
+        if (number < 0)
+        {
+            WriteHeader(!layout.HasKeys, count);
+            return layout;
+        }
+
+        BinaryPrimitives.WriteUInt16LittleEndian(Reserve(2), (ushort)(OmittedNames.Marker | (number << 8)));
+        _position += 2;
+        return layout.ByPosition!;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -45,11 +45,10 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             count -= GetMember(value, index) is null ? 1 : 0;
         }
 
-        var members = new MemberCursor(_layout);
+        var members = new MemberCursor(writer.BeginObject(_layout, count));
         try
         {
             writer.Enter();
-            writer.WriteHeader(!_layout.HasKeys, count);
             WriteMembers(ref writer, ref members, value);
             writer.Leave();
         }
@@ -68,8 +67,7 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
         }
 
         reader.Enter();
-        var isArray = (_layout.HasKeys || _layout.Count == 0) && reader.NextType != MessagePackType.Map;
-        var members = new MemberCursor(_layout, reader.ReadHeader(!isArray), isArray);
+        var members = reader.BeginObject(_layout);
         try
         {
             var value = ReadMembers(ref reader, ref members);

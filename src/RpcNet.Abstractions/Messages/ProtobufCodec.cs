@@ -42,7 +42,7 @@ internal sealed class ProtobufCodec<T>(
             return parse(new(reader.ReadBinaryMemory()));
         }
 
-        if (write is not null && reader.NextType == MessagePackType.Map)
+        if (write is not null && (reader.NextType == MessagePackType.Map || reader.NextCode == OmittedNames.Marker))
         {
             CheckNames(reader);
         }

@@ -17,6 +17,8 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
         DeserializeDefaultValues = DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties | DeserializeDefaultValuesPolicy.AllowMissingValuesForRequiredProperties,
     }));
 
+    internal override bool HasOnlyValues => inner.HasOnlyValues;
+
     public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value) => inner.Write(serializer, writer, value);
 
     public override T Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)

@@ -4,6 +4,8 @@ using System.IO.Compression;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Diagnostics;
+using RpcNet.Messages;
+using RpcNet.Serialization;
 
 namespace RpcNet.Framing;
 
@@ -18,27 +20,49 @@ internal sealed class PayloadCompression
     /// <summary>2^22 bytes, Brotli's default window. The encoder uses less for smaller payloads.</summary>
     private const int WindowBits = 22;
 
+    /// <summary>The algorithm of <see cref="OmittedNames"/>, which needs no option.</summary>
+    private const RpcCompressionAlgorithm Names = (RpcCompressionAlgorithm)3;
+
+    /// <summary>How many times longer a payload can get with its names. It bounds the work that any peer can cause.</summary>
+    private const long MaxGrowth = 32;
+
     private readonly RpcCompressionOptions _options;
     private readonly bool _sends;
+    private readonly bool _omitsNames;
     private readonly ILogger _logger;
 
-    private PayloadCompression(RpcCompressionOptions options, bool sends, ILogger logger)
+    /// <summary>Set once the peer's types have turned out to differ, so that payloads aren't read twice.</summary>
+    private bool _restoresNames;
+
+    private PayloadCompression(RpcCompressionOptions options, int agreed, ILogger logger)
     {
         _options = options;
         _logger = logger;
-        _sends = sends;
+        _sends = (agreed & Bit(options.Algorithm)) != 0;
+        _omitsNames = agreed == Bit(Names);
     }
 
-    /// <summary>No compression in either direction.</summary>
-    public static PayloadCompression None { get; } = new(new RpcCompressionOptions(), sends: false, NullLogger.Instance);
+    /// <summary>Sends payloads as they are.</summary>
+    public static PayloadCompression None { get; } = new(new RpcCompressionOptions(), agreed: 0, NullLogger.Instance);
 
     /// <summary>Creates the compression that both sides support according to their SETTINGS.</summary>
     public static PayloadCompression Negotiate(RpcCompressionOptions options, in PeerSettings peer, ILogger logger) =>
-        options.Algorithm == RpcCompressionAlgorithm.None ? None : new(options, (peer.Decompresses & Bit(options.Algorithm)) != 0, logger);
+        new(options, peer.Decompresses & GetSetting(options), logger);
 
     /// <summary>The setting that tells the peer which algorithms this side accepts.</summary>
     public static int GetSetting(RpcCompressionOptions options) =>
-        options.Algorithm == RpcCompressionAlgorithm.None ? 0 : Bit(options.Algorithm);
+        Bit(Names) | (options.Algorithm == RpcCompressionAlgorithm.None ? 0 : Bit(options.Algorithm));
+
+    /// <summary>Appends a payload in the smallest form that the peer accepts. One over <paramref name="maxBytes"/> must not be sent.</summary>
+    /// <returns>The length before compression, to which limits apply, and the flags for the payload's frame.</returns>
+    public (int Length, FrameFlags Flags) Write<T>(
+        RpcMarshaller<T> marshaller, IRpcSerializer serializer, PooledBufferWriter buffer, in T value, int maxBytes)
+    {
+        var start = buffer.Count;
+        var names = buffer.Write(marshaller, serializer, value, _omitsNames && UsesOnlyCodecs(marshaller, serializer));
+        var length = int.CreateSaturating(buffer.Count - start + (names?.SavedBytes ?? 0));
+        return (length, length > maxBytes ? FrameFlags.None : names is null ? Compress(buffer, start) : AddTable(buffer, start, length, names));
+    }
 
     /// <summary>Compresses a payload at the end of <paramref name="buffer"/> in place, if the peer accepts this and it reduces the size.</summary>
     /// <returns>The flags for the payload's frame.</returns>
@@ -83,13 +107,22 @@ internal sealed class PayloadCompression
             return marshaller.Read(serializer, payload);
         }
 
-        // Deserialized values don't refer to the input, so the buffer can be returned right after this.
         var length = CheckPrefix(payload.Span, maxBytes);
+        var lacksNames = payload.Span[0] == (byte)Names;
+        var isTried = lacksNames && !_restoresNames && UsesOnlyCodecs(marshaller, serializer);
+        if (isTried && TryReadByPosition(marshaller, new(payload[PrefixBytes..]), length, out var value))
+        {
+            return value;
+        }
+
+        // Deserialized values don't refer to the input, so the buffer can be returned right after this.
         var decompressed = ArrayPool<byte>.Shared.Rent(length);
         try
         {
-            Decompress(payload.Span[PrefixBytes..], decompressed.AsSpan(0, length));
-            return marshaller.Read(serializer, decompressed.AsMemory(0, length));
+            Decompress(payload, decompressed.AsSpan(0, length));
+            value = marshaller.Read(serializer, decompressed.AsMemory(0, length));
+            _restoresNames |= isTried;
+            return value;
         }
         finally
         {
@@ -99,9 +132,54 @@ internal sealed class PayloadCompression
 
     private static int Bit(RpcCompressionAlgorithm algorithm) => 1 << (int)algorithm;
 
+    private static bool UsesOnlyCodecs<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer) =>
+        ReferenceEquals(serializer, MessagePackRpcSerializer.Default) && marshaller.HasOnlyValues;
+
+    /// <summary>Puts the prefix and the table before the body. If the result would break a limit, it puts the names back instead.</summary>
+    private static FrameFlags AddTable(PooledBufferWriter buffer, int start, int length, OmittedNames names)
+    {
+        using var payload = new PooledBufferWriter();
+        payload.Write([(byte)Names, 0, 0, 0, 0]);
+        BinaryPrimitives.WriteInt32LittleEndian(payload.Written[1..], length);
+        NameTable.Write(payload, names);
+        payload.Write(buffer.WrittenSpan[start..]);
+        buffer.Truncate(start);
+        if (payload.Count < length && length <= payload.Count * MaxGrowth)
+        {
+            buffer.Write(payload.WrittenSpan);
+            return FrameFlags.Compressed;
+        }
+
+        Decompress(payload.WrittenMemory, buffer.GetSpan(length)[..length]);
+        buffer.Advance(length);
+        return FrameFlags.None;
+    }
+
+    /// <summary>Succeeds only if a codec with the sender's names has read each object. Any error is left to the reading with names.</summary>
+    private static bool TryReadByPosition<T>(RpcMarshaller<T> marshaller, NameTable table, int length, out T value)
+    {
+        var outer = OmittedNames.Reading;
+        OmittedNames.Reading = table.Names;
+        try
+        {
+            value = marshaller.Read(MessagePackRpcSerializer.Default, table.Body);
+            return !table.Names.HasDiffered && table.Body.Length + table.Names.SavedBytes == length;
+        }
+        catch (RpcSerializationException e) when (!e.IsOutOfMemory())
+        {
+            value = default!;
+            return false;
+        }
+        finally
+        {
+            OmittedNames.Reading = outer;
+        }
+    }
+
     private int CheckPrefix(ReadOnlySpan<byte> payload, int maxBytes)
     {
-        if (_options.Algorithm == RpcCompressionAlgorithm.None)
+        var lacksNames = payload is [(byte)Names, ..];
+        if (!lacksNames && _options.Algorithm == RpcCompressionAlgorithm.None)
         {
             throw new RpcSerializationException("The payload is compressed, but compression isn't enabled on this side.");
         }
@@ -111,12 +189,13 @@ internal sealed class PayloadCompression
             throw new RpcSerializationException($"A compressed payload has {payload.Length} bytes, which is shorter than its prefix.");
         }
 
-        if (payload[0] != (byte)_options.Algorithm)
+        if (!lacksNames && payload[0] != (byte)_options.Algorithm)
         {
             throw new RpcSerializationException($"The payload is compressed with algorithm {payload[0]}, which isn't enabled on this side.");
         }
 
         var length = BinaryPrimitives.ReadUInt32LittleEndian(payload[1..]);
+        maxBytes = lacksNames ? (int)Math.Min(maxBytes, payload.Length * MaxGrowth) : maxBytes;
         return length <= maxBytes
             ? (int)length
             : throw new RpcFaultException(
@@ -124,12 +203,15 @@ internal sealed class PayloadCompression
     }
 
     /// <summary>The destination limits the size of the output, so the input can't make it allocate more.</summary>
-    private static void Decompress(ReadOnlySpan<byte> source, Span<byte> destination)
+    private static void Decompress(ReadOnlyMemory<byte> payload, Span<byte> destination)
     {
+        var source = payload[PrefixBytes..];
         using var decoder = new BrotliDecoder();
-        if (decoder.Decompress(source, destination, out var consumed, out var written) != OperationStatus.Done
-            || consumed != source.Length
-            || written != destination.Length)
+        var isValid = payload.Span[0] == (byte)Names
+            ? new NameTable(source).TryRestore(destination)
+            : decoder.Decompress(source.Span, destination, out var consumed, out var written) == OperationStatus.Done
+                && consumed == source.Length && written == destination.Length;
+        if (!isValid)
         {
             throw new RpcSerializationException($"A compressed payload doesn't decompress to the specified {destination.Length} bytes.");
         }

@@ -1,12 +1,15 @@
 using System.Buffers;
+using RpcNet.Messages;
 
 namespace RpcNet.Framing;
 
 /// <summary>A buffer that grows as needed. Its memory comes from the shared pool when it's first used. Not thread-safe.</summary>
-internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWriter<byte>, IDisposable
+internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWriter<byte>, IOmitsNames, IDisposable
 {
     private byte[] _buffer = [];
     private int _count;
+    private bool _omitsNames;
+    private OmittedNames? _omitted;
 
     /// <summary>The smallest size to rent.</summary>
     public int InitialCapacity { get; set; } = initialCapacity;
@@ -50,6 +53,24 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
         bytes.CopyTo(GetSpan(bytes.Length));
         _count += bytes.Length;
     }
+
+    /// <summary>Appends a payload. Returns the names that it lacks, if any.</summary>
+    public OmittedNames? Write<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer, in T value, bool omitsNames)
+    {
+        _omitsNames = omitsNames;
+        try
+        {
+            marshaller.Write(serializer, this, value);
+            return _omitted?.Entries.Count > 0 ? _omitted : null;
+        }
+        finally
+        {
+            _omitsNames = false;
+            _omitted = null;
+        }
+    }
+
+    OmittedNames? IOmitsNames.BeginOmitting() => _omitsNames ? _omitted ??= new() : null;
 
     public void Truncate(int count) => _count = count;
 

@@ -71,9 +71,9 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
             _buffer.Advance(FrameHeader.Size);
             _buffer.Write(extension);
             var payloadStart = _buffer.Count;
-            marshaller.Write(serializer, _buffer, value);
-            limit.Check(_buffer.Count - payloadStart);
-            flags |= compression.Compress(_buffer, payloadStart);
+            var written = compression.Write(marshaller, serializer, _buffer, value, limit.Bytes);
+            limit.Check(written.Length);
+            flags |= written.Flags;
             FrameHeader.Create(type, flags, extension.Length, _buffer.Count - payloadStart, 0, 0).Write(_buffer.Written[start..]);
         }
         catch (Exception e)

@@ -201,10 +201,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
             var extensionLength = buffer.Count;
             Connection.CheckMetadata(extensionLength);
-            context.WriteResponse(Serializer, buffer);
-            var messageBytes = buffer.Count - extensionLength;
+            var (messageBytes, flags) = context.WriteResponse(Serializer, buffer, Connection.Compression, Connection.MessageLimit.Bytes);
             Connection.MessageLimit.Check(messageBytes);
-            var flags = Connection.Compression.Compress(buffer, extensionLength);
             return SendResponseAsync(messageBytes, buffer.WrittenSpan[..extensionLength], new SerializedMessage(buffer, extensionLength, flags));
         }
         finally

@@ -49,15 +49,15 @@ internal sealed partial class ClientConnection
             var serializer = SerializerOf(method);
             Extension.Write(buffer, setup, timeout, serializer, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
-            Parameters.Fit(method, method.Request).Write(serializer, buffer, request);
-            var payloadLength = buffer.Count - extensionLength;
+            var marshaller = Parameters.Fit(method, method.Request);
+            var (payloadLength, flags) = Compression.Write(marshaller, serializer, buffer, request, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
             tookSlot = payloadLength <= MaxInlineBytes;
             if (!tookSlot || (_laneChoice.ShouldAvoidLanes() && HasSpareStreams))
             {
                 // The stream refuses a request that the server wouldn't accept.
                 SerializedMessage? message = payloadLength > MessageLimit.Bytes
                     ? null
-                    : new SerializedMessage(buffer, extensionLength, Compression.Compress(buffer, extensionLength)).Detach();
+                    : new SerializedMessage(buffer, extensionLength, flags).Detach();
                 response = StreamAttempt.UnaryAsync(this, method, request, message, setup, cancellationToken);
                 if (tookSlot)
                 {
@@ -71,7 +71,7 @@ internal sealed partial class ClientConnection
                 return true;
             }
 
-            var flags = Compression.Compress(buffer, extensionLength) | Parameters.FlagsOf(method) | setup.Flags;
+            flags |= Parameters.FlagsOf(method) | setup.Flags;
             payloadLength = buffer.Count - extensionLength;
             var methodId = lane.GetMethodId(method);
             call = LaneAttempt<TRequest, TResponse>.Rent(method);

@@ -57,7 +57,12 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
     public void Detach() => _call = null;
 
     /// <summary>Serializes the response; writes nothing for a method that streams its response.</summary>
-    public abstract void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output);
+    public void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output) =>
+        WriteResponse(serializer, output, PayloadCompression.None, int.MaxValue);
+
+    /// <inheritdoc cref="PayloadCompression.Write"/>
+    public abstract (int Length, FrameFlags Flags) WriteResponse(
+        IRpcSerializer serializer, PooledBufferWriter output, PayloadCompression compression, int maxBytes);
 }
 
 internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, RpcMarshaller<TResponse>? response)
@@ -91,15 +96,16 @@ internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, 
             : (TResponse)value!;
     }
 
-    public override void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output)
+    public override (int Length, FrameFlags Flags) WriteResponse(
+        IRpcSerializer serializer, PooledBufferWriter output, PayloadCompression compression, int maxBytes)
     {
         if (response is null)
         {
-            return;
+            return default;
         }
 
         var hasResponse = ResponseState == ServerResponseState.Set || typeof(TResponse) == typeof(RpcEmpty);
-        response.Write(serializer, output, hasResponse ? TypedResponse! : throw Faults.MissingResponse(Method));
+        return compression.Write(response, serializer, output, hasResponse ? TypedResponse! : throw Faults.MissingResponse(Method), maxBytes);
     }
 }
 
