@@ -36,6 +36,11 @@ public ref struct MessageWriter
     public void Next(ref MemberCursor members)
     {
         ref readonly var prefix = ref members.Layout.Prefixes[++members.Position];
+        if (prefix.Length == 0)
+        {
+            return;
+        }
+
         if (prefix.Length <= Vector128<byte>.Count)
         {
             prefix.Head.CopyTo(Reserve(Vector128<byte>.Count));

@@ -14,7 +14,7 @@ namespace RpcNet.Messages;
 public abstract class ObjectCodec<T> : MessageCodec<T>
 {
     private readonly MemberLayout _layout;
-    private readonly Type _type = typeof(T);
+    private readonly Type? _openType = typeof(T).IsSealed ? null : typeof(T);
     private readonly int[] _omissible;
 
     /// <summary>Creates the codec.</summary>
@@ -34,7 +34,7 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
             return;
         }
 
-        if (!typeof(T).IsValueType && !ReferenceEquals(value.GetType(), _type))
+        if (_openType is not null && !ReferenceEquals(value.GetType(), _openType))
         {
             DerivedValues<T>.Check(value.GetType());
         }

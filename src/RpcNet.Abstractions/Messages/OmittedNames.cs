@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RpcNet.Messages;
 
 /// <summary>An output that may take objects without the names of their members.</summary>
@@ -39,17 +41,12 @@ internal sealed class OmittedNames
     public bool HasDiffered { get; private set; }
 
     /// <summary>Counts an object to write. Returns the number of its names; negative if the table is full.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Add(MemberLayout layout)
     {
         if (layout != _last)
         {
-            _last = layout;
-            _lastNumber = Entries.IndexOf(layout.Names);
-            if (_lastNumber < 0 && Entries.Count < MaxEntries)
-            {
-                _lastNumber = Entries.Count;
-                Entries.Add(layout.Names);
-            }
+            FindOrAdd(layout);
         }
 
         SavedBytes += _lastNumber < 0 ? 0 : layout.Names.Length - MarkerBytes;
@@ -58,16 +55,33 @@ internal sealed class OmittedNames
 
     /// <summary>Counts an object to read, and returns the layout for its values.</summary>
     /// <exception cref="InvalidDataException">The sender has other members, or another order.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public MemberLayout Match(int number, MemberLayout layout)
     {
         if (layout != _last || number != _lastNumber)
         {
-            HasDiffered |= layout.ByPosition is null || number >= Entries.Count || !Entries[number].Span.SequenceEqual(layout.Names);
-            _last = HasDiffered ? throw new InvalidDataException("The object has other members") : layout;
-            _lastNumber = number;
+            Compare(number, layout);
         }
 
         SavedBytes += layout.Names.Length - MarkerBytes;
         return layout.ByPosition!;
+    }
+
+    private void FindOrAdd(MemberLayout layout)
+    {
+        _last = layout;
+        _lastNumber = Entries.IndexOf(layout.Names);
+        if (_lastNumber < 0 && Entries.Count < MaxEntries)
+        {
+            _lastNumber = Entries.Count;
+            Entries.Add(layout.Names);
+        }
+    }
+
+    private void Compare(int number, MemberLayout layout)
+    {
+        HasDiffered |= layout.ByPosition is null || number >= Entries.Count || !Entries[number].Span.SequenceEqual(layout.Names);
+        _last = HasDiffered ? throw new InvalidDataException("The object has other members") : layout;
+        _lastNumber = number;
     }
 }
