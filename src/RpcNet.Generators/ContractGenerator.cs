@@ -46,7 +46,8 @@ public sealed class ContractGenerator : IIncrementalGenerator
         // Any file can change a message, so the text is made for each compilation, and replaces the file only if it differs.
         var untyped = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => UntypedCalls.IsCandidate(node), static (_, _) => true).Collect();
         var codecs = contracts.Collect().Combine(untyped).Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
-            source.Left is ({ IsEmpty: true }, { IsEmpty: true }) ? null : CodecWriter.Write(ContractMessages.UnlessRefused(source.Right, cancellationToken)));
+            source.Left is ({ IsEmpty: true }, { IsEmpty: true })
+                ? null : CodecWriter.Write(ContractMessages.UnlessRefused(source.Right, cancellationToken)));
         context.RegisterSourceOutput(codecs, static (output, text) =>
         {
             if (text is not null)

@@ -25,7 +25,8 @@ internal sealed class UnionCaseResolver(IFormatterResolver inner) : IFormatterRe
             {
                 MessageCodecs.CheckDerivedType<T>(value?.GetType() ?? typeof(T));
             }
-            else if (value?.GetType() is { } type && !cases.Contains(type) && !(type.IsGenericType && cases.Contains(type.GetGenericTypeDefinition())))
+            else if (value?.GetType() is { } type && !cases.Contains(type)
+                && !(type.IsGenericType && cases.Contains(type.GetGenericTypeDefinition())))
             {
                 throw new MessagePackSerializationException($"{ErrorText.NameOf(type)} isn't a case of {ErrorText.NameOf(typeof(T))}. Add a [Union] for it");
             }

@@ -86,7 +86,9 @@ public static class MessageCodecs
     /// <summary>For a type with the attributes of MessagePack-CSharp.</summary>
     public static MessageCodec<T> Attributed<T>() => new AttributedCodec<T>();
 
-    /// <summary>Throws if a value of a derived type would lose members that no build has warned about. For the formatters of such types.</summary>
+    /// <summary>
+    /// Throws if a value of a derived type would lose members that no build has warned about. For the formatters of such types.
+    /// </summary>
     public static void CheckDerivedType<T>(Type actual) => DerivedValues<T>.Check(actual);
 
     /// <summary>For a type that travels only if PolyType has a shape for it.</summary>

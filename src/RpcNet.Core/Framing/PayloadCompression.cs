@@ -53,7 +53,9 @@ internal sealed class PayloadCompression
     public static int GetSetting(RpcCompressionOptions options) =>
         Bit(Names) | (options.Algorithm == RpcCompressionAlgorithm.None ? 0 : Bit(options.Algorithm));
 
-    /// <summary>Appends a payload in the smallest form that the peer accepts. One over <paramref name="maxBytes"/> must not be sent.</summary>
+    /// <summary>
+    /// Appends a payload in the smallest form that the peer accepts. One over <paramref name="maxBytes"/> must not be sent.
+    /// </summary>
     /// <returns>The length before compression, to which limits apply, and the flags for the payload's frame.</returns>
     public (int Length, FrameFlags Flags) Write<T>(
         RpcMarshaller<T> marshaller, IRpcSerializer serializer, PooledBufferWriter buffer, in T value, int maxBytes)
@@ -61,7 +63,8 @@ internal sealed class PayloadCompression
         var start = buffer.Count;
         var names = buffer.Write(marshaller, serializer, value, _omitsNames && UsesOnlyCodecs(marshaller, serializer));
         var length = int.CreateSaturating(buffer.Count - start + (names?.SavedBytes ?? 0));
-        return (length, length > maxBytes ? FrameFlags.None : names is null ? Compress(buffer, start) : AddTable(buffer, start, length, names));
+        var flags = length > maxBytes ? FrameFlags.None : names is null ? Compress(buffer, start) : AddTable(buffer, start, length, names);
+        return (length, flags);
     }
 
     /// <summary>Compresses a payload at the end of <paramref name="buffer"/> in place, if the peer accepts this and it reduces the size.</summary>
@@ -155,7 +158,9 @@ internal sealed class PayloadCompression
         return FrameFlags.None;
     }
 
-    /// <summary>Succeeds only if a codec with the sender's names has read each object. Any error is left to the reading with names.</summary>
+    /// <summary>
+    /// Succeeds only if a codec with the sender's names has read each object. Any error is left to the reading with names.
+    /// </summary>
     private static bool TryReadByPosition<T>(RpcMarshaller<T> marshaller, NameTable table, int length, out T value)
     {
         var outer = OmittedNames.Reading;

@@ -33,7 +33,8 @@ internal sealed class ForeignBaseCheck(Compilation compilation)
             .ToList();
         var model = new MessageModel(compilation, payloads.Select(static p => p.Type), static _ => false, CancellationToken.None);
         var seen = new HashSet<MessageType>();
-        return payloads.SelectMany(p => MessageType.Reach([model.Types.Get(p.Type)], t => t.Parts.Where(seen.Add)).Select(t => (Type: t, p)))
+        return payloads.SelectMany(
+            p => MessageType.Reach([model.Types.Get(p.Type)], t => t.Parts.Where(seen.Add)).Select(t => (Type: t, p)))
             .ToLookup(static m => m.Type.Symbol.OriginalDefinition.ToDisplayString(Symbols.Readable));
     }
 }

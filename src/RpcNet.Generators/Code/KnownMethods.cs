@@ -6,7 +6,8 @@ namespace RpcNet.Generators.Code;
 /// <summary>What the methods of .NET do with their arguments. A compiler doesn't see their code.</summary>
 internal static class KnownMethods
 {
-    private static readonly Regex Readers = new("^(get_|op_|add_|remove_|Get|TryGet|To|As|Is|Has|Contains|Equals|Compare|IndexOf|Find|Exists|Clone|Enter)");
+    private static readonly Regex Readers =
+        new("^(get_|op_|add_|remove_|Get|TryGet|To|As|Is|Has|Contains|Equals|Compare|IndexOf|Find|Exists|Clone|Enter)");
 
     /// <param name="method">The method.</param>
     /// <param name="arguments">They begin with the instance, unless the method creates it.</param>
@@ -52,5 +53,6 @@ internal static class KnownMethods
 
     /// <summary>Whether the method may keep or change an object that it's given, other than as its instance.</summary>
     public static bool MayKeepArguments(IMethodSymbol method) =>
-        method.MethodKind != MethodKind.Constructor && method.ContainingType.Name is not ("Object" or "Monitor" or "ObjectDisposedException");
+        method.MethodKind != MethodKind.Constructor
+            && method.ContainingType.Name is not ("Object" or "Monitor" or "ObjectDisposedException");
 }

@@ -36,7 +36,8 @@ internal sealed class MachineState(Func<string, Value> initial)
     /// <summary>Adds another path. Returns whether less is known than before.</summary>
     public bool Merge(MachineState other)
     {
-        List<Value> conditions = [.. Branches.Except(other.Branches).Concat(other.Branches.Except(Branches)).Select(static b => b.Condition)];
+        List<Value> conditions =
+            [.. Branches.Except(other.Branches).Concat(other.Branches.Except(Branches)).Select(static b => b.Condition)];
         Branches.IntersectWith(other.Branches);
         var stack = Stack.Zip(other.Stack, (a, b) => Value.Join(a, b, conditions)).ToList();
         var hasChanged = !stack.SequenceEqual(Stack);

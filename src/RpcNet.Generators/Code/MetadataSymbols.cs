@@ -49,7 +49,8 @@ internal sealed class MetadataSymbols(Compilation compilation, IModuleSymbol mod
         return outer.TrimStart('.') + reader.GetString(type.Name);
     }
 
-    public string GetTypeFromSpecification(MetadataReader reader, object? genericContext, TypeSpecificationHandle handle, byte rawTypeKind) =>
+    public string GetTypeFromSpecification(
+        MetadataReader reader, object? genericContext, TypeSpecificationHandle handle, byte rawTypeKind) =>
         reader.GetTypeSpecification(handle).DecodeSignature(this, null);
 
     public string GetGenericInstantiation(string genericType, ImmutableArray<string> typeArguments) =>

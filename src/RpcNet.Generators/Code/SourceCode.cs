@@ -49,7 +49,8 @@ internal sealed class SourceCode(Compilation compilation, IMethodSymbol method)
             var parameter = method.Parameters.FirstOrDefault(p =>
                 field.Name == $"<{p.Name}>P" || (declaration is ParameterSyntax && p.Name == field.AssociatedSymbol?.Name));
             _code.AddRange(parameter is null ? [] : Store(parameter.Ordinal + 1, field));
-            Add(OperationOf((declaration as PropertyDeclarationSyntax)?.Initializer ?? (declaration as VariableDeclaratorSyntax)?.Initializer));
+            Add(OperationOf(
+                (declaration as PropertyDeclarationSyntax)?.Initializer ?? (declaration as VariableDeclaratorSyntax)?.Initializer));
         }
 
         var body = OperationOf(syntax) as IConstructorBodyOperation;

@@ -47,7 +47,8 @@ internal sealed class SourceExpressions(List<Instruction> code, IMethodSymbol me
         IInvocationOperation { TargetMethod: { MethodKind: MethodKind.LocalFunction, IsStatic: false } } =>
             [.. Compute(operation), Op.Variable, Op.Read, new(Op.Call, 2)],
         IInvocationOperation call => Call(call.TargetMethod, call.Instance, call.Arguments),
-        IObjectCreationOperation creation => [.. Arguments(creation.Arguments), new(Op.New, creation.Arguments.Length, creation.Constructor)],
+        IObjectCreationOperation creation =>
+            [.. Arguments(creation.Arguments), new(Op.New, creation.Arguments.Length, creation.Constructor)],
         _ => Compute(operation),
     };
 
@@ -63,7 +64,8 @@ internal sealed class SourceExpressions(List<Instruction> code, IMethodSymbol me
 
     /// <summary>The graph captures the target of an assignment whose value has branches.</summary>
     private IOperation Target(IOperation operation) =>
-        operation is IFlowCaptureReferenceOperation capture && _captured.TryGetValue(capture.Id, out var target) ? Target(target) : operation;
+        operation is IFlowCaptureReferenceOperation capture && _captured.TryGetValue(capture.Id, out var target)
+            ? Target(target) : operation;
 
     private Instruction[] Address(IOperation operation) => Target(operation) switch
     {
@@ -92,7 +94,8 @@ internal sealed class SourceExpressions(List<Instruction> code, IMethodSymbol me
         IPropertyReferenceOperation { Instance: { } instance, Property: var property } when isInitializer || property.SetMethod is null =>
             [.. Value(instance), new(Op.Field, 0, FieldOf(property, "k__BackingField")), Op.Write],
         IPropertyReferenceOperation property =>
-            [Local(property), Op.Write, .. Call(property.Property.SetMethod, property.Instance, property.Arguments, Local(property)), Op.Pop],
+            [Local(property), Op.Write, .. Call(property.Property.SetMethod, property.Instance, property.Arguments, Local(property)),
+                Op.Pop],
         ITupleOperation tuple => [.. tuple.Elements.SelectMany(e => (Instruction[])[Op.Duplicate, .. Assign(e)]), Op.Pop],
         var other => [.. Address(other), Op.Write],
     };

@@ -58,7 +58,8 @@ internal sealed class Trace
             isVirtual = false;
         }
 
-        var isNull = method is { IsStatic: false, ContainingType.IsReferenceType: true } && call.Op != Op.New ? arguments[0].Compare(Value.Zero) : null;
+        var isNull = method is { IsStatic: false, ContainingType.IsReferenceType: true } && call.Op != Op.New
+            ? arguments[0].Compare(Value.Zero) : null;
         if (isNull is { Relation: Relation.NullTest } && !state.Branches.Any(b => b.Condition.Source == isNull.Source))
         {
             Guards.Add(isNull);
@@ -90,7 +91,8 @@ internal sealed class Trace
         return method;
 
         bool Overrides(IMethodSymbol? other) => other is not null
-            && (SymbolEqualityComparer.Default.Equals(other.OriginalDefinition, method.OriginalDefinition) || Overrides(other.OverriddenMethod));
+            && (SymbolEqualityComparer.Default.Equals(other.OriginalDefinition, method.OriginalDefinition)
+                || Overrides(other.OverriddenMethod));
     }
 
     private Value CallUnseen(IMethodSymbol? method, bool isNew, Value[] arguments, MachineState state)
@@ -103,7 +105,8 @@ internal sealed class Trace
 
         var values = Array.ConvertAll(arguments, state.Read);
         var first = arguments.Length - (method?.Parameters.Length ?? 0);
-        var written = arguments.Where((_, i) => method is null || (i >= first && method.Parameters[i - first].RefKind is RefKind.Ref or RefKind.Out));
+        var written =
+            arguments.Where((_, i) => method is null || (i >= first && method.Parameters[i - first].RefKind is RefKind.Ref or RefKind.Out));
         foreach (var address in written)
         {
             Write(address, Value.Compute(values), state);
@@ -123,7 +126,9 @@ internal sealed class Trace
         IsIncomplete |= !isNew && values.Contains(Value.This);
         Array.ForEach(isNew || method?.MethodKind == MethodKind.PropertyGet ? [] : values, Mutate);
         var wrapsItems = isNew && method?.ContainingType.Name is "<>z__ReadOnlyList" or "<>z__ReadOnlyArray";
-        return wrapsItems ? values[0] : method?.MethodKind == MethodKind.PropertyGet && values.Length == 1 ? values[0].Member() : Value.Compute(values);
+        return wrapsItems ? values[0]
+            : method?.MethodKind == MethodKind.PropertyGet && values.Length == 1 ? values[0].Member()
+            : Value.Compute(values);
     }
 
     private Value CallKnown(IMethodSymbol method, Value[] values, MachineState state)

@@ -61,7 +61,8 @@ internal sealed record Value(Relation Relation, string? Source = null, string De
 
     public static Value Of(string field) => new(Relation.Same, field);
 
-    public static Value Compute(IEnumerable<Value> inputs) => inputs.Select(static v => v.Source).OfType<string>().Distinct().ToList() switch
+    public static Value Compute(IEnumerable<Value> inputs) =>
+        inputs.Select(static v => v.Source).OfType<string>().Distinct().ToList() switch
     {
         { Count: 0 } => Independent,
         { Count: 1 } one => new(Relation.Computed, one[0]),

@@ -10,14 +10,16 @@ internal static class ContractMessages
 {
     /// <summary>Creates the model of all messages of a project's contracts.</summary>
     public static MessageModel Of(Compilation compilation, CancellationToken cancellationToken) =>
-        MessageModel.Create(compilation, c => Payloads(c, cancellationToken).Select(static p => p.Type), static _ => false, cancellationToken);
+        MessageModel.Create(
+            compilation, c => Payloads(c, cancellationToken).Select(static p => p.Type), static _ => false, cancellationToken);
 
     /// <summary>Stops early in a large library whose type fails the build. The type's JSON will replace all that's within it.</summary>
     public static MessageModel UnlessRefused(Compilation compilation, CancellationToken cancellationToken) => MessageModel.Create(
         compilation,
         c => Payloads(c, cancellationToken).Select(static p => p.Type),
         part => CompilationWithAnalyzers.GetEffectiveDiagnostics(Check(compilation, part, cancellationToken), compilation).Any(static d =>
-            d is { DefaultSeverity: DiagnosticSeverity.Error, Severity: DiagnosticSeverity.Error, IsSuppressed: false, Properties.IsEmpty: false }),
+            d is { DefaultSeverity: DiagnosticSeverity.Error, Severity: DiagnosticSeverity.Error, IsSuppressed: false,
+                Properties.IsEmpty: false }),
         cancellationToken);
 
     /// <summary>Checks the payloads in a fixed order, so that a cause is reported at the same place in every build.</summary>
@@ -25,7 +27,8 @@ internal static class ContractMessages
     {
         var diagnostics = new List<Diagnostic>();
         var check = new MessageCheck(compilation, model);
-        foreach (var payload in Payloads(compilation, cancellationToken).OrderBy(static p => p.Place.SourceTree is { } tree && Bodies.IsGenerated(tree)))
+        foreach (var payload in Payloads(compilation, cancellationToken)
+            .OrderBy(static p => p.Place.SourceTree is { } tree && Bodies.IsGenerated(tree)))
         {
             check.Check(payload, diagnostics.Add);
         }

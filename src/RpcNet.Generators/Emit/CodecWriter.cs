@@ -30,7 +30,8 @@ internal sealed class CodecWriter
     }
 
     /// <summary>Returns null if the project's contracts send nothing, or fail the build.</summary>
-    public static string? Write(MessageModel model) => model.Payloads.Count == 0 || !model.IsComplete ? null : new CodecWriter(model).WriteFile();
+    public static string? Write(MessageModel model) =>
+        model.Payloads.Count == 0 || !model.IsComplete ? null : new CodecWriter(model).WriteFile();
 
     public string TypeOf(MessageType type) => _names[type].Type;
 

@@ -68,7 +68,8 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
             + (members.FindIndex(m => SymbolEqualityComparer.Default.Equals(m.Parameter, p)) is >= 0 and var i ? Argument(i) : Default(p)) + ")");
         var isDirect = types.CanUse(constructor) && constructor.Parameters.All(static p => p.RefKind == RefKind.None)
             && !Storage.Members(constructor.ContainingType).Any(Storage.IsRequired);
-        var ifDefault = type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => $"IsDefault({member(i)})"))} ? default : " : "";
+        var ifDefault =
+            type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => $"IsDefault({member(i)})"))} ? default : " : "";
         return $"{ifDefault}{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
 
         string Argument(int index) => type.AcceptsDefault && members[index].RefusesNull

@@ -119,10 +119,12 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
             }
 
             ITypeSymbol[] expected = map is null ? [item] : [.. map.TypeArguments];
-            if (adds.Find(m => m.Parameters.Select(static p => p.Type).SequenceEqual(expected, SymbolEqualityComparer.Default)) is { } entry)
+            if (adds.Find(
+                m => m.Parameters.Select(static p => p.Type).SequenceEqual(expected, SymbolEqualityComparer.Default)) is { } entry)
             {
                 var add = map is null ? "item" : "item.Key, item.Value";
-                return form with { Entry = entry, Create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}" };
+                return form with { Entry = entry,
+                    Create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}" };
             }
         }
 

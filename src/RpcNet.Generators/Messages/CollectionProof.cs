@@ -19,7 +19,8 @@ internal static class CollectionProof
             : type.Collection.Entry is { } entry && (IsOfFramework(entry) || Stores(entry));
         var enumerator = Implementation(symbol, "IEnumerable", "GetEnumerator");
         var shows = IsOfFramework(enumerator) || new Trace(types.Bodies, symbol, enumerator!, Value.Of).Result?.Relation == Relation.Same;
-        return stores && shows ? [] : [new(Rules.Unproven, symbol, $"it may change its items when they're {(stores ? "enumerated" : "added")}")];
+        return stores && shows
+            ? [] : [new(Rules.Unproven, symbol, $"it may change its items when they're {(stores ? "enumerated" : "added")}")];
 
         bool Stores(IMethodSymbol method)
         {
@@ -27,7 +28,8 @@ internal static class CollectionProof
             var changes = trace.Changes.FindAll(static c => c.Arguments.Length > 1);
             return !trace.IsIncomplete && !trace.Mutated.Contains(Item.Source!) && (changes.Count == 0
                 ? trace.State.ChangedFields.Any(key => trace.State[key].IsCarrier)
-                : changes.Count == 1 && changes[0].Name is "Add" or "AddRange" or "AddLast" or "Enqueue" or "InsertItem" or "set_Item" or ".ctor"
+                : changes.Count == 1
+                    && changes[0].Name is "Add" or "AddRange" or "AddLast" or "Enqueue" or "InsertItem" or "set_Item" or ".ctor"
                     && changes[0].Arguments.Skip(1).All(static a => a == Item || a == Item.Member()));
         }
     }

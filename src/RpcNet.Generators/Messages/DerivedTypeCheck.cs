@@ -52,7 +52,8 @@ internal sealed class DerivedTypeCheck(Compilation compilation)
         _ => false,
     };
 
-    private static ILookup<ISymbol, INamedTypeSymbol> ByBase(IEnumerable<IAssemblySymbol> assemblies) => assemblies.SelectMany(Symbols.Types)
+    private static ILookup<ISymbol, INamedTypeSymbol> ByBase(IEnumerable<IAssemblySymbol> assemblies) =>
+        assemblies.SelectMany(Symbols.Types)
         .Where(static t => t is { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false })
         .SelectMany(static t => Storage.Hierarchy(t).Skip(1).Concat(t.AllInterfaces).Select(b => (Base: (ISymbol)b.OriginalDefinition, Type: t)))
         .ToLookup(static p => p.Base, static p => p.Type, SymbolEqualityComparer.Default);

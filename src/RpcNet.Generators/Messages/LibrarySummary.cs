@@ -15,7 +15,8 @@ internal sealed class LibrarySummary(INamedTypeSymbol type, List<MessageLoss> ca
 
     public Diagnostic At(Location place)
     {
-        var worst = causes.OrderByDescending(static c => c.Rule.DefaultSeverity).ThenByDescending(static c => Array.IndexOf(Warnings, c.Rule)).First();
+        var worst = causes.OrderByDescending(static c => c.Rule.DefaultSeverity)
+            .ThenByDescending(static c => Array.IndexOf(Warnings, c.Rule)).First();
         var name = type.ToDisplayString(Symbols.Readable);
         var open = type.IsGenericType ? type.ConstructUnboundGenericType() : type;
         var count = causes.Select(static c => c.Subject).Distinct().Count();

@@ -33,7 +33,8 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         var type = part.Type.Symbol;
         var losses = Losses(part, payload);
         var isForeign = !FrameworkTypes.Contains(type) && _parts.Editable(type) is null
-            && !part.InMessagePackCSharp && part.Type is { Kind: not (MessageKind.Attributed or MessageKind.Json), Protobuf: ProtobufForm.None };
+            && !part.InMessagePackCSharp
+            && part.Type is { Kind: not (MessageKind.Attributed or MessageKind.Json), Protobuf: ProtobufForm.None };
         if (isForeign && Summarize(part, losses, payload, report) is { } rest)
         {
             return rest;
@@ -51,7 +52,9 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         return part.Next();
     }
 
-    /// <summary>Reports all causes within a type as one, if its JSON or a converter for it would fix them. Otherwise returns null.</summary>
+    /// <summary>
+    /// Reports all causes within a type as one, if its JSON or a converter for it would fix them. Otherwise returns null.
+    /// </summary>
     private List<MessagePart>? Summarize(MessagePart part, List<MessageLoss> own, Payload payload, Action<Diagnostic> report)
     {
         // The application has chosen the type arguments, so they get their own diagnostics.
@@ -60,10 +63,12 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         var within = part.Walk([], p => arguments.Contains(p.Type.Symbol) ? [] : p.Next()).ToLookup(p => arguments.Contains(p.Type.Symbol));
         var causes = own.Concat(within[false].SelectMany(p => Losses(p, payload)))
             .GroupBy(static l => (l.Rule.Id, l.Symbol.OriginalDefinition.ToString())).Select(static g => g.First()).ToList();
-        var isNear = causes.Any(c => !c.DependsOnValue && (own.Contains(c) || c.Symbol.ContainingAssembly?.Name == type.ContainingAssembly.Name));
+        var isNear =
+            causes.Any(c => !c.DependsOnValue && (own.Contains(c) || c.Symbol.ContainingAssembly?.Name == type.ContainingAssembly.Name));
         var hasJson = isNear && !causes.Any(RemainsInJson) && JsonTypes.CanTravel(model.Types, type);
         var isOfPackage = model.Types.IsOfPackage(type);
-        var needsConverter = own.Any(l => isOfPackage || l.Rule.Id == Rules.NeedsConverter.Id) || (isOfPackage && causes.Count > MaxSingleCauses);
+        var needsConverter =
+            own.Any(l => isOfPackage || l.Rule.Id == Rules.NeedsConverter.Id) || (isOfPackage && causes.Count > MaxSingleCauses);
         if (!hasJson && !needsConverter)
         {
             return null;

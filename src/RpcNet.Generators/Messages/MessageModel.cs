@@ -11,8 +11,11 @@ internal sealed class MessageModel
 
     private readonly TypeTable _types;
 
-    /// <summary>Creates a model with no more private members than the compilation has loaded. It ends before a type for which to stop.</summary>
-    public MessageModel(Compilation compilation, IEnumerable<ITypeSymbol> payloads, Func<ITypeSymbol, bool> stop, CancellationToken cancellationToken)
+    /// <summary>
+    /// Creates a model with no more private members than the compilation has loaded. It ends before a type for which to stop.
+    /// </summary>
+    public MessageModel(
+        Compilation compilation, IEnumerable<ITypeSymbol> payloads, Func<ITypeSymbol, bool> stop, CancellationToken cancellationToken)
     {
         _types = new TypeTable(compilation);
         Payloads = [.. payloads.Select(_types.Get).Distinct()];
@@ -44,7 +47,8 @@ internal sealed class MessageModel
 
     /// <summary>Creates the model. If it has very many types of other assemblies, their first part may be enough.</summary>
     public static MessageModel Create(
-        Compilation compilation, Func<Compilation, IEnumerable<ITypeSymbol>> payloads, Func<MessageModel, bool> isEnough, CancellationToken cancellationToken)
+        Compilation compilation, Func<Compilation, IEnumerable<ITypeSymbol>> payloads, Func<MessageModel, bool> isEnough,
+            CancellationToken cancellationToken)
     {
         var model = new MessageModel(compilation, payloads(compilation), IsForeign, cancellationToken);
         if (model.IsComplete)
@@ -76,7 +80,8 @@ internal sealed class MessageModel
     {
         // Peers and HTTP clients of release 0.3 get computed collections, so those that can be sent still are.
         type.Members.RemoveAll(m => m is { IsComputed: true, Key: null } && (new StorageProof(_types, type).IsHarmful(m.Symbol)
-            || (!m.IsFilled && MessageType.Reach([m.Type], static t => t.Parts).Any(static t => t.UnsupportedReason is not null || t.IsUntyped))));
+            || (!m.IsFilled
+                && MessageType.Reach([m.Type], static t => t.Parts).Any(static t => t.UnsupportedReason is not null || t.IsUntyped))));
         foreach (var member in type.Members.ToList())
         {
             member.IsFilled &= member.Type.Collection is not null;

@@ -27,7 +27,8 @@ internal sealed record MessagePart(MessageType Type, MessageMember? Member, bool
         var isOwn = !FrameworkTypes.Contains(Type.Symbol);
         var areMembersStrict = IsStrict && CollectionForm.ItemOf(Type.Symbol) is null;
         return new[] { Type.Key, Type.Element }.OfType<MessageType>().Select(t => inner with { Type = t, IsStrict = IsStrict && !isOwn })
-            .Concat(Type.Members.Select(m => inner with { Type = m.Type, Member = isOwn ? m : Member, IsStrict = areMembersStrict && !m.ExceedsShape }))
+            .Concat(Type.Members.Select(
+                m => inner with { Type = m.Type, Member = isOwn ? m : Member, IsStrict = areMembersStrict && !m.ExceedsShape }))
             .Concat(Type.Cases.Select(c => inner with { Type = c.Type, IsStrict = false, IsCase = true }))
             .Where(static p => p.Type is not { Kind: MessageKind.Scalar, Losses.Count: 0, ExceedsShape: false });
     }

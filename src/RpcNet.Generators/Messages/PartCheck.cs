@@ -28,7 +28,8 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
 
         if (type.Kind == MessageKind.Attributed && !_hasMessagePack)
         {
-            return [Fail(MessageLoss.OfMember(type.Symbol, "it needs the package RpcNet.Serialization.MessagePack"), Rules.MissingMessagePack, "")];
+            return [Fail(
+                MessageLoss.OfMember(type.Symbol, "it needs the package RpcNet.Serialization.MessagePack"), Rules.MissingMessagePack, "")];
         }
 
         if (part.InMessagePackCSharp && type.Kind != MessageKind.Attributed)
@@ -41,17 +42,20 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
 
         if (_generated.IsMissed(type))
         {
-            return Warn(true, $"another source generator writes members of '{type.Name}', which RpcNet's can't see. Move the type to another project");
+            return Warn(true,
+                $"another source generator writes members of '{type.Name}', which RpcNet's can't see. Move the type to another project");
         }
 
         var sorted = (type.Key ?? type.Element)?.Name;
         return
         [
-            .. type.Losses.Select(l => FrameworkTypes.Contains(type.Symbol) && l.Rule.Id != Rules.NeedsConverter.Id ? l with { Symbol = subject } : l),
+            .. type.Losses.Select(
+                l => FrameworkTypes.Contains(type.Symbol) && l.Rule.Id != Rules.NeedsConverter.Id ? l with { Symbol = subject } : l),
             .. Doubts(type),
             .. part.IsCase ? [] : _derived.Check(type, payload),
             .. type.Members.Where(static m => MessageAttributes.Find(m.Symbol, "MessagePack", "IgnoreMember") is not null)
-                .Select(m => Fail(new(Rules.HiddenMember, m.Symbol, "[IgnoreMember], but is sent"), Rules.IgnoreMemberWithoutEffect, type.Symbol.Name)),
+                .Select(m => Fail(
+                    new(Rules.HiddenMember, m.Symbol, "[IgnoreMember], but is sent"), Rules.IgnoreMemberWithoutEffect, type.Symbol.Name)),
             .. Warn(LacksOrder(part), $"the receiver doesn't know how to sort '{sorted}'. Implement IComparable<T>, or add [UseComparer]"),
         ];
 
@@ -64,14 +68,16 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
     /// <summary>The compiler drops diagnostics in generated files.</summary>
     public Location? Editable(ISymbol? symbol) =>
         MessageAttributes.Find(symbol as ITypeSymbol ?? symbol?.ContainingType, "System.CodeDom.Compiler", "GeneratedCode") is null
-            ? symbol?.Locations.FirstOrDefault(l => l.SourceTree is { } tree && compilation.ContainsSyntaxTree(tree) && !Bodies.IsGenerated(tree))
+            ? symbol?.Locations.FirstOrDefault(
+                l => l.SourceTree is { } tree && compilation.ContainsSyntaxTree(tree) && !Bodies.IsGenerated(tree))
             : null;
 
     private static bool LacksOrder(MessagePart part) =>
         part.Type.Collection?.Comparison == KeyComparison.Sorted
         && !Symbols.WithoutNullable((part.Type.Key ?? part.Type.Element)!.Symbol).AllInterfaces.Any(static i => i.Name == "IComparable")
         && !(part.Member is { } member && member.Type == part.Type
-            && (member.Comparer is not null || member.IsFilled || (member.Parameter is null && Bodies.Initializer(member.Symbol) is not null)));
+            && (member.Comparer is not null || member.IsFilled
+                || (member.Parameter is null && Bodies.Initializer(member.Symbol) is not null)));
 
     /// <summary>State that's known to be lost would be reported a second time, with the code that uses it.</summary>
     private List<MessageLoss> Doubts(MessageType type)
@@ -101,7 +107,8 @@ internal sealed class PartCheck(Compilation compilation, MessageModel model)
         }
 
         var loss = MessageLoss.OfMember(
-            part.Member?.Symbol ?? type, $"'{part.Type.Name}' travels only with a shape. Add [GenerateShapeFor<{part.Type.Name}>] to a partial class");
+            part.Member?.Symbol ?? type,
+                $"'{part.Type.Name}' travels only with a shape. Add [GenerateShapeFor<{part.Type.Name}>] to a partial class");
         if (part is { Member: null, IsStrict: true })
         {
             var isOwn = type is INamedTypeSymbol own && !Symbols.IsGeneric(own) && Editable(own) is not null;

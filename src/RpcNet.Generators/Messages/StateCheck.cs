@@ -104,7 +104,8 @@ internal static class StateCheck
         type.Losses.AddRange(lost.Where(static f => Storage.HasSource(f.ContainingType)).Select(f => MessageLoss.OfMember(Storage.Declaration(f), explanation)));
         if (lost.FindAll(static f => !Storage.HasSource(f.ContainingType)) is { Count: > 0 } foreign)
         {
-            type.Losses.Add(MessageLoss.OfType(type.Symbol, $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
+            type.Losses.Add(MessageLoss.OfType(type.Symbol,
+                $"nothing carries its state in {string.Join(", ", foreign.Take(5).Select(static f => $"'{Storage.NameOf(f)}'"))}"));
         }
     }
 

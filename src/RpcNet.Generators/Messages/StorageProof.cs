@@ -11,7 +11,8 @@ namespace RpcNet.Generators.Messages;
 /// </summary>
 internal sealed class StorageProof(TypeTable types, MessageType type)
 {
-    private Trace Construction => field ??= Follow(type.Constructor!, static _ => Value.Zero, [.. type.Constructor!.Parameters.Select(Argument)]);
+    private Trace Construction =>
+        field ??= Follow(type.Constructor!, static _ => Value.Zero, [.. type.Constructor!.Parameters.Select(Argument)]);
 
     /// <summary>The field whose value a getter is proven to return.</summary>
     public IFieldSymbol? Shown(ISymbol member)
@@ -66,14 +67,16 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
         var key = Value.KeyOf(field);
         var argument = Value.Of("argument");
         return field.DeclaredAccessibility == Accessibility.Public || Methods()
-            .Where(m => m.MethodKind != MethodKind.PropertyGet && !m.Parameters.IsEmpty && !type.Members.Any(s => s.Symbol.Name == m.AssociatedSymbol?.Name))
+            .Where(m => m.MethodKind != MethodKind.PropertyGet && !m.Parameters.IsEmpty
+                && !type.Members.Any(s => s.Symbol.Name == m.AssociatedSymbol?.Name))
             .Select(m => Follow(m, k => k == key ? Value.Of(k) : Value.Independent, [.. m.Parameters.Select(_ => argument)]))
             .Any(trace => IsMutated(trace, key) || (trace.State[key].Source ?? key) != key);
     }
 
     /// <summary>The methods and accessors that other code can call on an object.</summary>
     private IEnumerable<IMethodSymbol> Methods() =>
-        Storage.Hierarchy(type.Symbol).Where(static t => !FrameworkTypes.Contains(t)).SelectMany(static t => t.GetMembers()).OfType<IMethodSymbol>()
+        Storage.Hierarchy(type.Symbol).Where(static t => !FrameworkTypes.Contains(t)).SelectMany(static t => t.GetMembers())
+            .OfType<IMethodSymbol>()
             .Where(static m => m is { IsStatic: false, MethodKind: not MethodKind.Constructor })
             .Where(static m => m.DeclaredAccessibility != Accessibility.Private || !m.ExplicitInterfaceImplementations.IsEmpty);
 
@@ -89,10 +92,12 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
 
     private IFieldSymbol? FieldOf(string key) => Storage.Fields(type.Symbol).FirstOrDefault(f => Value.KeyOf(f) == key);
 
-    private MessageMember? CarrierOf(string key) => type.Members.Where(m => KeyOf(m) == key).OrderBy(static m => m.HasSetterBody).FirstOrDefault();
+    private MessageMember? CarrierOf(string key) =>
+        type.Members.Where(m => KeyOf(m) == key).OrderBy(static m => m.HasSetterBody).FirstOrDefault();
 
     private bool IsMutated(Trace trace, string key) =>
-        trace.Mutated.Contains(key) && FieldOf(key)?.Type is not (null or { SpecialType: SpecialType.System_String } or { IsUnmanagedType: true });
+        trace.Mutated.Contains(key)
+            && FieldOf(key)?.Type is not (null or { SpecialType: SpecialType.System_String } or { IsUnmanagedType: true });
 
     private string? OfGetter(MessageMember member)
     {
@@ -150,7 +155,8 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
 
         var refusesInitial = trace.Guards.Contains(Value.Of(own).Compare(Value.Zero)) && !member.IsRequired && !IsNeverNull(member)
             && (type.Constructor is null || Construction.State[own] == Value.Zero);
-        if (trace.Result is null || refusesInitial || trace.Guards.Any(g => g.Source is not null && g.Source != own && (g.Source == Value.Several || CarrierOf(g.Source) is not null)))
+        if (trace.Result is null || refusesInitial || trace.Guards.Any(
+            g => g.Source is not null && g.Source != own && (g.Source == Value.Several || CarrierOf(g.Source) is not null)))
         {
             return "its setter may refuse a value that the sender has";
         }
@@ -174,7 +180,9 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
     private IEnumerable<string> SideEffects(Trace trace, string own) =>
         trace.State.ChangedFields.Concat(trace.Mutated.Where(key => IsMutated(trace, key))).Where(key => key != own);
 
-    /// <summary>A member that travels must be set again afterwards. Any other field must be a cache, which is cleared or computed.</summary>
+    /// <summary>
+    /// A member that travels must be set again afterwards. Any other field must be a cache, which is cleared or computed.
+    /// </summary>
     private bool IsHarmless(Trace trace, string key, string own) => !IsMutated(trace, key) && CarrierOf(key) switch
     {
         null => trace.State[key] == Value.Zero || trace.State[key].Source == own,
@@ -187,17 +195,19 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
     {
         var stored = trace.State[key];
         return stored.IsCarrier && stored.Source == key && !IsMutated(trace, key)
-            && (stored.Relation == Relation.Same || (stored.Detail == Value.IfNull && IsNeverNull(member)) || IsAlwaysNormal(member, stored));
+            && (stored.Relation == Relation.Same || (stored.Detail == Value.IfNull && IsNeverNull(member))
+                || IsAlwaysNormal(member, stored));
     }
 
-    private static bool IsNeverNull(MessageMember member) => Storage.TypeOf(member.Symbol) is var held
-        && (Symbols.IsNonNullable(held) || (member.Parameter is not null && held.IsValueType && member.ReadType.Kind == MessageKind.Nullable && member.Type.Kind != MessageKind.Nullable));
+    private static bool IsNeverNull(MessageMember member) => Symbols.IsNonNullable(Storage.TypeOf(member.Symbol))
+        || member is { ReadType.Kind: MessageKind.Nullable, Type.Kind: not MessageKind.Nullable };
 
     /// <summary>Normalizing changes nothing if all code that writes the field has done the same at the sender.</summary>
     private bool IsAlwaysNormal(MessageMember member, Value normal)
     {
         var steps = normal.Detail.Split(' ');
-        var keepsZero = (member.IsRequired && member.Parameter is null) || !steps.Any(static s => s is Value.IfNull or "or" or "Max" or "Clamp");
+        var keepsZero =
+            (member.IsRequired && member.Parameter is null) || !steps.Any(static s => s is Value.IfNull or "or" or "Max" or "Clamp");
         var writers = Methods().Where(m => m.IsInitOnly || !member.Shown!.IsReadOnly);
 
         // Constructors for a database or for copying get their values from an object that has passed the others.
@@ -207,7 +217,8 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
         return member.Shown is { IsReadOnly: true } or { DeclaredAccessibility: Accessibility.Private }
             && constructors.Select(c => After(c, Value.Zero)).All(v => IsNormal(v) || v.Relation == Relation.Independent)
             && writers.All(m => IsNormal(After(m, normal)))
-            && !member.Shown.ContainingType.GetMembers().OfType<IMethodSymbol>().Any(m => m.IsStatic && WritesDirectly(types.Bodies.Of(m) ?? []));
+            && !member.Shown.ContainingType.GetMembers().OfType<IMethodSymbol>()
+                .Any(m => m.IsStatic && WritesDirectly(types.Bodies.Of(m) ?? []));
 
         bool WritesDirectly(List<Instruction> factory) => factory.Zip(factory.Skip(1), (step, next) => step.Symbol switch
         {
@@ -216,7 +227,8 @@ internal sealed class StorageProof(TypeTable types, MessageType type)
         }).Contains(true);
 
         Value After(IMethodSymbol method, Value before) =>
-            Follow(method, key => key == normal.Source ? before : Value.Unknown, [.. method.Parameters.Select(_ => Value.Of(normal.Source!))])
+            Follow(
+                method, key => key == normal.Source ? before : Value.Unknown, [.. method.Parameters.Select(_ => Value.Of(normal.Source!))])
                 .State[normal.Source!];
 
         bool IsNormal(Value value) => value == Value.Zero ? keepsZero

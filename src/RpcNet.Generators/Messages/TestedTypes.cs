@@ -3,7 +3,9 @@ using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Messages;
 
-/// <summary>Types whose code needs no proof, because the tests send them from the real packages (tests/RpcNet.Generators.Tests/Libraries).</summary>
+/// <summary>
+/// Types whose code needs no proof, because the tests send them from the real packages (tests/RpcNet.Generators.Tests/Libraries).
+/// </summary>
 internal static class TestedTypes
 {
     public static bool Contains(ITypeSymbol type) =>

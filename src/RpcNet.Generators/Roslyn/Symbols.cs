@@ -77,7 +77,8 @@ internal static class Symbols
                 m is INamedTypeSymbol type ? Within(type).Prepend(type) : Within(m));
     }
 
-    public static bool References(IAssemblySymbol assembly, string other) => assembly.Modules.First().ReferencedAssemblies.Any(r => r.Name == other);
+    public static bool References(IAssemblySymbol assembly, string other) =>
+        assembly.Modules.First().ReferencedAssemblies.Any(r => r.Name == other);
 
     public static Location LocationOf(ISymbol symbol) =>
         symbol.Locations.FirstOrDefault(l => l.IsInSource) ?? Location.None;

@@ -138,7 +138,8 @@ public sealed class OmittedNamesTests
     private static PayloadCompression Connect(int accepted) =>
         PayloadCompression.Negotiate(new(), PeerSettings.Default with { Decompresses = accepted }, NullLogger.Instance);
 
-    private static byte[] Restore(byte[] payload) => Connect(0).Read(RpcMarshaller.Raw, Default, payload, FrameFlags.Compressed, MaxBytes).ToArray();
+    private static byte[] Restore(byte[] payload) =>
+        Connect(0).Read(RpcMarshaller.Raw, Default, payload, FrameFlags.Compressed, MaxBytes).ToArray();
 
     private static (byte[] Payload, FrameFlags Flags) Write<T>(T value, int accepted = AcceptsNames)
     {

@@ -9,7 +9,8 @@ public interface IOptionalNotes
 public sealed class OptionalStringTests
 {
     [Fact]
-    public void OptionalString_UnsetOrEmpty_ArrivesSo() => Assert.All([new Note(), new Note { Title = "" }, new Note { Footer = "a" }], sent =>
+    public void OptionalString_UnsetOrEmpty_ArrivesSo() =>
+        Assert.All([new Note(), new Note { Title = "" }, new Note { Footer = "a" }], sent =>
         Assert.All(Wire.Copies(sent), copy => Assert.Equal((sent.HasTitle, sent.HasFooter, sent), (copy.HasTitle, copy.HasFooter, copy))));
 
     [Fact]

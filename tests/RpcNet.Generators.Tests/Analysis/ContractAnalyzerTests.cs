@@ -77,7 +77,8 @@ public sealed class ContractAnalyzerTests
     public static TheoryData<string, string> Losses => new()
     {
         { "[GenerateShape] public partial record Message(object A);", "RPCNET036" },
-        { "[GenerateShape] public partial record Message(List<Inner> A); public record Inner { public object? B { get; set; } }", "RPCNET036" },
+        { "[GenerateShape] public partial record Message(List<Inner> A); public record Inner { public object? B { get; set; } }",
+            "RPCNET036" },
         { "[GenerateShape] public partial record Message(Dictionary<string, object> A);", "RPCNET036" },
         { "[GenerateShape] public partial record Message(Exception A);", "RPCNET016" },
         { "[GenerateShape] public partial record Message(Action A);", "RPCNET016" },

@@ -19,7 +19,8 @@ internal sealed class Filler(int seed, bool isForJson)
     private readonly NullabilityInfoContext _nullability = new();
 
     /// <summary>Seed 0 leaves everything that it can at its default. Returns null if the type's own code refuses.</summary>
-    public object? Make(Type type, int depth = 0) => Try(() => Scalar(Nullable.GetUnderlyingType(type) ?? type) ?? Composite(Nullable.GetUnderlyingType(type) ?? type, depth));
+    public object? Make(Type type, int depth = 0) =>
+        Try(() => Scalar(Nullable.GetUnderlyingType(type) ?? type) ?? Composite(Nullable.GetUnderlyingType(type) ?? type, depth));
 
     private static object? Try(Func<object?> action)
     {
@@ -39,7 +40,8 @@ internal sealed class Filler(int seed, bool isForJson)
         type.IsEnum ? Pick([.. Enum.GetValues(type).Cast<object>()])
         : type == typeof(bool) ? _random.Next(2) == 0
         : type == typeof(string) || (type == typeof(object) && !isForJson) ? Pick(Texts)
-        : (type.IsPrimitive && type != typeof(nint) && type != typeof(nuint)) || type == typeof(decimal) ? Convert.ChangeType(_random.Next(13), type, null)
+        : (type.IsPrimitive && type != typeof(nint) && type != typeof(nuint)) || type == typeof(decimal)
+            ? Convert.ChangeType(_random.Next(13), type, null)
         : type == typeof(DateTime) ? DateTime.UnixEpoch.AddSeconds(_random.Next())
         : type == typeof(DateTimeOffset) ? DateTimeOffset.UnixEpoch.AddSeconds(_random.Next())
         : type == typeof(TimeSpan) ? TimeSpan.FromMinutes(_random.Next(600))
@@ -52,7 +54,8 @@ internal sealed class Filler(int seed, bool isForJson)
     {
         if (type.IsSZArray)
         {
-            var items = Enumerable.Range(0, depth > MaxDepth ? 0 : 2).Select(_ => Make(type.GetElementType()!, depth + 1)).OfType<object>().ToArray();
+            var items = Enumerable.Range(0, depth > MaxDepth ? 0 : 2).Select(_ => Make(type.GetElementType()!, depth + 1))
+                .OfType<object>().ToArray();
             var array = Array.CreateInstanceFromArrayType(type, items.Length);
             Array.Copy(items, array, items.Length);
             return array;
@@ -60,7 +63,8 @@ internal sealed class Filler(int seed, bool isForJson)
 
         if (type is { Namespace: "System.Collections.Generic", IsGenericType: true } && type.IsAssignableTo(typeof(IEnumerable)))
         {
-            var usual = type.GenericTypeArguments.Length == 2 ? typeof(Dictionary<,>) : type.Name.Contains("Set") ? typeof(HashSet<>) : typeof(List<>);
+            var usual = type.GenericTypeArguments.Length == 2 ? typeof(Dictionary<,>) : type.Name.Contains("Set")
+                ? typeof(HashSet<>) : typeof(List<>);
             return AddItems(Activator.CreateInstance(type.IsInterface ? usual.MakeGenericType(type.GenericTypeArguments) : type), depth);
         }
 
@@ -70,7 +74,8 @@ internal sealed class Filler(int seed, bool isForJson)
         }
 
         // The classes of .NET that remain could open files or connections.
-        return depth > MaxDepth + 1 || (!type.IsValueType && type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true) ? null : Create(type, depth);
+        return depth > MaxDepth + 1 || (!type.IsValueType && type.Namespace?.StartsWith("System", StringComparison.Ordinal) == true)
+            ? null : Create(type, depth);
     }
 
     private object? Create(Type type, int depth)
@@ -81,7 +86,8 @@ internal sealed class Filler(int seed, bool isForJson)
         }
 
         var factories = type.GetMethods(BindingFlags.Public | BindingFlags.Static)
-            .Where(m => m.ReturnType == type && !m.IsGenericMethod && (type.IsValueType || m.IsSpecialName || type.Name.Contains("Result")));
+            .Where(
+                m => m.ReturnType == type && !m.IsGenericMethod && (type.IsValueType || m.IsSpecialName || type.Name.Contains("Result")));
         List<MethodBase> makers = [.. type.IsAbstract ? [] : type.GetConstructors(), .. factories];
         var maker = Pick(seed == 0 ? [.. makers.OrderBy(m => m.GetParameters().Length).Take(1)] : makers);
         if (maker.GetParameters().Any(p => p.ParameterType.Name.StartsWith("ValueTuple", StringComparison.Ordinal)))
@@ -90,21 +96,25 @@ internal sealed class Filler(int seed, bool isForJson)
             return null;
         }
 
-        object?[] arguments = [.. maker.GetParameters().Select(p => IsLeft(_nullability.Create(p)) ? null : Make(p.ParameterType, depth + 1))];
+        object?[] arguments =
+            [.. maker.GetParameters().Select(p => IsLeft(_nullability.Create(p)) ? null : Make(p.ParameterType, depth + 1))];
         if (maker is not ConstructorInfo constructor)
         {
             return maker.Invoke(null, arguments) is { } made && made.GetType() == type ? made : null;
         }
 
         var value = AddItems(constructor.Invoke(arguments), depth);
-        foreach (var property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance).Where(p => p.GetIndexParameters().Length == 0))
+        foreach (var property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            .Where(p => p.GetIndexParameters().Length == 0))
         {
             var nullability = _nullability.Create(property);
             var isNeeded = nullability.WriteState == NullabilityState.NotNull && !property.PropertyType.IsValueType;
             if (isNeeded || (seed > 0 && depth < MaxDepth && _random.Next(2) == 0))
             {
-                Try(() => property.GetSetMethod() is not { } setter ? AddItems(property.PropertyType.IsGenericType ? property.GetValue(value) : null, depth)
-                    : IsLeft(nullability) && !(isForJson && property.IsDefined(typeof(JsonExtensionDataAttribute))) ? setter.Invoke(value, [null])
+                Try(() => property.GetSetMethod() is not { } setter
+                    ? AddItems(property.PropertyType.IsGenericType ? property.GetValue(value) : null, depth)
+                    : IsLeft(nullability) && !(isForJson && property.IsDefined(typeof(JsonExtensionDataAttribute)))
+                        ? setter.Invoke(value, [null])
                     : Make(property.PropertyType, depth + 1) is { } member ? setter.Invoke(value, [member]) : null);
             }
         }
@@ -116,7 +126,8 @@ internal sealed class Filler(int seed, bool isForJson)
 
     private object? AddItems(object? collection, int depth)
     {
-        var add = collection is IEnumerable ? collection.GetType().GetMethods().FirstOrDefault(m => m is { Name: "Add", IsGenericMethod: false }) : null;
+        var add = collection is IEnumerable
+            ? collection.GetType().GetMethods().FirstOrDefault(m => m is { Name: "Add", IsGenericMethod: false }) : null;
         for (var i = 0; add is not null && seed > 0 && depth < MaxDepth && i < 2; i++)
         {
             object?[] arguments = [.. add.GetParameters().Select(p => Make(p.ParameterType, depth + 1))];

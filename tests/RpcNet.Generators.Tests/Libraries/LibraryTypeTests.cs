@@ -14,7 +14,8 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
 
     /// <summary>RPCNET_PACKAGE chooses packages by a part of their name.</summary>
     public static TheoryData<string> Names =>
-        [.. Packages.All.Keys.Where(name => name.Contains(Environment.GetEnvironmentVariable("RPCNET_PACKAGE") ?? "", StringComparison.Ordinal))];
+        [.. Packages.All.Keys.Where(
+            name => name.Contains(Environment.GetEnvironmentVariable("RPCNET_PACKAGE") ?? "", StringComparison.Ordinal))];
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -36,14 +37,17 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         Assert.True(failures.Count == 0, string.Join("\n", failures));
     }
 
-    /// <summary>Returns the types for which JSON is advised. A warning about 'object' doesn't count, because such members get strings.</summary>
+    /// <summary>
+    /// Returns the types for which JSON is advised. A warning about 'object' doesn't count, because such members get strings.
+    /// </summary>
     private List<(string Name, string Type)> SendAll(string lines, string[] files, List<string> names, List<string> failures)
     {
         var diagnostics = Diagnose(lines, files, names);
         var clean = names.FindAll(name => diagnostics[name].All(d => d.Id == "RPCNET036"));
         foreach (var (name, type) in clean.Zip(new CompiledMessages(lines, clean, Home.Source, files).Types))
         {
-            var values = Enumerable.Range(0, ValuesPerType).Select(seed => new Filler(seed, lines.Length > 0).Make(type)).OfType<object>().ToList();
+            var values =
+                Enumerable.Range(0, ValuesPerType).Select(seed => new Filler(seed, lines.Length > 0).Make(type)).OfType<object>().ToList();
             output.WriteLine($"{name}: {values.Count} values, {diagnostics[name].Count} diagnostics");
             failures.AddRange(values.Select(v => Send(type, v)).OfType<Exception>().Take(1).Select(e => $"{name}: {e.Message}"));
         }
@@ -63,10 +67,12 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         var compilation = GeneratorHarness.Compile(source).AddReferences(files.Select(f => MetadataReference.CreateFromFile(f)));
         var model = ContractMessages.Of(compilation, CancellationToken.None);
         var all = names.ToDictionary(name => name, _ => new List<Diagnostic>());
-        names.ForEach(name => new MessageCheck(compilation, model).Check(new(model.Find(name)!.Symbol, "Send", Location.None), all[name].Add));
+        names.ForEach(
+            name => new MessageCheck(compilation, model).Check(new(model.Find(name)!.Symbol, "Send", Location.None), all[name].Add));
         return all;
     }
 
     private static Exception? Send(Type type, object value) => Record.Exception(() => typeof(CompiledMessages)
-        .GetMethod(nameof(CompiledMessages.AssertArrives))!.MakeGenericMethod(type).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [value], null));
+        .GetMethod(nameof(CompiledMessages.AssertArrives))!.MakeGenericMethod(type)
+        .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [value], null));
 }

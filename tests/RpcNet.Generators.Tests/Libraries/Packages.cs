@@ -13,7 +13,8 @@ internal static class Packages
         .ReadLines(Path.Combine(Repository.Root, "tests/RpcNet.Generators.Tests/Libraries/Packages.txt"))
         .Skip(1).Select(line => line.Split(' ')).ToDictionary(words => words[0], words => words[1..]);
 
-    private static readonly string[] Services = ["Client", "Service", "Config", "Credential", "Connection", "Handler", "Provider", "Exception", "Attribute"];
+    private static readonly string[] Services =
+        ["Client", "Service", "Config", "Credential", "Connection", "Handler", "Provider", "Exception", "Attribute"];
     private static readonly Lazy<Task<string[]>> Restored = new(RestoreAsync);
 
     /// <summary>The assemblies that this process doesn't have already.</summary>
@@ -33,7 +34,8 @@ internal static class Packages
                 .Where(t => t is { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, IsStatic: false, IsRefLikeType: false })
                 .Where(t => Symbols.IsPublic(t) && t.ContainingType?.IsGenericType != true && !IsService(t.Name))
                 .Where(t => t.GetMembers().Any(m => m is IPropertySymbol) && Symbols.Attribute(t, "System.ObsoleteAttribute") is null)
-                .Where(t => t.TypeParameters.All(p => p is { ConstraintTypes: [], HasValueTypeConstraint: false, HasConstructorConstraint: false }))
+                .Where(t =>
+                    t.TypeParameters.All(p => p is { ConstraintTypes: [], HasValueTypeConstraint: false, HasConstructorConstraint: false }))
                 .OrderByDescending(t => All[package].Contains(t.Name))
                 .ThenBy(t => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(t.Name))), StringComparer.Ordinal)
                 .Take(count)
@@ -55,7 +57,8 @@ internal static class Packages
               <ItemGroup>{string.Concat(All.Select(p => $"<PackageReference Include=\"{p.Key}\" Version=\"{p.Value[0]}\" />"))}</ItemGroup>
             </Project>
             """);
-        var (code, output, _) = await Shell.TryAsync(new ProcessStartInfo("dotnet", ["build", "-o", "lib", "-v:q"]) { WorkingDirectory = folder });
+        var (code, output, _) =
+            await Shell.TryAsync(new ProcessStartInfo("dotnet", ["build", "-o", "lib", "-v:q"]) { WorkingDirectory = folder });
         Assert.True(code == 0, output);
         var present = GeneratorHarness.References.Select(r => Path.GetFileName(r.Display));
         return [.. Directory.GetFiles(Path.Combine(folder, "lib"), "*.dll").ExceptBy(present, Path.GetFileName)];

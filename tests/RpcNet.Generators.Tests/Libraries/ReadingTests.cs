@@ -18,7 +18,8 @@ public sealed class ReadingTests
         var source = GeneratorHarness.Compile(files.Select(f => GeneratorHarness.Parse(File.ReadAllText(f), f)));
         var broken = source.WithOptions(source.Options.WithMetadataImportOptions(MetadataImportOptions.All))
             .AddReferences((await Packages.Files).Select(f => MetadataReference.CreateFromFile(f)));
-        var whole = broken.AddSyntaxTrees(GeneratorHarness.Parse("global using System; global using System.Linq; global using System.Collections.Generic;"));
+        var whole = broken.AddSyntaxTrees(
+            GeneratorHarness.Parse("global using System; global using System.Linq; global using System.Collections.Generic;"));
         Follow(broken, broken.Assembly);
         Follow(whole, whole.Assembly);
         Assert.All(whole.SourceModule.ReferencedAssemblySymbols.Where(a => Packages.All.ContainsKey(a.Name)), a => Follow(whole, a));
@@ -28,7 +29,8 @@ public sealed class ReadingTests
     {
         var bodies = new TypeTable(compilation).Bodies;
         var methods = Symbols.Types(assembly).SelectMany(t => t.GetMembers()).OfType<IMethodSymbol>().Where(m => !m.IsStatic).Take(1000);
-        var traces = methods.Select(m => new Trace(bodies, m.ContainingType, m, Value.Of, [.. m.Parameters.Select(p => Value.Of(p.Name))])).ToList();
+        var traces =
+            methods.Select(m => new Trace(bodies, m.ContainingType, m, Value.Of, [.. m.Parameters.Select(p => Value.Of(p.Name))])).ToList();
         Assert.Contains(traces, t => t is { IsIncomplete: false, Result.Source: not null });
     }
 }

@@ -36,7 +36,8 @@ internal sealed class CompiledMessages
     public CompiledMessages(string source, IEnumerable<string> names, Home home, params string[] packages)
     {
         _context.Resolving += (context, name) =>
-            packages.FirstOrDefault(p => Path.GetFileNameWithoutExtension(p) == name.Name) is { } path ? context.LoadFromAssemblyPath(path) : null;
+            packages.FirstOrDefault(p => Path.GetFileNameWithoutExtension(p) == name.Name) is { } path
+                ? context.LoadFromAssemblyPath(path) : null;
         var methods = string.Concat(names.Select((n, i) => $"Task Send{i}({n} value);"));
         var types = GeneratorHarness.Parse(TypeGenerator.Usings + source, "Types.cs");
         var contract = GeneratorHarness.Compile(GeneratorHarness.Parse(TypeGenerator.Usings + $"[RpcService(\"s\")] public interface IService {{ {methods} }}"));
@@ -52,7 +53,8 @@ internal sealed class CompiledMessages
             var level = home == Home.OptimizedAssembly ? OptimizationLevel.Release : OptimizationLevel.Debug;
             var image = Emit(library.WithOptions(library.Options.WithOptimizationLevel(level)), new());
             other = _context.LoadFromStream(new MemoryStream(image));
-            contract = contract.AddReferences(Save(home != Home.ReferenceAssembly ? image : Emit(library, new(metadataOnly: true, includePrivateMembers: false))));
+            contract = contract.AddReferences(
+                Save(home != Home.ReferenceAssembly ? image : Emit(library, new(metadataOnly: true, includePrivateMembers: false))));
         }
 
         GeneratorHarness.Driver().RunGeneratorsAndUpdateCompilation(contract, out _compilation, out var failures);
@@ -83,7 +85,9 @@ internal sealed class CompiledMessages
         return all;
     }
 
-    /// <summary>The diagnostics that say that something is lost. Without any, a value arrives even where the build can't prove it.</summary>
+    /// <summary>
+    /// The diagnostics that say that something is lost. Without any, a value arrives even where the build can't prove it.
+    /// </summary>
     public List<Diagnostic> LossesOf(string name) => DiagnosticsOf(name).FindAll(d => d.Id != "RPCNET039");
 
     /// <summary>Calls a generic method of a test with the result of the type's method Make.</summary>

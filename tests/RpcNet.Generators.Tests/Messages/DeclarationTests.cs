@@ -137,7 +137,8 @@ public sealed class DeclarationTests
     [InlineData("((RpcNet.Client.RpcChannel)null!).CallAsync<int, X>(\"a/b\", 1)")]
     public async Task Type_OfAMethodWithoutAContract_IsAMessageToo(string call)
     {
-        var source = GeneratorHarness.Compile(GeneratorHarness.Parse($"public record X(int A, System.Action B) {{ static object M() => {call}; }}"));
+        var source =
+            GeneratorHarness.Compile(GeneratorHarness.Parse($"public record X(int A, System.Action B) {{ static object M() => {call}; }}"));
         Assert.Contains("typeof(global::X)", Assert.Single(GeneratorHarness.Generate(source)).Value, StringComparison.Ordinal);
         Assert.Equal(DiagnosticSeverity.Warning, Assert.Single(await AnalyzerHarness.AnalyzeAsync(source)).DefaultSeverity);
     }

@@ -27,7 +27,8 @@ public sealed class DerivedValueTests
         Load("Contract", Contract);
         Load("Derived", derived);
         Assert.All(CompiledMessages.Serializers, serializer =>
-            Assert.Matches(@"own members would be lost.*writing Animal\[\]", Assert.Throws<RpcSerializationException>(() => Send(serializer, Find("Dog"))).Message));
+            Assert.Matches(@"own members would be lost.*writing Animal\[\]",
+                Assert.Throws<RpcSerializationException>(() => Send(serializer, Find("Dog"))).Message));
     }
 
     [Theory]
@@ -40,7 +41,8 @@ public sealed class DerivedValueTests
         Load("Contract", Contract + besideContract);
         Load("Derived", elsewhere);
         var proxy = Proxy();
-        Assert.All(CompiledMessages.Serializers, s => Assert.All([Find("Dog"), Find("Cat"), proxy], t => Assert.Equal(Send(s, Find("Animal")), Send(s, t))));
+        Assert.All(CompiledMessages.Serializers, s =>
+            Assert.All([Find("Dog"), Find("Cat"), proxy], t => Assert.Equal(Send(s, Find("Animal")), Send(s, t))));
     }
 
     [Fact]

@@ -37,14 +37,16 @@ public sealed class LibraryDiagnosticTests
     [InlineData("Query a", "RPCNET039 a")]
     [InlineData("IShape a, List<IShape> b", "RPCNET016 a")]
     public async Task Cause_ReachedInManyWays_IsReportedOnce(string parameters, string expected) => Assert.Equal(
-        expected, string.Join(", ", (await AnalyzeAsync(parameters)).Select(d => $"{d.Id} {d.Location.SourceTree!.GetText().ToString(d.Location.SourceSpan)}")));
+        expected, string.Join(", ",
+            (await AnalyzeAsync(parameters)).Select(d => $"{d.Id} {d.Location.SourceTree!.GetText().ToString(d.Location.SourceSpan)}")));
 
     [Fact]
     public async Task TypeOfAPackage_WithJson_IsAdvisedOneLineAndNoAttribute()
     {
         var diagnostic = Assert.Single(await AnalyzeAsync("Customer a"));
         Assert.Equal("global::Customer", diagnostic.Properties["JsonType"]);
-        Assert.EndsWith("1 more such problem. To send 'Customer' as its JSON, add [assembly: RpcJson(typeof(Customer))].", diagnostic.GetMessage());
+        Assert.EndsWith(
+            "1 more such problem. To send 'Customer' as its JSON, add [assembly: RpcJson(typeof(Customer))].", diagnostic.GetMessage());
     }
 
     [Theory]
@@ -53,7 +55,8 @@ public sealed class LibraryDiagnosticTests
     [InlineData("", "Part0", true)]
     public void LargeType_OfAPackage_GetsCodeUnlessItFailsTheBuild(string pragma, string type, bool hasCode)
     {
-        var source = GeneratorHarness.Parse($"{AnalyzerHarness.Usings}{pragma}\n[RpcService(\"s\")] public interface IService {{ Task A({type} a); }}");
+        var source = GeneratorHarness.Parse(
+            $"{AnalyzerHarness.Usings}{pragma}\n[RpcService(\"s\")] public interface IService {{ Task A({type} a); }}");
         var files = GeneratorHarness.Generate(GeneratorHarness.Compile(source).AddReferences(Library));
         Assert.Equal(hasCode, files.GetValueOrDefault("RpcNet.Messages.g.cs", "").Contains("Part300", StringComparison.Ordinal));
     }

@@ -24,7 +24,8 @@ public sealed class StorageProofTests
          {
              public event EventHandler Changed;
              protected virtual void OnChanged() => Changed?.Invoke(this, EventArgs.Empty);
-             protected bool Set<T>(ref T old, T next) { if (EqualityComparer<T>.Default.Equals(old, next)) return false; old = next; OnChanged(); return true; }
+             protected bool Set<T>(ref T old,
+                 T next) { if (EqualityComparer<T>.Default.Equals(old, next)) return false; old = next; OnChanged(); return true; }
          }
          """, "new() { A = \"a\" }"),
         ("class X { int _a; public int A { get => _a; set { if (_a != value) { _a = value; } } } public void Add() => _a++; }", "new() { A = 1 }"),
@@ -107,11 +108,15 @@ public sealed class StorageProofTests
     private static void AssertEach((string Source, string Value)[] cases, Home home, Action<CompiledMessages, string> test)
     {
         const string Usings = "using System.Collections; using System.Runtime.Serialization; using System.Text.Json.Serialization;\n";
-        const string Items = "public IEnumerator<int> GetEnumerator() => $1.GetEnumerator(); IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();";
+        const string Items =
+            "public IEnumerator<int> GetEnumerator() => $1.GetEnumerator(); IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();";
         var sources = cases.Select((c, i) =>
-            Regex.Replace($"public {c.Source} public static class X0 {{ public static X Make() => {c.Value}; }}\n", @"\bX(?=\d?\b)", $"C{i}_"));
-        var compiled = new CompiledMessages(Usings + Regex.Replace(string.Concat(sources), @"ITEMS\((\S+)\)", Items), cases.Select((_, i) => $"C{i}_"), home);
-        var failures = cases.Select((c, i) => Record.Exception(() => test(compiled, $"C{i}_")) is { } e ? $"{c.Source}\n=> {e.Message}\n" : "");
+            Regex.Replace(
+                $"public {c.Source} public static class X0 {{ public static X Make() => {c.Value}; }}\n", @"\bX(?=\d?\b)", $"C{i}_"));
+        var compiled = new CompiledMessages(
+            Usings + Regex.Replace(string.Concat(sources), @"ITEMS\((\S+)\)", Items), cases.Select((_, i) => $"C{i}_"), home);
+        var failures =
+            cases.Select((c, i) => Record.Exception(() => test(compiled, $"C{i}_")) is { } e ? $"{c.Source}\n=> {e.Message}\n" : "");
         Assert.True(string.Concat(failures) is var text && text.Length == 0, text);
     }
 }

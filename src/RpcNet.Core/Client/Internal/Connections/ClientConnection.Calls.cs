@@ -50,7 +50,8 @@ internal sealed partial class ClientConnection
             Extension.Write(buffer, setup, timeout, serializer, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
             var marshaller = Parameters.Fit(method, method.Request);
-            var (payloadLength, flags) = Compression.Write(marshaller, serializer, buffer, request, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
+            var (payloadLength, flags) =
+                Compression.Write(marshaller, serializer, buffer, request, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
             tookSlot = payloadLength <= MaxInlineBytes;
             if (!tookSlot || (_laneChoice.ShouldAvoidLanes() && HasSpareStreams))
             {

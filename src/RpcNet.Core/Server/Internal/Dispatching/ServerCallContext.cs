@@ -105,7 +105,8 @@ internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, 
         }
 
         var hasResponse = ResponseState == ServerResponseState.Set || typeof(TResponse) == typeof(RpcEmpty);
-        return compression.Write(response, serializer, output, hasResponse ? TypedResponse! : throw Faults.MissingResponse(Method), maxBytes);
+        return compression.Write(
+            response, serializer, output, hasResponse ? TypedResponse! : throw Faults.MissingResponse(Method), maxBytes);
     }
 }
 
