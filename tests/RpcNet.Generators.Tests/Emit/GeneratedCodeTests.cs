@@ -58,7 +58,7 @@ public sealed class GeneratedCodeTests
             {
                 System.Threading.Tasks.Task PutAsync(Lib.Item item, System.Threading.CancellationToken cancellationToken);
             }
-            """)).AddReferences(MetadataReference.CreateFromImage(image.ToArray()));
+            """)).AddReferences(Messages.CompiledMessages.Save(image.ToArray()));
         Assert.Contains(
             "Resolve<global::Lib.Item>().Provider",
             GeneratorHarness.Generate(contract)["RpcNet.Shapes.g.cs"],

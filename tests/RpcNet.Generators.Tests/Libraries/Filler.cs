@@ -8,7 +8,7 @@ namespace RpcNet.Generators.Tests.Libraries;
 
 /// <summary>Makes random values as a program could: with public constructors, static values, factories, setters and Add.</summary>
 /// <param name="seed">The seed.</param>
-/// <param name="isForJson">Whether to make only what JSON can say: an object is a JsonElement, and extension data isn't null.</param>
+/// <param name="isForJson">Whether to make only what JSON can say: JsonElement for object, and no null argument or extension data.</param>
 internal sealed class Filler(int seed, bool isForJson)
 {
     private const int MaxDepth = 3;
@@ -28,7 +28,8 @@ internal sealed class Filler(int seed, bool isForJson)
         {
             return action();
         }
-        catch (Exception e) when (e is TargetInvocationException or ArgumentException or NotSupportedException or MemberAccessException)
+        catch (Exception e) when (e is TargetInvocationException or TargetException or ArgumentException
+            or NotSupportedException or MemberAccessException)
         {
             return null;
         }
@@ -97,7 +98,7 @@ internal sealed class Filler(int seed, bool isForJson)
         }
 
         object?[] arguments =
-            [.. maker.GetParameters().Select(p => IsLeft(_nullability.Create(p)) ? null : Make(p.ParameterType, depth + 1))];
+            [.. maker.GetParameters().Select(p => !isForJson && IsLeft(_nullability.Create(p)) ? null : Make(p.ParameterType, depth + 1))];
         if (maker is not ConstructorInfo constructor)
         {
             return maker.Invoke(null, arguments) is { } made && made.GetType() == type ? made : null;

@@ -48,8 +48,12 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         {
             var values =
                 Enumerable.Range(0, ValuesPerType).Select(seed => new Filler(seed, lines.Length > 0).Make(type)).OfType<object>().ToList();
-            output.WriteLine($"{name}: {values.Count} values, {diagnostics[name].Count} diagnostics");
-            failures.AddRange(values.Select(v => Send(type, v)).OfType<Exception>().Take(1).Select(e => $"{name}: {e.Message}"));
+
+            // A library's JSON has no form for some values, such as an enum that's 0. The sender says so.
+            var errors = values.Select(v => Send(type, v)).OfType<Exception>()
+                .ToLookup(e => lines.Length > 0 && e is RpcSerializationException && e.Message.Contains("(writing "));
+            output.WriteLine($"{name}: {values.Count} values, {errors[true].Count()} refused, {diagnostics[name].Count} diagnostics");
+            failures.AddRange(errors[false].Take(1).Select(e => $"{name}: {e.Message}"));
         }
 
         foreach (var name in names.Except(clean))
