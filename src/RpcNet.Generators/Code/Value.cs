@@ -61,13 +61,11 @@ internal sealed record Value(Relation Relation, string? Source = null, string De
 
     public static Value Of(string field) => new(Relation.Same, field);
 
-    public static Value Compute(IEnumerable<Value> inputs) =>
-        inputs.Select(static v => v.Source).OfType<string>().Distinct().ToList() switch
+    public static Value Compute(IEnumerable<Value> inputs)
     {
-        { Count: 0 } => Independent,
-        { Count: 1 } one => new(Relation.Computed, one[0]),
-        _ => Unknown,
-    };
+        var sources = inputs.Select(static v => v.Source).OfType<string>().Distinct().ToList();
+        return sources.Count == 0 ? Independent : new(Relation.Computed, sources.Count == 1 ? sources[0] : Several);
+    }
 
     /// <summary>The value after two paths have met. The conditions have chosen between the paths.</summary>
     public static Value Join(Value first, Value second, List<Value> conditions)

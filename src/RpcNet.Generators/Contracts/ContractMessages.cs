@@ -18,8 +18,8 @@ internal static class ContractMessages
         compilation,
         c => Payloads(c, cancellationToken).Select(static p => p.Type),
         part => CompilationWithAnalyzers.GetEffectiveDiagnostics(Check(compilation, part, cancellationToken), compilation).Any(static d =>
-            d is { DefaultSeverity: DiagnosticSeverity.Error, Severity: DiagnosticSeverity.Error, IsSuppressed: false,
-                Properties.IsEmpty: false }),
+            d is { DefaultSeverity: DiagnosticSeverity.Error, Severity: DiagnosticSeverity.Error, IsSuppressed: false }
+            && d.Properties.ContainsKey("JsonType")),
         cancellationToken);
 
     /// <summary>Checks the payloads in a fixed order, so that a cause is reported at the same place in every build.</summary>

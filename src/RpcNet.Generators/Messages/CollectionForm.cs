@@ -123,8 +123,8 @@ internal sealed record CollectionForm(ITypeSymbol? Key, ITypeSymbol Element, str
                 m => m.Parameters.Select(static p => p.Type).SequenceEqual(expected, SymbolEqualityComparer.Default)) is { } entry)
             {
                 var add = map is null ? "item" : "item.Key, item.Value";
-                return form with { Entry = entry,
-                    Create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}" };
+                var create = $"{{ var all = new $T(); foreach (var item in items.ToArray()) all.Add({add}); return all; }}";
+                return form with { Entry = entry, Create = create };
             }
         }
 
