@@ -8,13 +8,12 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace RpcNet.Generators.CodeFixes;
 
-/// <summary>Adds [RpcJson] for the type that a diagnostic names. A project's lines go into one file, so that it has one context.</summary>
+/// <summary>Adds [RpcJson] for the type that a diagnostic names. A project gets at most one context.</summary>
 [ExportCodeFixProvider(LanguageNames.CSharp), Shared]
 public sealed class SendAsJsonFix : CodeFixProvider
 {
     private const string Title = "Send the type as its JSON";
     private const string TypeProperty = "JsonType";
-    private const string FileName = "RpcJson.cs";
     private const string Context = "RpcJsonContext";
     private const string Json = "System.Text.Json.Serialization";
 
@@ -40,9 +39,16 @@ public sealed class SendAsJsonFix : CodeFixProvider
     {
         project.AnalyzerOptions.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue("build_property.EnableTrimAnalyzer", out var trims);
         var types = diagnostics.Select(static d => d.Properties.GetValueOrDefault(TypeProperty)).OfType<string>();
+
+        // dotnet format doesn't save new files.
+        var compilation = await project.GetCompilationAsync(cancellationToken).ConfigureAwait(false);
+        var file = compilation!.GetSymbolsWithName(Context, SymbolFilter.Type, cancellationToken).SelectMany(static c => c.Locations)
+            .Concat(diagnostics.Select(static d => d.Location).OrderBy(static l => l.SourceTree?.FilePath, StringComparer.Ordinal))
+            .SelectMany(l => project.Documents.Where(d => (d.FilePath ?? d.Name) == l.SourceTree?.FilePath))
+            .Concat(project.Documents).FirstOrDefault()?.Id;
         foreach (var type in types.Distinct().OrderByDescending(static t => t, StringComparer.Ordinal))
         {
-            var document = project.Documents.FirstOrDefault(static d => d.Name == FileName) ?? project.AddDocument(FileName, "");
+            var document = project.GetDocument(file!)!;
             var root = (CompilationUnitSyntax)(await document.GetSyntaxRootAsync(cancellationToken).ConfigureAwait(false))!;
 
             // A context can't list an open generic type. RPCNET037 then asks for each closed one.
@@ -62,10 +68,10 @@ public sealed class SendAsJsonFix : CodeFixProvider
         return text.Contains(line) ? text
             : !needsContext ? text.Insert(root.Usings.FullSpan.End, line)
             : context is not null ? text.Insert(context.SpanStart, line)
-            : $"{text}{line}[RpcNet.RpcJson]{end}internal sealed partial class {Context} : {Json}.JsonSerializerContext;{end}";
+            : $"{text.TrimEnd()}{end}{end}{line}[RpcNet.RpcJson]{end}internal sealed partial class {Context} : {Json}.JsonSerializerContext;{end}";
     }
 
-    /// <summary>The batch fixer can't merge changes that each create the file.</summary>
+    /// <summary>The batch fixer can't merge changes that each create the context.</summary>
     private sealed class All : FixAllProvider
     {
         public override async Task<CodeAction?> GetFixAsync(FixAllContext fixAllContext)

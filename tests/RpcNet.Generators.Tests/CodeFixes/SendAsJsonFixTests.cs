@@ -23,8 +23,8 @@ public sealed class SendAsJsonFixTests
     public async Task FixAll_Twice_AddsEachLineOnce()
     {
         var project = await FixAllAsync(await FixAllAsync(Create(trims: false), Advice()), Advice());
-        var text = await project.Documents.Last().GetTextAsync();
-        Assert.Equal("[assembly: RpcNet.RpcJson(typeof(A))]\n[assembly: RpcNet.RpcJson(typeof(B<>))]\n", text.ToString());
+        const string Lines = "[assembly: RpcNet.RpcJson(typeof(A))]\n[assembly: RpcNet.RpcJson(typeof(B<>))]\n";
+        Assert.Equal(AnalyzerHarness.Usings + Lines + Source, (await Assert.Single(project.Documents).GetTextAsync()).ToString());
         Assert.Empty(await AnalyzeAsync(project));
     }
 
