@@ -13,10 +13,11 @@ internal sealed class LibrarySummary(INamedTypeSymbol type, List<MessageLoss> ca
     private static readonly DiagnosticDescriptor[] Warnings =
         [Rules.Unproven, Rules.UnknownDerivedType, Rules.HiddenMember, Rules.LostMember, Rules.NeedsConverter];
 
-    public Diagnostic At(Location place)
+    public Diagnostic At(Location? member, Location method)
     {
         var worst = causes.OrderByDescending(static c => c.Rule.DefaultSeverity)
             .ThenByDescending(static c => Array.IndexOf(Warnings, c.Rule)).First();
+        var place = worst.OfMethod is null ? member ?? method : method;
         var name = type.ToDisplayString(Symbols.Readable);
         var open = type.IsGenericType ? type.ConstructUnboundGenericType() : type;
         var count = causes.Select(static c => c.Subject).Distinct().Count();

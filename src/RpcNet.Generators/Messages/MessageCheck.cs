@@ -75,7 +75,7 @@ internal sealed class MessageCheck(Compilation compilation, MessageModel model)
         }
 
         var summary = new LibrarySummary(type, causes, isOfPackage, hasJson);
-        Once(type.OriginalDefinition.ToString(), summary.At(_parts.Editable(part.Member?.Symbol) ?? payload.Place), report);
+        Once(type.OriginalDefinition.ToString(), summary.At(_parts.Editable(part.Member?.Symbol), payload.Place), report);
         return [.. within[true]];
     }
 

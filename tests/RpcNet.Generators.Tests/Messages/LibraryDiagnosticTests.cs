@@ -34,6 +34,7 @@ public sealed class LibraryDiagnosticTests
     [InlineData("Box<Mine> a", "RPCNET035 a, RPCNET035 First")]
     [InlineData("Result<string> a, Cached b", "")]
     [InlineData("Result<int[]> a, Result<long[]> b", "RPCNET030 a")]
+    [InlineData("Payer a", "RPCNET016 a")]
     [InlineData("Query a", "RPCNET039 a")]
     [InlineData("IShape a, List<IShape> b", "RPCNET016 a")]
     public async Task Cause_ReachedInManyWays_IsReportedOnce(string parameters, string expected) => Assert.Equal(
@@ -66,6 +67,7 @@ public sealed class LibraryDiagnosticTests
             [RpcService("a")] public interface IFirst { Task A({{parameters}}, CancellationToken t); }
             [RpcService("b")] public interface ISecond { Task B({{parameters}}, CancellationToken t); }
             public record Mine(Moment First, Moment Last);
+            public record Payer(ISource Source);
             public interface IShape;
             """)).AddReferences(Library));
 }
