@@ -112,9 +112,10 @@ internal sealed class Trace
             Write(address, Value.Compute(values), state);
         }
 
-        // A new object has no subscribers.
+        // A new object has no subscribers. Any other delegate may have captured the object.
         if (method is { MethodKind: MethodKind.DelegateInvoke, ReturnsVoid: true })
         {
+            IsIncomplete |= !HasEvent(_type, method.ContainingType);
             return Value.Zero;
         }
 
@@ -303,6 +304,9 @@ internal sealed class Trace
             Mutated.Add(value.Source!);
         }
     }
+
+    private static bool HasEvent(ITypeSymbol? type, ITypeSymbol handler) => type is not null
+        && (type.GetMembers().Any(m => (m as IEventSymbol)?.Type.MetadataName == handler.MetadataName) || HasEvent(type.BaseType, handler));
 
     private static string VariableKey(int depth, int number) => $"{MachineState.Variable}{depth}.{number}";
 }

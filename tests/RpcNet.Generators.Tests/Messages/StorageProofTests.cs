@@ -70,6 +70,7 @@ public sealed class StorageProofTests
         ("class X { public int A { get; set => field = value > Max ? throw new Exception() : value; } public int Max { get; set; } }", "new() { Max = 5, A = 1 }"),
         ("class X { int _a; public int A { get => _a; set { if (value > 0) _a = value; } } public X Take() { _a--; return this; } }", "new X().Take()"),
         ("class X { public List<int> Log { get; set; } = []; public int A { get; set { field = value; Log.Add(value); } } }", "new() { A = 1 }"),
+        ("class X { [NonSerialized] bool _s; public int A { get; set { field = value; Action a = () => _s = true; a(); } } }", "new()"),
         ("class X(int a) { public int A { get; } = a / 10; }", "new(50)"),
         ("class X(string a) { public string A { get; set; } = a.Trim(); }", "new(\"\") { A = \" a\" }"),
         ("class X(int a) { public int A { get; private set; } = Math.Abs(a); public static X Debt() => new(0) { A = -1 }; }", "X.Debt()"),
