@@ -47,7 +47,7 @@ internal sealed class Converters(Compilation compilation)
 
     private static ILookup<ISymbol?, AttributeData> Extensions(Compilation compilation) =>
         compilation.SourceModule.ReferencedAssemblySymbols
-            .Where(static a => a.Modules.First().ReferencedAssemblies.Any(static r => r.Name == "PolyType"))
+            .Where(static a => Symbols.References(a, "PolyType"))
             .Where(static a => a.Name is not (MessageAttributes.Nerdbank or "RpcNet.Abstractions" or "RpcNet.Core" or "RpcNet.Cluster" or "RpcNet.Hosting"))
             .Prepend(compilation.Assembly)
             .SelectMany(static a => a.GetAttributes().Concat(Symbols.Types(a).SelectMany(static t => t.GetAttributes())))

@@ -31,7 +31,7 @@ internal sealed class JsonMarks
     public static List<JsonMarks> Of(Compilation compilation) =>
     [
         .. compilation.SourceModule.ReferencedAssemblySymbols
-            .Where(static a => a.Modules.First().ReferencedAssemblies.Any(static r => r.Name == "RpcNet.Abstractions"))
+            .Where(static a => Symbols.References(a, "RpcNet.Abstractions"))
             .Where(static a => a.Name is not ("RpcNet.Core" or "RpcNet.Cluster" or "RpcNet.Hosting"))
             .Append(compilation.Assembly).Select(static a => new JsonMarks(a)),
     ];
