@@ -106,6 +106,9 @@ public sealed partial class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
 
     /// <summary>Serializes the result.</summary>
     public RpcMarshaller<TResponse> Response { get; }
+
+    /// <summary>Returns a request's key (<see cref="RpcAffinityKeyAttribute"/>). Null if the method has none.</summary>
+    public Func<TRequest, string?>? GetAffinityKey { get; init; }
 }
 
 /// <summary>A method that streams messages in at least one direction.</summary>
@@ -142,6 +145,9 @@ public sealed class RpcStreamingMethod<TRequest, TInput, TOutput> : RpcMethod
 
     /// <summary>Serializes the messages of the server's stream, or its single response.</summary>
     public RpcMarshaller<TOutput> Output { get; }
+
+    /// <summary>Returns a request's key (<see cref="RpcAffinityKeyAttribute"/>). Null if the method has none.</summary>
+    public Func<TRequest, string?>? GetAffinityKey { get; init; }
 
     /// <summary>
     /// Returns the request for what comes after an item of the server's stream. With it, a stream whose server was lost continues at another one. Null if

@@ -27,6 +27,7 @@ public sealed class ContractAnalyzer : DiagnosticAnalyzer
         Rules.SeveralStreams,
         Rules.StreamSubclass,
         Rules.ImpossibleResume,
+        Rules.ImpossibleAffinityKey,
         Rules.MissingShape,
         Rules.MissingWitness,
         Rules.MisplacedRpcMethod,

@@ -127,6 +127,7 @@ internal enum ResumeKind
 /// <param name="IsNonNullable">Whether the parameter's type is declared without "?".</param>
 /// <param name="Default">The default value as C#, or null.</param>
 /// <param name="Resume">What it tells the server if a broken stream continues.</param>
+/// <param name="AffinityKey">See <see cref="AffinityKeys.Parse"/>.</param>
 internal sealed record ParameterModel(
     string Identifier,
     ParameterRole Role,
@@ -137,7 +138,8 @@ internal sealed record ParameterModel(
     bool IsNonNullable,
     bool IsParams,
     string? Default,
-    ResumeKind Resume)
+    ResumeKind Resume,
+    string? AffinityKey)
 {
     public string Name => Identifier.TrimStart('@');
 

@@ -169,6 +169,12 @@ internal sealed partial class ContractParser
             ParseValue(method, payload, isItem: Symbols.IsAsyncEnumerable(type), Symbols.LocationOf(parameter));
         }
 
+        var key = AffinityKeys.Parse(method, parameter, out var keyProblem);
+        if (keyProblem is not null)
+        {
+            Fail(Rules.ImpossibleAffinityKey, Symbols.LocationOf(parameter), parameter.Name, method.Name, keyProblem);
+        }
+
         return new ParameterModel(
             Symbols.Escape(parameter.Name),
             role,
@@ -179,7 +185,8 @@ internal sealed partial class ContractParser
             Symbols.IsNonNullable(type),
             parameter.IsParams,
             DefaultValue.Of(parameter),
-            ParseResume(method, parameter));
+            ParseResume(method, parameter),
+            key);
     }
 
     private static bool IsStream(ITypeSymbol type) => Symbols.IsAsyncEnumerable(type) || ByteStreams.Is(type);
@@ -211,9 +218,7 @@ internal sealed partial class ContractParser
         var result = (method.ReturnType as INamedTypeSymbol)?.TypeArguments.FirstOrDefault();
         var isBytes = ByteStreams.Is(result);
         var item = isBytes || Symbols.IsAsyncEnumerable(method.ReturnType) ? result : null;
-        var type = parameter.Type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } nullable
-            ? nullable.TypeArguments[0]
-            : parameter.Type;
+        var type = Symbols.WithoutNullable(parameter.Type);
         var isCount = parameter.Type.SpecialType is SpecialType.System_Int32 or SpecialType.System_Int64;
         var problem = item is null ? "the method doesn't return a stream"
             : method.Parameters.Any(p => IsStream(p.Type)) ? "the method takes a stream, which can't be sent again"

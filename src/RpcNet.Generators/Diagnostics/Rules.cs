@@ -123,6 +123,12 @@ internal static class Rules
         "[RpcResume] isn't possible here",
         "[RpcResume] on '{0}' of '{1}' isn't possible: {2}");
 
+    public static readonly DiagnosticDescriptor ImpossibleAffinityKey = Create(
+        "RPCNET027",
+        DiagnosticSeverity.Error,
+        "[RpcAffinityKey] isn't possible here",
+        "[RpcAffinityKey] on '{0}' of '{1}' isn't possible: {2}");
+
     public static readonly DiagnosticDescriptor BaselineMethodRemoved = Create(
         "RPCNET020",
         DiagnosticSeverity.Error,

@@ -74,6 +74,12 @@ internal sealed partial class ContractWriter
             properties.Add($"Resume = static (request, item) => {ResumeRequest(method.Arguments)}");
         }
 
+        if (method.Arguments.ToList().FindIndex(static a => a.AffinityKey is not null) is >= 0 and var key)
+        {
+            var argument = method.Arguments.Count == 1 ? "request" : $"request.Item{key + 1}";
+            properties.Add($"GetAffinityKey = static request => {argument}{method.Arguments[key].AffinityKey}");
+        }
+
         if (method.Errors.Count > 0)
         {
             properties.Add($"Errors = {ErrorWriter.ListOf(_contract, method)}");

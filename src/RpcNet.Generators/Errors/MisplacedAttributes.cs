@@ -4,7 +4,7 @@ using RpcNet.Generators.Roslyn;
 
 namespace RpcNet.Generators.Errors;
 
-/// <summary>Reports errors and validation rules that are declared on a service's class, where nothing reads them.</summary>
+/// <summary>Reports errors, validation rules and keys that are declared on a service's class, where nothing reads them.</summary>
 internal static class MisplacedAttributes
 {
     public static void Check(INamedTypeSymbol type, Action<Diagnostic> report)
@@ -21,7 +21,8 @@ internal static class MisplacedAttributes
             }
 
             var misplaced = Added(method, declared).Where(ErrorParser.IsDeclaration)
-                .Concat(method.Parameters.SelectMany(p => Added(p, declared.Parameters[p.Ordinal])).Where(static a => IsRule(a.AttributeClass)));
+                .Concat(method.Parameters.SelectMany(p => Added(p, declared.Parameters[p.Ordinal]))
+                    .Where(static a => IsRule(a.AttributeClass) || a.AttributeClass?.ToDisplayString() == Symbols.RpcAffinityKey));
             foreach (var attribute in misplaced)
             {
                 report(Diagnostic.Create(

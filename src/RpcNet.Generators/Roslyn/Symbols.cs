@@ -8,6 +8,7 @@ internal static class Symbols
 {
     public const string RpcService = "RpcNet.RpcServiceAttribute";
     public const string RpcMethod = "RpcNet.RpcMethodAttribute";
+    public const string RpcAffinityKey = "RpcNet.RpcAffinityKeyAttribute";
     public const string RpcResume = "RpcNet.RpcResumeAttribute";
     public const string GenerateShape = "PolyType.GenerateShapeAttribute";
     public const string GenerateShapeFor = "PolyType.GenerateShapeForAttribute";
