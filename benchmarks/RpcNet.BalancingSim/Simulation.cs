@@ -118,7 +118,7 @@ internal sealed class Simulation
 
     private void Call(EndpointSelector selector)
     {
-        if (!selector.TrySelect(new SelectionRequest($"user-{_random.Next(10_000)}"), [], out var endpoint))
+        if (!selector.TrySelect(selector.Route($"user-{_random.Next(10_000)}"), [], out var endpoint))
         {
             throw selector.CreateFault([]);
         }

@@ -10,7 +10,7 @@ namespace RpcNet.Microbenchmarks;
 /// <summary>The choice of a server and the end of the call there, as each balanced call has them.</summary>
 public class BalancingBenchmarks
 {
-    private static readonly SelectionRequest Request = new("customer-4711");
+    private static readonly CallRoute Request = new("customer-4711");
 
     private EndpointPool _pool = null!;
     private EndpointSelector _selector = null!;

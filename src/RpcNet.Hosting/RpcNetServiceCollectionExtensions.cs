@@ -157,6 +157,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.TryAddSingleton<RpcNet.IRpcContextAccessor, RpcNet.RpcContextAccessor>();
         services.AddSingleton<RpcNetEndpoint>();
         services.AddSingleton<IRpcNetEndpoint>(static p => p.GetRequiredService<RpcNetEndpoint>());
+        services.AddSingleton<CanarySetting>();
         services.AddSingleton<ClientChannels>();
         services.TryAddSingleton<IRpcChannelFactory>(static p => p.GetRequiredService<ClientChannels>());
         services.AddSingleton<PolicyServices>();

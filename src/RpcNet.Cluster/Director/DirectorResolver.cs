@@ -19,7 +19,7 @@ namespace RpcNet.Cluster.Director;
 /// Finds the workers that a director reports, for processes outside the cluster. Follows all of its directors, because one that is cut off
 /// from the cluster still answers. While none answers, the channel keeps the workers that it knows.
 /// </summary>
-internal sealed class DirectorResolver : IRpcResolver
+internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 {
     /// <summary>The most workers that a director returns. In a larger cluster, each client gets a different subset.</summary>
     private const int MaxWorkers = 100;
@@ -68,6 +68,8 @@ internal sealed class DirectorResolver : IRpcResolver
 
     public bool WatchesHealth => true;
 
+    public Func<bool>? NeedsAll { get; set; }
+
     /// <summary>Whether the tags only narrow the workers.</summary>
     public bool IsAmongWorkers { get; init; }
 
@@ -88,7 +90,8 @@ internal sealed class DirectorResolver : IRpcResolver
             }).ToList();
         var request = new DirectorRequest { Tags = _tags, MaxWorkers = MaxWorkers, SubsetKey = _subsetKey, AmongAllMembers = !IsAmongWorkers };
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = Task.WhenAll(watches.Select(w => w.RunAsync(request, stopping.Token)));
+        var forAll = request with { MaxWorkers = int.MaxValue };
+        var running = Task.WhenAll(watches.Select(w => w.RunAsync(() => NeedsAll?.Invoke() == true ? forAll : request, stopping.Token)));
         _followed = new Followed(watches, stopping.Token);
         try
         {

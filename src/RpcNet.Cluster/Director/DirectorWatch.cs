@@ -51,9 +51,9 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
     }
 
     /// <summary>Runs until it's cancelled. Never fails.</summary>
-    public async Task RunAsync(DirectorRequest request, CancellationToken cancellationToken)
+    public async Task RunAsync(Func<DirectorRequest> getRequest, CancellationToken cancellationToken)
     {
-        var random = new RandomSource(ConsistentHashBalancer.HashOf(request.SubsetKey));
+        var random = new RandomSource(ConsistentHashBalancer.HashOf(getRequest().SubsetKey));
         var isReported = false;
         Exception? refusal = null;
         for (var failures = 0; !cancellationToken.IsCancellationRequested; failures++)
@@ -62,6 +62,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
             try
             {
+                var request = getRequest();
                 var client = await CreateClientAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
                 await foreach (var view in client.WatchAsync(request, ended.Token).ConfigureAwait(false))
                 {
@@ -75,6 +76,11 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                     silence.CancelAfter(MaxSilence);
                     (_view, _failure, failures, isReported) = (view, null, 0, true);
                     changed();
+                    if (view.Workers.Count >= request.MaxWorkers && getRequest().MaxWorkers > request.MaxWorkers)
+                    {
+                        break;
+                    }
+
                     if (isRepeated && channel.Endpoints.Length > 1 && !HasHealthy(view.Workers))
                     {
                         // The name has other directors, and this one may be cut off from the cluster.

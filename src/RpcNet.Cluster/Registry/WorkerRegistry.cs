@@ -73,8 +73,11 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         TimeProvider? timeProvider,
         int? seed,
         string? filter)
-        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed), balancing, loggerFactory, timeProvider, seed, filter) =>
+        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed), balancing, loggerFactory, timeProvider, seed, filter)
+    {
         Transport = transport;
+        Endpoints.FindCanary = connections?.FindCanary;
+    }
 
     internal WorkerRegistry(
         IClusterMembership membership,
@@ -201,7 +204,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         StartWatchingLoad();
         var selector = GetSelector(expression);
         RememberCalled(expression);
-        lease = selector.TrySelect(default, [], out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
+        lease = selector.TrySelect(selector.Route(key: null), [], out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : null;
         return lease is not null;
     }
 
@@ -219,7 +222,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         var selector = GetSelector(expression);
         RememberCalled(expression);
         RpcEndpoint[] excluded = exclude.IsEmpty ? [] : [.. exclude];
-        return selector.TrySelect(default, excluded, out var endpoint) ? new WorkerLease((Worker)endpoint, selector) : throw selector.CreateFault(excluded);
+        return selector.TrySelect(selector.Route(key: null), excluded, out var endpoint)
+            ? new WorkerLease((Worker)endpoint, selector)
+            : throw selector.CreateFault(excluded);
     }
 
     /// <summary>Returns the member that listens at an address, or null.</summary>

@@ -20,6 +20,11 @@ public sealed class EndpointSet
     /// <summary>Returns the set without some endpoints.</summary>
     internal EndpointSet Without(ReadOnlySpan<RpcEndpoint> excluded)
     {
+        if (excluded.IsEmpty)
+        {
+            return this;
+        }
+
         var rest = new List<RpcEndpoint>(_endpoints.Length);
         foreach (var endpoint in _endpoints)
         {

@@ -35,4 +35,10 @@ public enum LoadBalancingStrategy
     /// The less loaded of two random servers in the local zone (tag "zone"), or one in another zone if that has less than half the load.
     /// </summary>
     ZoneLocal,
+
+    /// <summary>
+    /// <see cref="ConsistentHash"/> without its bound on the load. A call with a key waits for the server that owns the key, and only goes
+    /// to another one if the owner can't be reached. Two servers can have calls with the same key while servers come and go.
+    /// </summary>
+    StickyKeys,
 }

@@ -66,6 +66,9 @@ public class RpcEndpoint
 
     internal ulong Hash { get; }
 
+    /// <summary>The capacity that all callers agree on, whether they get the server's reports or not.</summary>
+    internal double TaggedCapacity { get; private set; }
+
     internal PeakEwma Ewma { get; } = new();
 
     /// <summary>The state according to the resolver and the server itself: never Ejected.</summary>
@@ -221,11 +224,13 @@ public class RpcEndpoint
         }
     }
 
+    private static double LimitCapacity(double capacity) =>
+        double.IsFinite(capacity) && capacity > 0 ? Math.Clamp(capacity, 0.001, 1_000_000) : 1;
+
     private void UpdateCapacity()
     {
-        var capacity = _reportedCapacity > 0
-            ? _reportedCapacity
-            : double.TryParse(Tags.GetValueOrDefault("capacity"), NumberStyles.Float, CultureInfo.InvariantCulture, out var tag) ? tag : 1;
-        Volatile.Write(ref _capacity, double.IsFinite(capacity) && capacity > 0 ? Math.Clamp(capacity, 0.001, 1_000_000) : 1);
+        var isTagged = double.TryParse(Tags.GetValueOrDefault("capacity"), NumberStyles.Float, CultureInfo.InvariantCulture, out var tag);
+        TaggedCapacity = isTagged ? LimitCapacity(tag) : 1;
+        Volatile.Write(ref _capacity, _reportedCapacity > 0 ? LimitCapacity(_reportedCapacity) : TaggedCapacity);
     }
 }

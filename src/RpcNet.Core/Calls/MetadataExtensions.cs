@@ -3,7 +3,7 @@ namespace RpcNet;
 internal static class MetadataExtensions
 {
     /// <summary>Adds all entries of another collection.</summary>
-    public static void AddAll(this RpcMetadata metadata, RpcMetadata added)
+    public static void AddAll(this RpcMetadata metadata, IEnumerable<KeyValuePair<string, RpcMetadataValue>> added)
     {
         foreach (var (key, value) in added)
         {

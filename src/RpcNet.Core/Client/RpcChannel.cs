@@ -179,6 +179,10 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     {
         var endpoints = new EndpointPool(
             Target.Name, options.Balancing ?? new RpcBalancingOptions(), time, new RandomSource((ulong)random.NextInt64()), logger, localZone: () => options.Zone);
+        endpoints.FindCanary = options.FindCanary;
+
+        // With subsets, callers would disagree about the owner of a key, and some would know no canary.
+        (Target.Resolver as ISubsetResolver)?.NeedsAll = () => _selector.HasStickyKeys || options.FindCanary?.Invoke() is not null;
         if (Target.EndPoint is IPEndPoint address)
         {
             endpoints.Fix(address);

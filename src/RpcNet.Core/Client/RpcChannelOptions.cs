@@ -130,6 +130,9 @@ public sealed class RpcChannelOptions
     /// <summary>The zone of this process, for <see cref="LoadBalancingStrategy.ZoneLocal"/>.</summary>
     internal string? Zone { get; init; }
 
+    /// <inheritdoc cref="EndpointPool.FindCanary"/>
+    internal Func<CanaryRule?>? FindCanary { get; init; }
+
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;
 

@@ -43,12 +43,14 @@ internal static class OutsideHeaders
     /// <summary>Whether a name belongs to HTTP or gRPC, so that metadata mustn't use it.</summary>
     public static bool IsReserved(string name) => OfHttp.Contains(name) || (name.StartsWith("grpc-", StringComparison.OrdinalIgnoreCase) && name != RichStatus);
 
+    public static bool IsKey(string? name) => name is { Length: > 0 } && !name.AsSpan().ContainsAnyExcept(KeyCharacters);
+
     /// <summary>HTTP allows only printable ASCII, so any other text is percent-encoded.</summary>
     public static string ToHeaderValue(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Uri.EscapeDataString(text) : text;
 
     private static void Add(RpcMetadata metadata, string name, string value)
     {
-        if (IsReserved(name) || OfTheGateway.Contains(name) || name.AsSpan().ContainsAnyExcept(KeyCharacters))
+        if (IsReserved(name) || OfTheGateway.Contains(name) || !IsKey(name))
         {
             return;
         }

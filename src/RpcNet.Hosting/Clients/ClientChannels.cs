@@ -20,6 +20,7 @@ internal sealed class ClientChannels(
     IRpcCertificates certificates,
     ITransport transport,
     LocalHost host,
+    CanarySetting canary,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable
@@ -198,6 +199,7 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
+        FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,
         Serializer = client.GetSerializer(),

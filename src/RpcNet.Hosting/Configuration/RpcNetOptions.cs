@@ -39,6 +39,9 @@ public sealed class RpcNetOptions
     /// <summary>How this process takes part in its cluster. Only used with AddCluster.</summary>
     public ClusterOptions Cluster { get; set; } = new();
 
+    /// <summary>Sends a share of this process's calls to members with certain tags. A change needs no restart.</summary>
+    public RpcNetCanaryOptions Canary { get; set; } = new();
+
     /// <summary>The further servers of this process, by the names given to <c>AddRpcNet("name")</c>.</summary>
     public IDictionary<string, RpcNetNamedServerOptions> Servers { get; set; } =
         new Dictionary<string, RpcNetNamedServerOptions>(StringComparer.OrdinalIgnoreCase);

@@ -22,6 +22,7 @@ internal sealed class RpcNetOptionsRules
         rules.CheckServer(o.Server, "Server");
         rules.CheckListenAddress(o.Listen.Address, "Listen:Address", WhyItListens(registration));
         rules.CheckCertificates(o.Certificates);
+        rules.CheckCanary(o.Canary);
         rules.CheckServers(o, registration);
         List<string> methods = [.. registration.Servers.Values.Append(registration.Server).SelectMany(static s => s.Members.Keys)];
         rules.CheckMethods(o.Authorization, methods);
@@ -97,6 +98,20 @@ internal sealed class RpcNetOptionsRules
         { Server.HasServices: true } => "this process serves calls (AddService or Map)",
         _ => null,
     };
+
+    private void CheckCanary(RpcNetCanaryOptions o)
+    {
+        CheckValues(o, $"{_section}:Canary");
+        if (!TagExpression.TryParse(o.Tags, out var tags, out var malformed) || (tags.IsAny && o.Percent > 0))
+        {
+            Complain("Canary:Tags", o.Tags, malformed ?? "must say which members get the share, such as \"version=2\"");
+        }
+
+        if (o.Header is { Length: > 0 } key && (!OutsideHeaders.IsKey(key) || key.EndsWith("-bin", StringComparison.OrdinalIgnoreCase)))
+        {
+            Complain("Canary:Header", key, "must be a metadata key for text, such as \"x-canary\"");
+        }
+    }
 
     private void CheckServers(RpcNetOptions o, RpcNetRegistration registration)
     {

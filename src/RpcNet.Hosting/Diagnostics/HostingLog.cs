@@ -75,6 +75,9 @@ internal static partial class HostingLog
     [LoggerMessage(2022, LogLevel.Information, "Joined the cluster {Cluster}")]
     public static partial void Joined(ILogger logger, string cluster);
 
+    [LoggerMessage(2037, LogLevel.Information, "The configuration changed the canary: {Percent} % of the calls go to '{Tags}'")]
+    public static partial void CanaryReloaded(ILogger logger, double percent, string tags);
+
     [LoggerMessage(2023, LogLevel.Information, "The configuration changed the tag '{Tag}' to '{Value}'")]
     public static partial void TagReloaded(ILogger logger, string tag, string? value);
 

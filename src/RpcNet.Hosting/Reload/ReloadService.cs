@@ -10,8 +10,8 @@ using RpcNet.Input;
 namespace RpcNet.Hosting.Reload;
 
 /// <summary>
-/// Applies changes of the configuration while the host runs: tags, limits and certificates. It reports other changes, which need a restart, and
-/// refuses a configuration with a mistake as a whole.
+/// Applies changes of the configuration while the host runs: tags, limits, the canary and certificates. It reports other changes,
+/// which need a restart, and refuses a configuration with a mistake as a whole.
 /// </summary>
 internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration registration, ReloadTargets targets, ILoggerFactory loggers) :
     IAsyncDisposable
@@ -48,6 +48,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private static ReloadKind KindOf(string key) => key.ToUpperInvariant().Split(':') switch
     {
         ["CLUSTER", "TAGS", ..] => ReloadKind.Tag,
+        ["CANARY", ..] => ReloadKind.Canary,
         ["SERVER", "MAXCONCURRENTCALLS" or "MAXMESSAGEBYTES" or "MAXMETADATABYTES"] => ReloadKind.Limit,
         ["SERVER", "LIMITS", ..] or ["SERVERS", _, "SERVER", "MAXCONCURRENTCALLS" or "LIMITS", ..] => ReloadKind.Limit,
         ["CERTIFICATES", "CLUSTER", "ALLOWANONYMOUS" or "TARGETHOST"] or ["CERTIFICATES", "DEVELOPMENTDIRECTORY"] => ReloadKind.NeedsRestart,
@@ -124,6 +125,12 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             await PublishAsync(TypedText.Clean(key[Tags.Length..]), now.GetValueOrDefault(key) is { } value ? TypedText.Clean(value) : null).ConfigureAwait(false);
         }
 
+        if (changed[ReloadKind.Canary].Any())
+        {
+            targets.Canary.Replace(settings.Options.Canary);
+            HostingLog.CanaryReloaded(_logger, settings.Options.Canary.Percent, settings.Options.Canary.Tags ?? "");
+        }
+
         if (changed[ReloadKind.Limit].Any())
         {
             UpdateLimits(settings, changed[ReloadKind.Limit]);
@@ -190,6 +197,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private enum ReloadKind
     {
         Tag,
+        Canary,
         Limit,
         Certificate,
         NeedsRestart,

@@ -11,6 +11,8 @@ internal sealed class ReloadTargets(IServiceProvider services)
 {
     public IRpcCertificates Certificates => services.GetRequiredService<IRpcCertificates>();
 
+    public CanarySetting Canary => services.GetRequiredService<CanarySetting>();
+
     /// <summary>Null outside a cluster.</summary>
     public IClusterMembership? Membership =>
         services.GetRequiredService<RpcNetRegistration>().HasCluster ? services.GetRequiredService<IClusterMembership>() : null;

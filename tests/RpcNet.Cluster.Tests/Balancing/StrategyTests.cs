@@ -136,7 +136,7 @@ public sealed class StrategyTests : RegistryFixture
 
         for (var i = 0; i < 1000; i++)
         {
-            Assert.True(selector.TrySelect(new SelectionRequest("hot"), [], out _));
+            Assert.True(selector.TrySelect(new CallRoute("hot"), [], out _));
         }
 
         Assert.All(registry.Workers, static w => Assert.InRange(w.InFlight, 0, 126));
@@ -188,7 +188,7 @@ public sealed class StrategyTests : RegistryFixture
         Membership.JoinMany(50);
         var registry = await StartAsync(o => o.Strategy = strategy);
         var selector = registry.GetSelector("role=worker");
-        var request = new SelectionRequest("key");
+        var request = selector.Route("key");
         Run(1000);
 
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -324,7 +324,7 @@ public sealed class StrategyTests : RegistryFixture
 
     private static string Owner(WorkerRegistry registry, string key)
     {
-        Assert.True(registry.GetSelector("").TrySelect(new SelectionRequest(key), [], out var worker));
+        Assert.True(registry.GetSelector("").TrySelect(new CallRoute(key), [], out var worker));
         worker.Leave();
         return ((Worker)worker).Id.Value;
     }

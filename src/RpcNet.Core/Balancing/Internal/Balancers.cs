@@ -12,7 +12,7 @@ internal static class Balancers
             LoadBalancingStrategy.PowerOfTwoChoices => new PowerOfTwoChoicesBalancer(random),
             LoadBalancingStrategy.WeightedLeastConnections => new WeightedLeastConnectionsBalancer(random),
             LoadBalancingStrategy.PeakEwma => new PeakEwmaBalancer(random, time),
-            LoadBalancingStrategy.ConsistentHash => new ConsistentHashBalancer(random),
+            LoadBalancingStrategy.ConsistentHash or LoadBalancingStrategy.StickyKeys => new ConsistentHashBalancer(random),
             LoadBalancingStrategy.ZoneLocal => new ZoneLocalBalancer(random, localZone),
             _ => throw new ArgumentOutOfRangeException(nameof(options), options.Strategy, "Unknown strategy."),
         };

@@ -38,6 +38,10 @@ internal sealed class ConsistentHashBalancer(RandomSource random) : ILoadBalance
         return IsBelowBound(candidates[owner], perCapacity) || Best(candidates, key, perCapacity) is not (>= 0 and var next) ? owner : next;
     }
 
+    /// <summary>Returns the owner of a key, which doesn't depend on loads or reports; null for an empty set.</summary>
+    public static RpcEndpoint? FindOwner(EndpointSet endpoints, string key) =>
+        endpoints.Count == 0 ? null : endpoints[Best(endpoints, HashOf(key), perCapacity: null, ignoresReports: true)];
+
     /// <summary>FNV-1a over UTF-16, then a finalizer. Unlike <see cref="string.GetHashCode()"/>, it's the same in every process.</summary>
     public static ulong HashOf(string text)
     {
@@ -60,7 +64,7 @@ internal sealed class ConsistentHashBalancer(RandomSource random) : ILoadBalance
     /// <summary>
     /// Returns the endpoint with the highest score, only of those within the bound if one is given; −1 when there's none.
     /// </summary>
-    private static int Best(EndpointSet candidates, ulong key, double? perCapacity)
+    private static int Best(EndpointSet candidates, ulong key, double? perCapacity, bool ignoresReports = false)
     {
         var (highest, capacity, chosen) = (0.0, 0.0, -1);
         var endpoints = candidates.Endpoints;
@@ -68,12 +72,13 @@ internal sealed class ConsistentHashBalancer(RandomSource random) : ILoadBalance
         {
             var endpoint = endpoints[i];
             var u = Uniform(key, endpoint);
+            var weight = ignoresReports ? endpoint.TaggedCapacity : endpoint.Capacity;
 
             // With equal capacities the higher number has the higher score, which saves the logarithms.
-            var isBetter = endpoint.Capacity == capacity ? u > highest : chosen < 0 || Score(u, endpoint.Capacity) > Score(highest, capacity);
+            var isBetter = weight == capacity ? u > highest : chosen < 0 || Score(u, weight) > Score(highest, capacity);
             if (isBetter && (perCapacity is not { } bound || IsBelowBound(endpoint, bound)))
             {
-                (highest, capacity, chosen) = (u, endpoint.Capacity, i);
+                (highest, capacity, chosen) = (u, weight, i);
             }
         }
 

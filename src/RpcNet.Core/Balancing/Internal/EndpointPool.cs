@@ -86,6 +86,9 @@ internal sealed class EndpointPool : IAsyncDisposable
     /// <summary>See <see cref="IRpcResolver.WatchesHealth"/>.</summary>
     public bool WatchesHealth => _resolution.Resolver is { WatchesHealth: true };
 
+    /// <summary>Returns the rule that applies now, if there is one. Set before the first selection.</summary>
+    public Func<CanaryRule?>? FindCanary { get; set; }
+
     public TimeProvider Time { get; }
 
     public RandomSource Random { get; }
@@ -140,7 +143,7 @@ internal sealed class EndpointPool : IAsyncDisposable
         string name, Func<RpcEndpoint, bool>? filter = null, RpcBalancingOptions? balancing = null, bool keep = true)
     {
         var options = balancing?.Over(Options) ?? Options;
-        var balancer = Balancers.Create(options, Random, Time, _localZone);
+        var balancer = CreateBalancer(options);
         lock (_gate)
         {
             var target = filter is null && balancing is null ? All : _targets.Find(t => t.Name == name && t.Options == options);
@@ -158,6 +161,8 @@ internal sealed class EndpointPool : IAsyncDisposable
             return new EndpointSelector(this, target, balancer);
         }
     }
+
+    public ILoadBalancer CreateBalancer(RpcBalancingOptions options) => Balancers.Create(options, Random, Time, _localZone);
 
     /// <summary>Stops keeping a selector up to date.</summary>
     public void Release(EndpointSelector selector) => Change(notices =>

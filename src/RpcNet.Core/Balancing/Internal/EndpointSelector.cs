@@ -11,8 +11,12 @@ internal sealed class EndpointSelector
     /// <summary>The share of calls that a new endpoint gets at first.</summary>
     private const double LeastWarmShare = 0.1;
 
+    /// <summary>2⁶⁴ divided by the golden ratio. Its multiples meet a share after few calls, and follow no pattern of the calls.</summary>
+    private const ulong LotStep = 0x9E3779B97F4A7C15;
+
     private readonly EndpointPool _pool;
     private readonly ILoadBalancer _balancer;
+    private ulong _lot;
 
     /// <param name="pool">The pool with the endpoints.</param>
     /// <param name="health">The target's endpoints.</param>
@@ -31,6 +35,8 @@ internal sealed class EndpointSelector
 
     public bool HasKeyOwners => _balancer is ConsistentHashBalancer;
 
+    public bool HasStickyKeys => HasKeyOwners && Health.Options.Strategy == LoadBalancingStrategy.StickyKeys;
+
     public TargetHealth Health { get; }
 
     /// <summary>Whether calls can wait at a connection, as a channel's can. Then the default limit is left to the connection.</summary>
@@ -38,6 +44,9 @@ internal sealed class EndpointSelector
 
     /// <summary>Whether a call that finds all endpoints at the limit waits at its channel.</summary>
     public bool WaitsWhenFull => HasQueues && Health.Options.WaitWhenFull == true && MaxCalls < int.MaxValue;
+
+    /// <summary>Each side has its own balancer, because balancers take turns and cache by their set of candidates.</summary>
+    private ILoadBalancer CanaryBalancer => field ??= _pool.CreateBalancer(Health.Options);
 
     private int MaxCalls =>
         HasQueues && Health.Options is { MaxCallsPerServer: RpcBalancingOptions.DefaultMaxCalls, WaitWhenFull: not false }
@@ -53,15 +62,33 @@ internal sealed class EndpointSelector
     /// <summary>RpcNet's own calls aren't counted, so they neither take nor lose the room of MaxCallsPerServer.</summary>
     public static bool IsLoad(object? kind) => kind is not RpcMethod method || !BuiltInServices.Contains(method);
 
+    /// <summary>Decides where a call belongs, once for all of its attempts.</summary>
+    public CallRoute Route(string? key, RpcMetadata? metadata = null)
+    {
+        var canary = _pool.FindCanary?.Invoke();
+        var isCanary = canary is not null
+            && (canary.ReadSide(metadata) ?? canary.Includes(key is null ? DrawLot() : ConsistentHashBalancer.HashOf(key)));
+        return new CallRoute(key, canary, isCanary, IsSticky: key is not null && HasStickyKeys);
+    }
+
     /// <summary>Selects an endpoint and counts a call there. The caller must call <see cref="RpcEndpoint.Leave"/> when it ends.</summary>
-    /// <param name="request">The information about the call.</param>
+    /// <param name="route">Where the call belongs.</param>
     /// <param name="exclude">Endpoints to skip, because the call has already tried them.</param>
     /// <param name="endpoint">The selected endpoint.</param>
     /// <param name="kind">See <see cref="TargetHealth.Record"/> and <see cref="IsLoad"/>.</param>
     /// <returns>False when no endpoint can take the call.</returns>
-    public bool TrySelect(in SelectionRequest request, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint, object? kind = null)
+    public bool TrySelect(in CallRoute route, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint, object? kind = null)
     {
-        var snapshot = Health.Snapshot;
+        var all = Health.Snapshot;
+        if (route.IsSticky && route.FindOwner(all, exclude) is { } owner)
+        {
+            endpoint = owner;
+            return !IsLoad(kind) || TryEnter(owner) || TryEnterLeastLoaded(new EndpointSet([owner]), out endpoint);
+        }
+
+        var snapshot = route.FindSide(all, exclude);
+        var balancer = route.IsCanary ? CanaryBalancer : _balancer;
+        var request = new SelectionRequest(route.Key);
         var candidates = snapshot.Without(exclude);
         if (candidates.Count == 0)
         {
@@ -70,10 +97,10 @@ internal sealed class EndpointSelector
         }
 
         var preferred = kind is null ? candidates : Health.Narrow(candidates, kind);
-        endpoint = preferred[_pool.IsFixed ? 0 : _balancer.Select(preferred, request)];
+        endpoint = preferred[_pool.IsFixed ? 0 : balancer.Select(preferred, request)];
         if (snapshot.Established is { } established && preferred == snapshot.Candidates && !Admits(endpoint, snapshot, request))
         {
-            endpoint = established[_balancer.Select(established, request)];
+            endpoint = established[balancer.Select(established, request)];
         }
 
         return !IsLoad(kind) || TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
@@ -82,11 +109,12 @@ internal sealed class EndpointSelector
     /// <summary>Creates the fault that says why a selection failed.</summary>
     public RpcFaultException CreateFault(ReadOnlySpan<RpcEndpoint> exclude)
     {
-        var candidates = Candidates;
-        return candidates.Count > 0 && candidates.Without(exclude).Count > 0
+        var candidates = Health.Snapshot.Without(exclude);
+        var which = exclude.IsEmpty ? Name : $"{Name} that the call can use";
+        return candidates.Count > 0
             ? new RpcFaultException(
                 RpcStatusCode.ResourceExhausted,
-                $"Each of the {candidates.Count} servers of {Name} has {MaxCalls} calls in flight, "
+                $"Each of the {candidates.Count} servers of {which} has {MaxCalls} calls in flight, "
                 + "as many as MaxCallsPerServer allows. The call wasn't sent.")
             {
                 MayHaveExecuted = false,
@@ -108,6 +136,9 @@ internal sealed class EndpointSelector
 
         return false;
     }
+
+    /// <summary>The first lot is random, so that callers who make only one call meet the share together.</summary>
+    private ulong DrawLot() => Interlocked.Add(ref _lot, _lot == 0 ? _pool.Random.Next() : LotStep);
 
     private bool TryEnter(RpcEndpoint endpoint)
     {

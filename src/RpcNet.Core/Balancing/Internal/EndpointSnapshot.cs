@@ -8,6 +8,8 @@ internal sealed class EndpointSnapshot
     /// <summary>When less than this share of the endpoints is free of suspicion, suspects get calls again.</summary>
     private const double PanicShare = 0.5;
 
+    private volatile Sides? _sides;
+
     /// <param name="all">The endpoints.</param>
     /// <param name="stateOf">Returns an endpoint's state in this target.</param>
     /// <param name="warmingSince">Returns the timestamp at which an endpoint's slow start began; null if it's over.</param>
@@ -23,6 +25,7 @@ internal sealed class EndpointSnapshot
             ? [.. ready, .. suspect]
             : ready;
         Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected.Length > 0 ? ejected : standby);
+        Serving = new EndpointSet([.. ready, .. suspect, .. ejected]);
         LastResort = new EndpointSet([.. ready, .. suspect, .. ejected, .. standby]);
         foreach (var endpoint in usable)
         {
@@ -32,8 +35,17 @@ internal sealed class EndpointSnapshot
             }
         }
 
-        var established = Array.FindAll(usable, e => !WarmingSince.ContainsKey(e));
-        Established = established.Length > 0 && established.Length < usable.Length ? new EndpointSet(established) : null;
+        Established = FindEstablished();
+    }
+
+    private EndpointSnapshot(EndpointSnapshot whole, RpcEndpoint[] omitted)
+    {
+        All = [.. whole.All.Except(omitted)];
+        Candidates = whole.Candidates.Without(omitted);
+        Serving = whole.Serving.Without(omitted);
+        LastResort = whole.LastResort.Without(omitted);
+        WarmingSince = whole.WarmingSince;
+        Established = FindEstablished();
     }
 
     /// <summary>All endpoints in any state, ordered by id.</summary>
@@ -41,6 +53,9 @@ internal sealed class EndpointSnapshot
 
     /// <summary>The endpoints that calls are sent to.</summary>
     public EndpointSet Candidates { get; }
+
+    /// <summary>The endpoints that neither start nor drain. Unlike the candidates, they're the same for all callers.</summary>
+    public EndpointSet Serving { get; }
 
     /// <summary>The endpoints to use after a call has tried all candidates.</summary>
     public EndpointSet LastResort { get; }
@@ -54,4 +69,22 @@ internal sealed class EndpointSnapshot
     /// <summary>The endpoints that are left for a call that has tried some.</summary>
     public EndpointSet Without(ReadOnlySpan<RpcEndpoint> tried) =>
         tried.IsEmpty ? Candidates : Candidates.Without(tried) is { Count: > 0 } rest ? rest : LastResort.Without(tried);
+
+    /// <summary>Returns the canaries, or the other endpoints.</summary>
+    public EndpointSnapshot GetSide(CanaryRule rule, bool isCanary)
+    {
+        var sides = _sides is { } known && known.Tags == rule.Tags ? known : Split(rule);
+        return isCanary ? sides.Canary : sides.Stable;
+    }
+
+    private Sides Split(CanaryRule rule)
+    {
+        var isCanary = All.ToLookup(e => rule.Matches(e.Tags));
+        return _sides = new Sides(rule.Tags, new(this, omitted: [.. isCanary[false]]), new(this, omitted: [.. isCanary[true]]));
+    }
+
+    private EndpointSet? FindEstablished() =>
+        Candidates.Without([.. WarmingSince.Keys]) is { Count: > 0 } warm && warm.Count < Candidates.Count ? warm : null;
+
+    private sealed record Sides(string Tags, EndpointSnapshot Canary, EndpointSnapshot Stable);
 }

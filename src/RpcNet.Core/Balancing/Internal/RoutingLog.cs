@@ -57,6 +57,10 @@ internal static partial class RoutingLog
     [LoggerMessage(4046, LogLevel.Trace, "An attempt of {Method} failed with {Status}. The call {Outcome} because {Reason}")]
     public static partial void Decided(ILogger logger, string method, RpcStatusCode status, string outcome, string reason);
 
+    [LoggerMessage(4047, LogLevel.Warning,
+        "{Method} has [RpcAffinityKey], but {Strategy} sends its calls to any server of {Target}. Set Balancing:Strategy to StickyKeys")]
+    public static partial void KeyIgnored(ILogger logger, string method, LoadBalancingStrategy strategy, string target);
+
     [LoggerMessage(4044, LogLevel.Information, "Server {Name} at {Address} doesn't implement {Method}; other servers get its calls")]
     public static partial void MethodUnknown(ILogger logger, string name, IPEndPoint address, string method);
 }

@@ -55,7 +55,7 @@ internal sealed class AttemptLoop(ClientCall call)
                         attempt.Dispose();
                         attempt = default;
                         attempt = step.Kind == StepKind.WaitInLine
-                            ? await _channel.Picker.Line!.WaitAsync(call, HasServers).ConfigureAwait(false)
+                            ? await call.Line!.WaitAsync(call, HasServers).ConfigureAwait(false)
                             : Pick();
                     }
 
@@ -145,7 +145,7 @@ internal sealed class AttemptLoop(ClientCall call)
     {
         lock (_gate)
         {
-            return _channel.Selector.Candidates.Without(Failover.Excluded).Count > 0;
+            return _channel.Picker.Snapshot.Without(Failover.Excluded).Count > 0;
         }
     }
 

@@ -13,6 +13,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     private readonly LogLimiter _retriedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _repeatedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _refusedLog = LogLimiter.ForCalls(selector.Pool.Time);
+    private bool _warnsOfKey = !selector.HasKeyOwners && selector.Health.Options.CreateBalancer is null;
 
     public UnimplementedMethods Unimplemented { get; } = new();
 
@@ -36,6 +37,16 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     {
         var measured = options.HedgingPercentile is { } share ? Latencies(method).Percentile(share) : null;
         return measured is null || measured < options.HedgingDelay ? options.HedgingDelay : measured;
+    }
+
+    /// <summary>Warns once if the strategy ignores the key that a contract names.</summary>
+    public void OnContractKey(RpcMethod method)
+    {
+        if (_warnsOfKey && selector.Endpoints.Length > 1)
+        {
+            _warnsOfKey = false;
+            RoutingLog.KeyIgnored(logger, method.FullName, selector.Health.Options.Strategy, selector.Name);
+        }
     }
 
     /// <summary>Returns the timestamp of the attempt's start.</summary>
@@ -190,7 +201,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     {
         // How long a stream takes depends on its content, not on the server's speed.
         TimeSpan? duration = isTimed && call.Method.Kind == RpcMethodKind.Unary ? _pool.Time.GetElapsedTime(attempt.StartedAt) : null;
-        selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.Options?.AffinityKey);
+        selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.AffinityKey);
         if (outcome != CallOutcome.Failed)
         {
             Outage.OnAnswer(attempt.StartedAt);

@@ -8,10 +8,9 @@ internal sealed class CallLine
 
     private Task _lastLeft = Task.CompletedTask;
     private TaskCompletionSource? _attemptEnded;
-    private volatile ClientCall? _first;
 
     /// <summary>Without this, a caller that makes one call after the other would keep its place at the server forever.</summary>
-    public bool IsAheadOf(ClientCall call) => _first != call && !Volatile.Read(ref _lastLeft).IsCompleted;
+    public bool IsAheadOf(ClientCall call) => !call.IsFirstInLine && !Volatile.Read(ref _lastLeft).IsCompleted;
 
     public void OnAttemptEnded() => Volatile.Read(ref _attemptEnded)?.TrySetResult();
 
@@ -33,9 +32,9 @@ internal sealed class CallLine
 
                 var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 Interlocked.Exchange(ref _attemptEnded, ended);
-                _first = call;
+                call.IsFirstInLine = true;
                 attempt = call.Loop.Pick();
-                _first = null;
+                call.IsFirstInLine = false;
                 if (!attempt.Exists)
                 {
                     await call.WaitAsync(ended.Task, LookInterval).ConfigureAwait(false);

@@ -9,6 +9,8 @@ namespace RpcNet.Client.Internal;
 internal class ClientCall : ICallOwner
 {
     private AttemptLoop? _loop;
+    private CallRoute _route;
+    private RpcEndpoint? _keyOwner;
     private bool _hasDeliveredMetadata;
     private volatile bool _hasBegunStream;
 
@@ -42,12 +44,19 @@ internal class ClientCall : ICallOwner
     /// <summary>Null unless a listener measures the call.</summary>
     public ClientSpan? Span { get; set; }
 
+    public string? AffinityKey => _route.Key;
+
+    public CallLine? Line => Channel.Picker.FindLine(_route);
+
+    public bool IsFirstInLine { get; set; }
+
     public AttemptLoop Loop => _loop ??= new AttemptLoop(this);
 
     public CallTraits Traits => new(Method, Timeout, Channel.Retries.MaxAttempts, WaitsForReady)
     {
         WaitsForBusyServers = Channel.WaitsForBusyServers,
-        WaitsWhenFull = Channel.Picker.Line is not null,
+        WaitsWhenFull = Line is not null,
+        Route = _route,
         Advisor = Advisor,
     };
 
@@ -65,7 +74,7 @@ internal class ClientCall : ICallOwner
 
     private bool WaitsForReady => Options is { WaitForReady: true };
 
-    private bool WaitsAnywhere => !HasOneServer && (Options?.AffinityKey is null || !Channel.Selector.HasKeyOwners);
+    private bool WaitsAnywhere => !HasOneServer && (AffinityKey is null || !Channel.Selector.HasKeyOwners);
 
     public void Start(ChannelInvoker invoker, RpcMethod method, RpcCallOptions? options, CancellationToken cancellationToken)
     {
@@ -85,7 +94,23 @@ internal class ClientCall : ICallOwner
         Deadline = CallDeadline.After(Timeout, invoker.Channel.Time);
     }
 
+    /// <summary>Decides where the call belongs and what it carries, for all attempts. Runs in the caller's context.</summary>
+    /// <param name="contractKey">The argument with [RpcAffinityKey].</param>
+    public void Prepare(string? contractKey)
+    {
+        _route = Channel.Selector.Route(Options?.AffinityKey ?? contractKey, Options?.Metadata);
+        if (_route.Canary is { } canary && _invoker!.OnlyServer is null)
+        {
+            Options = canary.WriteSide(Options, _route.IsCanary);
+        }
+        else if (contractKey is not null && !HasOneServer)
+        {
+            Channel.Recorder.OnContractKey(Method);
+        }
+    }
+
     public bool CanMove() => _invoker?.Channel is { } channel && Method.Idempotent && !HasOneServer && !IsCommitted
+        && _keyOwner is null or { State: RpcEndpointState.Gone }
         && (_loop?.HasAttemptsLeft ?? channel.Retries.MaxAttempts > 1) && channel.Picker.HasConnectedServer(Method);
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
@@ -93,13 +118,14 @@ internal class ClientCall : ICallOwner
 
     public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded) => _invoker!.OnlyServer is { } only
         ? Channel.Picker.Pick(Method, only)
-        : Channel.Picker.Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
-        : Channel.Picker.Pick(Method, Options?.AffinityKey, excluded);
+        : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
+        : Channel.Picker.Pick(Method, _route, excluded);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>
     public Attempt Begin(in Attempt attempt)
     {
         Span?.Server = attempt.Endpoint.Address;
+        _keyOwner = _route.IsSticky ? attempt.Endpoint : null;
         var received = Options is null or { OnResponseMetadata: null, OnTrailers: null }
             ? null
             : new ReceivedMetadata { OnEarly = Options.OnEarlyMetadata };
@@ -183,6 +209,9 @@ internal class ClientCall : ICallOwner
     {
         _invoker = null;
         _loop = null;
+        _route = default;
+        _keyOwner = null;
+        IsFirstInLine = false;
         _hasDeliveredMetadata = false;
         Options = null;
         CancellationToken = default;

@@ -36,6 +36,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private readonly Dictionary<RpcEndpoint, Visit> _visits = [];
     private readonly FaultSummary _faults = new(call.Method);
 
+    /// <summary>The servers that don't work for this call. Only they let it leave its <see cref="CallRoute"/>.</summary>
+    private readonly HashSet<RpcEndpoint> _unfit = [];
+
     /// <summary>The attempts that count against MaxAttempts, without the current one.</summary>
     private int _attempts;
     private int _returns;
@@ -58,7 +61,11 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that the picker must not offer.</summary>
     public RpcEndpoint[] Excluded =>
-        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Places.Excluded];
+    [
+        .. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key),
+        .. Places.Excluded,
+        .. call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method)),
+    ];
 
     public SlotPlaces Places { get; } = new(servers);
 
@@ -88,6 +95,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public RetryDecision Judge(FailedAttempt attempt, bool isCommitted, CallTime now)
     {
         _faults.Add(attempt);
+        SetUnfit(attempt.Server, ShowsUnfit(attempt.Fault));
         _visits[attempt.Server] = new Visit(Standing.Tried);
         if (Places.Exist && !isCommitted && attempt.Fault is { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false })
         {
@@ -174,6 +182,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         }
 
         _faults.ConnectFailure = candidate.LastFailure ?? _faults.ConnectFailure;
+        var isDown = candidate.Link is Link.Down or Link.Removed || candidate.LastFailure is not null;
+        SetUnfit(candidate.Server, isDown || (candidate.Link != Link.Connected && _unfit.Contains(candidate.Server)));
         switch (candidate.Link)
         {
             case Link.Connecting:
@@ -218,6 +228,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         {
             return new Step(StepKind.WaitForResolver, "the servers aren't known yet", _resolveUntil.Value - now.Time);
         }
+
+        _unfit.UnionWith(With(Standing.Connecting).Where(s => IsTooSlow(s, now)));
 
         // Created before the check. Otherwise a server that comes in between would be reported as full.
         var shortage = servers.CreateShortageFault(Excluded);
@@ -317,6 +329,21 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             ? Faults.DeadlineExceeded(call.Method, MayHaveExecuted, "waiting for a free slot", cause: null)
             : _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
     };
+
+    private void SetUnfit(RpcEndpoint server, bool isUnfit) => _ = isUnfit ? _unfit.Add(server) : _unfit.Remove(server);
+
+    /// <summary>A full server works. So does the owner of a sticky key, as long as calls reach its service.</summary>
+    private bool ShowsUnfit(RpcFaultException fault) => fault switch
+    {
+        { Status: RpcStatusCode.ResourceExhausted } or { Origin: FaultOrigin.Backpressure } => false,
+        _ when !call.Route.IsSticky => true,
+        { Origin: FaultOrigin.Connection } => _returns >= MaxReconnects,
+        _ => fault is { Status: RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented, MayHaveExecuted: false },
+    };
+
+    /// <summary>A sticky call waits until connecting fails. Other calls wait for a first connection, which is often slow.</summary>
+    private bool IsTooSlow(RpcEndpoint server, CallTime now) => now.Time >= _visits[server].ReconnectUntil
+        || (!call.Route.IsSticky && (server.HasAnswered || !(now.Time < _visits[server].ExpectedUntil)));
 
     private bool ExpectsConnection(CallTime now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
 

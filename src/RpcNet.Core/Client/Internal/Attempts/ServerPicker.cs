@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RpcNet.Balancing;
 
 namespace RpcNet.Client.Internal;
@@ -10,7 +11,9 @@ internal sealed class ServerPicker(
     private readonly SubchannelLease? _fixed =
         selector.Pool.IsFixed ? new(subchannels.Use(selector.Endpoints[0]).Subchannel, isCounted: false) : null;
 
-    public CallLine? Line { get; } = selector.WaitsWhenFull ? new() : null;
+    private readonly CallLine? _line = selector.WaitsWhenFull ? new() : null;
+    private readonly CallLine _canaryLine = new();
+    private readonly ConditionalWeakTable<RpcEndpoint, CallLine> _ownerLines = [];
 
     public bool IsResolving => !selector.Pool.Attempted.IsCompleted;
 
@@ -18,17 +21,23 @@ internal sealed class ServerPicker(
 
     public int? RecentOutage => _fixed is null ? outage.FindRecent(selector.Health.EmptySince) : null;
 
+    /// <summary>Returns null unless calls wait. A call doesn't wait behind those that need other servers.</summary>
+    public CallLine? FindLine(in CallRoute route) =>
+        _line is null ? null
+        : route.IsSticky && route.FindOwner(Snapshot, []) is { } owner ? _ownerLines.GetValue(owner, static _ => new CallLine())
+        : route.IsCanary && Snapshot is var all && route.FindSide(all, []) != all ? _canaryLine
+        : _line;
+
     /// <summary>Returns an attempt at a server that isn't excluded, or none. Servers without the method come last.</summary>
-    public Attempt Pick(RpcMethod method, string? affinityKey, ReadOnlySpan<RpcEndpoint> excluded)
+    public Attempt Pick(RpcMethod method, in CallRoute route, ReadOnlySpan<RpcEndpoint> excluded)
     {
-        var request = new SelectionRequest(affinityKey);
         ReadOnlySpan<RpcEndpoint> lastChoice = _fixed is null ? unimplemented.Of(method) : null;
         RpcEndpoint server = null!;
-        var isSelected = (lastChoice.Length > 0 && selector.TrySelect(request, [.. excluded, .. lastChoice], out server, method))
-            || selector.TrySelect(request, excluded, out server, method);
+        var isSelected = (lastChoice.Length > 0 && selector.TrySelect(route, [.. excluded, .. lastChoice], out server, method))
+            || selector.TrySelect(route, excluded, out server, method);
         var counted = EndpointSelector.IsLoad(method) ? server : null;
         return isSelected
-            ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(counted)) { CountedAt = counted, Line = Line }
+            ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(counted)) { CountedAt = counted, Line = FindLine(route) }
             : default;
     }
 

@@ -22,6 +22,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         ArgumentNullException.ThrowIfNull(input);
         var call = new ClientCall { Span = span };
         call.Start(invoker, method, options, callToken);
+        call.Prepare(method.GetAffinityKey?.Invoke(request));
         var items = new CommittingInput(input, call);
         var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
         return await call.FinishAsync(running).ConfigureAwait(false);
@@ -38,6 +39,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         var token = both?.Token ?? (callToken.CanBeCanceled ? callToken : enumerationToken);
         var call = new ClientCall { Span = span, HasResponseStream = true };
         call.Start(invoker, method, options, token);
+        call.Prepare(method.GetAffinityKey?.Invoke(request));
         var items = input is null ? null : new CommittingInput(input, call);
         var nextRequest = request;
         var stream = new ResponseStream(call, a => a.Subchannel.InvokeStreaming(method, nextRequest, items, call.SetupOf(a), token));

@@ -102,6 +102,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         try
         {
             Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
+            Prepare(_method.GetAffinityKey?.Invoke(_request));
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);
