@@ -17,6 +17,8 @@ internal sealed class PageSummary(ClusterView view)
 
     public IEnumerable<MethodCapacity> Capacity => _summary.Capacity;
 
+    public IEnumerable<CanarySide> Canary => _summary.Canary;
+
     public string? Roles => _summary.RoleCounts;
 
     public string? Singletons => _summary.Holders;

@@ -74,6 +74,7 @@ internal static class Json
             Callers = traffic.Callers?.Select(Of),
             traffic.UnmeasuredCallers,
             summary.Capacity,
+            summary.Canary,
             view.Last.Cluster,
             view.Last.Environment,
             Roles = RolesOf(summary),

@@ -59,12 +59,30 @@ internal static class TopCommand
             summary.RoleCounts,
             summary.Holders,
             .. summary.Unmeasured?.Split(". ") ?? [],
+            .. summary.Canary.Count == 0 ? [] : BySide(summary).ToLines(width).Prepend(""),
             .. summary.Capacity.Count == 0 ? [] : ByCapacity(summary).ToLines(width).Prepend(""),
             .. traffic.Callers is [_, ..] callers ? ByMethod(callers).ToLines(width).Prepend("") : [],
             .. ByMember(view, traffic).ToLines(width).Prepend(""),
             .. traffic.Methods.Count == 0 ? [] : ByMethod(traffic.Methods).ToLines(width).Prepend(""),
         ];
         return lines.OfType<string>();
+    }
+
+    private static Table BySide(ClusterSummary summary)
+    {
+        var table = new Table("CANARY, LAST MINUTE", "CALLS", "FAILED", "P50", "P99", "SHARE", "WANTED", "MEMBERS", "ERRORS");
+        foreach (var s in summary.Canary)
+        {
+            table.Add(
+                s.Name, $"{s.Calls}", Percent(s.ErrorPercent), Time(s.P50Ms), Time(s.P99Ms),
+                Percent(s.SharePercent), s.Wanted, $"{s.Members}", s.Failures);
+        }
+
+        return table;
+
+        static string? Percent(double? percent) => percent is { } value ? $"{CallTotals.FormatRate(value)} %" : null;
+
+        static string? Time(double? milliseconds) => Words.Latency(milliseconds * TimeSpan.FromMilliseconds(1));
     }
 
     private static Table ByCapacity(ClusterSummary summary)

@@ -161,6 +161,10 @@ internal sealed record MemberInfo
     [Key(22)]
     public List<string>? MissedRoles { get; init; }
 
+    /// <summary>How the member divides the calls that it makes.</summary>
+    [Key(23)]
+    public CanaryInfo? Canary { get; init; }
+
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");
 
@@ -174,6 +178,8 @@ internal sealed record LoadInfo(
     [property: Key(2)] int Waiting,
     [property: Key(3)] int? Slots,
     [property: Key(4)] bool IsOverloaded);
+
+internal sealed record CanaryInfo([property: Key(0)] string Tags, [property: Key(1)] double Percent);
 
 /// <summary>What a member says about a job that runs on one member.</summary>
 internal sealed record SingletonInfo

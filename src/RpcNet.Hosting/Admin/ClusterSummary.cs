@@ -11,6 +11,8 @@ internal sealed class ClusterSummary(ClusterView view)
 
     public IReadOnlyList<MethodCapacity> Capacity { get; } = MethodCapacity.FindAll(view);
 
+    public IReadOnlyList<CanarySide> Canary { get; } = view.Canaries.Describe(view.Members.Values);
+
     /// <summary>What needs action. What callers see comes first.</summary>
     public IEnumerable<string> Problems =>
     [

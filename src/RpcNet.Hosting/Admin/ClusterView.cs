@@ -19,15 +19,22 @@ internal sealed record ClusterView
 
     public FailingCalls Failing { get; init; } = FailingCalls.None;
 
+    public CanaryCalls Canaries { get; init; } = CanaryCalls.None;
+
     /// <summary>Returns a member's label, or its id if there's no label or no such member.</summary>
     public string GetName(string id) => Members.GetValueOrDefault(id)?.Name ?? id;
 
     /// <summary>Returns the cluster after a message.</summary>
-    public ClusterView Apply(ClusterUpdate update) => new()
+    public ClusterView Apply(ClusterUpdate update)
     {
-        Last = update,
-        Members = Members.RemoveRange(update.Removed).SetItems(update.Members.Select(static m => KeyValuePair.Create(m.Id, m))),
-        Traffic = update.Traffic ?? Traffic,
-        Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,
-    };
+        var members = Members.RemoveRange(update.Removed).SetItems(update.Members.Select(static m => KeyValuePair.Create(m.Id, m)));
+        return new()
+        {
+            Last = update,
+            Members = members,
+            Traffic = update.Traffic ?? Traffic,
+            Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,
+            Canaries = update.Traffic is { } traffic ? Canaries.Add(update.Time, members.Values, traffic.Methods) : Canaries,
+        };
+    }
 }

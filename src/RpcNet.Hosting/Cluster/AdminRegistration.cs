@@ -26,6 +26,7 @@ internal static class AdminRegistration
             p.GetRequiredService<TimeProvider>())
         {
             Singletons = p.GetRequiredService<HostedSingletons>().All,
+            FindCanary = p.GetRequiredService<CanarySetting>().Find,
             Topics = p.GetRequiredService<TopicServer>(),
         });
         services.AddSingleton(static p => new ClusterObserver(

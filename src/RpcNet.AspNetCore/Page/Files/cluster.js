@@ -23,7 +23,7 @@ export class Cluster {
   observer = "";
   hasQuorum = true;
   problem = null;
-  summary = { text: "", problems: [], capacity: [], warnings: {} };
+  summary = { text: "", problems: [], capacity: [], canary: [], warnings: {} };
   total = new Series();
   traffic = { total: null, members: {}, methods: {}, targets: {} };
   memberCalls = new Map();

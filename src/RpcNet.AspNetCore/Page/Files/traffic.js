@@ -21,6 +21,7 @@ export class TrafficView {
   show() {
     const { total, methods } = this.cluster.traffic;
     this.#showTargets();
+    this.#showCanary();
     this.#showCapacity();
     this.#chart.draw(this.cluster.total, this.cluster.now);
     setText($("latency"), total?.p50 ? `p50 ${millis(total.p50)}, p99 ${millis(total.p99)}` : "");
@@ -63,6 +64,21 @@ export class TrafficView {
     arrange($("targets").tBodies[0], names.map(name => this.#targets.get(name).element));
     $("targets").hidden = names.length === 0;
     setText($("unmeasured"), summary.unmeasured ? `${summary.unmeasured}.` : "Measuring …");
+  }
+
+  /** @returns {void} */
+  #showCanary() {
+    const sides = this.cluster.summary.canary.slice(0, kept);
+    $("canary").parentElement.hidden = sides.length === 0;
+    $("canary").tBodies[0].replaceChildren(...sides.map(s => {
+      const share = `${rate(s.sharePercent ?? 0)} %${s.wanted ? `, wanted ${s.wanted}` : ""}`;
+      return el("tr", {},
+        el("th", { scope: "row" }, ...wrappable(s.name), el("small", {}, share)),
+        el("td", {}, s.calls),
+        el("td", { title: s.failures ?? "" }, s.calls > 0 ? `${rate(s.errorPercent)} %` : ""),
+        el("td", {}, millis(s.p50Ms)),
+        el("td", {}, millis(s.p99Ms)));
+    }));
   }
 
   #showCapacity() {

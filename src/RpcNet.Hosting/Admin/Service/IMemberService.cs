@@ -99,6 +99,9 @@ internal sealed record MemberReport
 
     [Key(17)]
     public List<string>? MissedRoles { get; init; }
+
+    [Key(18)]
+    public CanaryInfo? Canary { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

@@ -22,6 +22,8 @@ internal sealed class MemberService(
 
     public IReadOnlyList<Singleton> Singletons { get; init; } = [];
 
+    public Func<CanaryRule?>? FindCanary { get; init; }
+
     public TopicServer? Topics { get; init; }
 
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
@@ -57,6 +59,7 @@ internal sealed class MemberService(
             FailedTags = request.History ? node.FailedMembers.Where(static m => m.Tags.Count > 0).ToDictionary(static m => m.Id.Value, static m => m.Tags.ToDictionary()) : null,
             Loads = meter.ReadLoads(),
             MissedRoles = journal.History.FindMissedRoles(time.GetUtcNow() - Journal.Retention),
+            Canary = FindCanary?.Invoke() is { } canary ? new CanaryInfo(canary.Tags, canary.Percent) : null,
             TopicProblem = Topics?.Problem,
             Singletons = Singletons.Count == 0 ? null
                 : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],

@@ -71,6 +71,7 @@ internal sealed class ObservedMember(ClusterMember member)
             Version = report?.Version,
             RpcNetVersion = report?.RpcNetVersion,
             Problem = Problem,
+            Canary = live?.Canary,
             TopicProblem = live?.TopicProblem,
             Singletons = KeepIfEqual(Info.Singletons, report?.Singletons),
             Loads = KeepIfEqual(Info.Loads, live?.Loads),
