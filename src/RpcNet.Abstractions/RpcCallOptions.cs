@@ -34,6 +34,9 @@ public sealed record RpcCallOptions
     /// </summary>
     internal bool IsForwarded { get; init; }
 
+    /// <summary>The user whose rights the call has instead of this process's, encoded; empty for an anonymous one.</summary>
+    internal byte[]? User { get; init; }
+
     /// <summary>Returns the services of the caller's scope, for the client's filters; null once that scope has ended.</summary>
     internal Func<IServiceProvider?>? Scope { get; init; }
 

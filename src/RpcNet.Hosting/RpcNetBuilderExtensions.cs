@@ -175,6 +175,17 @@ public static class RpcNetBuilderExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Believes the users that members of this process's cluster forward (<see cref="RpcClientOptions.ForwardUser"/>). Such a call has the
+    /// user's rights, and never the member's. Other callers can't forward a user.
+    /// </summary>
+    /// <returns>The builder.</returns>
+    public static IRpcNetBuilder AcceptForwardedUsers(this IRpcNetBuilder builder)
+    {
+        RpcNetBuilder.ServerOf(builder).AcceptsUsers = true;
+        return builder;
+    }
+
     /// <summary>Serves calls of a further codec, beside MessagePack.</summary>
     /// <returns>The builder.</returns>
     public static IRpcNetBuilder AddSerializer(this IRpcNetBuilder builder, IRpcSerializer serializer)

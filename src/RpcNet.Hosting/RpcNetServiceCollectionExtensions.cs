@@ -160,6 +160,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton<CanarySetting>();
         services.AddSingleton<ClientChannels>();
         services.TryAddSingleton<IRpcChannelFactory>(static p => p.GetRequiredService<ClientChannels>());
+        services.AddSingleton<PeerVerdicts>();
         services.AddSingleton<PolicyServices>();
         services.AddSingleton<AuthorizationAudit>();
         services.AddSingleton(static p => new ServerAuthorization(p.GetRequiredService<RpcNetRegistration>().Server, p));
@@ -185,6 +186,7 @@ public static partial class RpcNetServiceCollectionExtensions
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
         var serving = options.GetServer(registration.Name);
         var scopes = provider.GetRequiredService<IServiceScopeFactory>();
+        var peers = provider.GetRequiredService<PeerVerdicts>();
         var map = new RpcServiceMap { Limits = null };
         foreach (var add in registration.Services)
         {
@@ -208,6 +210,8 @@ public static partial class RpcNetServiceCollectionExtensions
                 Filters = registration.Filters,
                 OverloadControl = options.Server.OverloadControl,
                 CallerKey = options.Server.CallerKey,
+                AcceptsUsers = registration.AcceptsUsers,
+                IsMember = connection => peers.RefuseMember(connection) is null,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),
             },

@@ -87,8 +87,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
             return true;
         }
 
-        // A worker knows nothing of this application's schemes.
-        if (backend.Implementation is not null)
+        if (backend.KnowsUser)
         {
             await Challenges.AddAsync(exchange.Http, exchange.Schemes).ConfigureAwait(false);
         }

@@ -17,6 +17,9 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     /// <summary>The class of the local service; null if calls are forwarded.</summary>
     public Type? Implementation { get; private init; }
 
+    /// <summary>Whether the service judges the user that this application has authenticated.</summary>
+    public bool KnowsUser => client is null || services.GetRequiredService<RpcNetSettings>().Clients[client].ForwardsUser;
+
     public OutsideDoors Doors => field ??= services.GetRequiredService<OutsideDoors>();
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
@@ -78,8 +81,9 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
 
     private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
     {
-        // Only the worker knows all of its rules, so any token may be what admits the caller.
-        if (model.IsGuarded || exchange.Http.Request.Headers.Authorization.Count > 0)
+        // Only the worker knows all of its rules, so any token or user may be what admits the caller.
+        var hasUser = exchange.Http.User.Identities.Any(static i => i.IsAuthenticated) && KnowsUser;
+        if (model.IsGuarded || hasUser || exchange.Http.Request.Headers.Authorization.Count > 0)
         {
             exchange.Response.KeepOutOfCache();
         }

@@ -24,6 +24,9 @@ internal static class AdaptedCalls
     public static RpcCallOptions Forwarded(RpcMetadata metadata, TimeSpan? timeout, Func<IServiceProvider?> scope) =>
         new() { IsForwarded = true, Metadata = metadata, Timeout = timeout, Scope = scope };
 
+    /// <inheritdoc cref="RpcCallOptions.User"/>
+    public static RpcCallOptions WithUser(this RpcCallOptions options, byte[]? user) => options with { User = user };
+
     /// <summary>Reports headers as soon as they arrive, also ahead of the response. The callbacks must not block or throw.</summary>
     public static RpcCallOptions Observe(RpcCallOptions options, Action<RpcMetadata> onHeaders, Action<RpcMetadata> onTrailers) =>
         options with { OnResponseMetadata = onHeaders, OnEarlyMetadata = onHeaders, OnTrailers = onTrailers };

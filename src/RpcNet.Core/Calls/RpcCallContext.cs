@@ -44,8 +44,14 @@ public abstract class RpcCallContext
     public abstract X509Certificate2? PeerCertificate { get; }
 
     /// <summary>
-    /// Who makes the call: the user of its bearer token, or else of <see cref="PeerCertificate"/>, or an identity that isn't authenticated. A
-    /// server's filter can set another user. On a client, the user has no claims and can't be set.
+    /// The node id of the cluster's member that makes this call with its own rights. Null for any other caller, for a call that a member
+    /// makes for a user or for a caller outside, and on a client.
+    /// </summary>
+    public virtual string? CallingMember => null;
+
+    /// <summary>
+    /// Who makes the call: the user that a member forwards, or that of its bearer token, or of <see cref="PeerCertificate"/>, or an identity
+    /// that isn't authenticated. A server's filter can set another user. On a client, the user has no claims and can't be set.
     /// </summary>
     /// <remarks>Each call has its own object, so claims that are added to it don't affect other calls.</remarks>
     public virtual ClaimsPrincipal User

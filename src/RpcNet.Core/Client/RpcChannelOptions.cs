@@ -133,6 +133,9 @@ public sealed class RpcChannelOptions
     /// <inheritdoc cref="EndpointPool.FindCanary"/>
     internal Func<CanaryRule?>? FindCanary { get; init; }
 
+    /// <summary>Adds what a call takes from its caller's context. Runs once for each call.</summary>
+    internal Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; init; }
+
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;
 

@@ -125,6 +125,15 @@ internal static class Faults
             Origin = FaultOrigin.Withheld,
         };
 
+    /// <summary>Like a server without the method, this one is avoided while its connection lasts, and isn't ejected.</summary>
+    public static RpcFaultException CannotForwardUser(object server) => new(
+        RpcStatusCode.Unimplemented,
+        $"The server at {server} doesn't accept forwarded users. Call AcceptForwardedUsers() there, with RpcNet 0.4 or later.")
+    {
+        MayHaveExecuted = false,
+        Origin = FaultOrigin.Withheld,
+    };
+
     /// <summary>There's no connection to the server, so nothing was sent.</summary>
     public static RpcFaultException Unreachable(string message, Exception? inner = null) =>
         new(RpcStatusCode.Unavailable, message, innerException: inner) { MayHaveExecuted = false, Origin = FaultOrigin.Connecting };

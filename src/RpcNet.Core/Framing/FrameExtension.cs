@@ -18,6 +18,7 @@ internal struct FrameExtension
     public byte? Codec;
     public string? Method;
     public bool IsForwarded;
+    public byte[]? User;
     public long Ticket;
     public uint? Sent;
 
@@ -45,6 +46,7 @@ internal struct FrameExtension
         + (Fault?.Count ?? 0)
         + (Codec is null ? 0 : 1)
         + (Method is null ? 0 : 1)
+        + (User is null ? 0 : 1)
         + (Sent is null ? 0 : 1)
         + (Ticket == 0 ? 0 : 1)
         + (IsForwarded ? 1 : 0);
@@ -121,6 +123,12 @@ internal struct FrameExtension
             writer.Write(true);
         }
 
+        if (User is not null)
+        {
+            writer.Write(ExtensionKey.User);
+            writer.Write(User);
+        }
+
         if (Sent is { } sent)
         {
             writer.Write(ExtensionKey.Sent);
@@ -192,6 +200,9 @@ internal struct FrameExtension
                 break;
             case ExtensionKey.Forwarded:
                 result.IsForwarded = reader.ReadBoolean();
+                break;
+            case ExtensionKey.User:
+                result.User = reader.ReadBytes()?.ToArray() ?? [];
                 break;
             case ExtensionKey.Sent:
                 result.Sent = reader.ReadUInt32();

@@ -18,7 +18,9 @@ internal readonly record struct PeerSettings(
     bool ReadsArgumentForms = false,
     bool ReadsForwarded = false,
     MemberHashes Member = default,
-    uint? Clock = null)
+    uint? Clock = null,
+    bool AcceptsUsers = false,
+    string? MemberId = null)
 {
     public const int MaxBytes = 4096;
 
@@ -54,14 +56,21 @@ internal readonly record struct PeerSettings(
             (SettingKey.ClusterHash, Member.Cluster, Member != default),
             (SettingKey.NodeHash, Member.Node, Member != default),
             (SettingKey.Clock, Clock ?? 0, Clock is not null),
+            (SettingKey.AcceptsUsers, 1, AcceptsUsers),
         ];
         var sent = Array.FindAll(settings, static setting => setting.IsSent);
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(sent.Length);
+        writer.WriteMapHeader(sent.Length + (MemberId is null ? 0 : 1));
         foreach (var setting in sent)
         {
             writer.Write(setting.Key);
             writer.Write(setting.Value);
+        }
+
+        if (MemberId is not null)
+        {
+            writer.Write(SettingKey.MemberId);
+            writer.Write(MemberId);
         }
 
         writer.Flush();
@@ -77,60 +86,7 @@ internal readonly record struct PeerSettings(
             var count = reader.ReadMapHeader();
             for (var i = 0; i < count; i++)
             {
-                switch (reader.ReadInt32())
-                {
-                    case SettingKey.MaxInlinePayloadBytes:
-                        settings = settings with { MaxInlinePayloadBytes = ReadLimit(ref reader, 0) };
-                        break;
-                    case SettingKey.MaxMessageBytes:
-                        settings = settings with { MaxMessageBytes = ReadLimit(ref reader, 1) };
-                        break;
-                    case SettingKey.MaxMetadataBytes:
-                        settings = settings with { MaxMetadataBytes = ReadLimit(ref reader, 0) };
-                        break;
-                    case SettingKey.MaxCallsPerConnection:
-                        settings = settings with { MaxCallsPerConnection = ReadLimit(ref reader, 1) };
-                        break;
-                    case SettingKey.MaxLanes:
-                        settings = settings with { MaxLanes = ReadLimit(ref reader, 1) };
-                        break;
-                    case SettingKey.Decompresses:
-                        settings = settings with { Decompresses = ReadLimit(ref reader, 0) };
-                        break;
-                    case SettingKey.HostId:
-                        settings = settings with { HostId = ReadLimit(ref reader, 0) };
-                        break;
-                    case SettingKey.SendsAccepted:
-                        settings = settings with { SendsAccepted = ReadLimit(ref reader, 0) != 0 };
-                        break;
-                    case SettingKey.IdleTimeout:
-                        settings = settings with { Pauses = settings.Pauses with { IdleMilliseconds = ReadLimit(ref reader, MinIdleMilliseconds) } };
-                        break;
-                    case SettingKey.TetherToken:
-                        settings = settings with { Pauses = settings.Pauses with { TetherToken = reader.ReadInt64() } };
-                        break;
-                    case SettingKey.TetherPort:
-                        settings = settings with { Pauses = settings.Pauses with { TetherPort = reader.ReadUInt16() } };
-                        break;
-                    case SettingKey.ReadsArgumentForms:
-                        settings = settings with { ReadsArgumentForms = ReadLimit(ref reader, 0) != 0 };
-                        break;
-                    case SettingKey.ReadsForwarded:
-                        settings = settings with { ReadsForwarded = ReadLimit(ref reader, 0) != 0 };
-                        break;
-                    case SettingKey.ClusterHash:
-                        settings = settings with { Member = settings.Member with { Cluster = reader.ReadInt64() } };
-                        break;
-                    case SettingKey.NodeHash:
-                        settings = settings with { Member = settings.Member with { Node = reader.ReadInt64() } };
-                        break;
-                    case SettingKey.Clock:
-                        settings = settings with { Clock = reader.ReadUInt32() };
-                        break;
-                    default:
-                        reader.Skip(new SerializationContext());
-                        break;
-                }
+                settings = settings.ReadEntry(ref reader);
             }
 
             return reader.End ? settings : throw new RpcProtocolException("SETTINGS is longer than its map.");
@@ -139,6 +95,35 @@ internal readonly record struct PeerSettings(
         {
             throw new RpcProtocolException($"SETTINGS is malformed: {e.Message}");
         }
+    }
+
+    private PeerSettings ReadEntry(ref MessagePackReader reader) => reader.ReadInt32() switch
+    {
+        SettingKey.MaxInlinePayloadBytes => this with { MaxInlinePayloadBytes = ReadLimit(ref reader, 0) },
+        SettingKey.MaxMessageBytes => this with { MaxMessageBytes = ReadLimit(ref reader, 1) },
+        SettingKey.MaxMetadataBytes => this with { MaxMetadataBytes = ReadLimit(ref reader, 0) },
+        SettingKey.MaxCallsPerConnection => this with { MaxCallsPerConnection = ReadLimit(ref reader, 1) },
+        SettingKey.MaxLanes => this with { MaxLanes = ReadLimit(ref reader, 1) },
+        SettingKey.Decompresses => this with { Decompresses = ReadLimit(ref reader, 0) },
+        SettingKey.HostId => this with { HostId = ReadLimit(ref reader, 0) },
+        SettingKey.SendsAccepted => this with { SendsAccepted = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.IdleTimeout => this with { Pauses = Pauses with { IdleMilliseconds = ReadLimit(ref reader, MinIdleMilliseconds) } },
+        SettingKey.TetherToken => this with { Pauses = Pauses with { TetherToken = reader.ReadInt64() } },
+        SettingKey.TetherPort => this with { Pauses = Pauses with { TetherPort = reader.ReadUInt16() } },
+        SettingKey.ReadsArgumentForms => this with { ReadsArgumentForms = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.ReadsForwarded => this with { ReadsForwarded = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.ClusterHash => this with { Member = Member with { Cluster = reader.ReadInt64() } },
+        SettingKey.NodeHash => this with { Member = Member with { Node = reader.ReadInt64() } },
+        SettingKey.Clock => this with { Clock = reader.ReadUInt32() },
+        SettingKey.AcceptsUsers => this with { AcceptsUsers = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.MemberId => this with { MemberId = reader.ReadString() },
+        _ => Skip(ref reader),
+    };
+
+    private PeerSettings Skip(ref MessagePackReader reader)
+    {
+        reader.Skip(new SerializationContext());
+        return this;
     }
 
     private static int ReadLimit(ref MessagePackReader reader, int minimum)

@@ -41,6 +41,7 @@ internal static class ExtensionKey
     public const int Forwarded = 13;
     public const int Ticket = 14;
     public const int Sent = 15;
+    public const int User = 16;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>
@@ -69,6 +70,8 @@ internal static class SettingKey
     public const int ClusterHash = 14;
     public const int NodeHash = 15;
     public const int Clock = 16;
+    public const int AcceptsUsers = 17;
+    public const int MemberId = 18;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

@@ -81,6 +81,12 @@ public sealed class RpcServerOptions
     /// <summary>A host's replacement for <see cref="Authorize"/>, which can also check the object of a call.</summary>
     internal Func<Internal.ServerMethod, Internal.CallGuard>? CreateGuard { get; init; }
 
+    /// <summary>Whether the guards read the users that members forward.</summary>
+    internal bool AcceptsUsers { get; init; }
+
+    /// <summary>Whether the client of a connection is the member that it says it is.</summary>
+    internal Func<Internal.ServerConnection, bool>? IsMember { get; init; }
+
     /// <summary>Returns the key by which callers share a full server; null for the caller's identity.</summary>
     internal Func<RpcCallContext, string?>? CallerKey { get; init; }
 }

@@ -1,15 +1,20 @@
 using System.Security.Claims;
+using System.Text.Json;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Authorization;
 
 /// <summary>Finds out who makes a call, and for how long that holds.</summary>
-internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, RpcNetAuthorizationOptions options, AuthorizationAudit audit, TimeProvider time)
+/// <param name="forwarders">Null unless the server accepts forwarded users.</param>
+internal sealed class CallAuthentication(
+    IRpcAuthenticator[] authenticators, RpcNetAuthorizationOptions options, AuthorizationAudit audit, TimeProvider time,
+    PeerVerdicts? forwarders)
 {
     public bool AcceptsTokens => authenticators.Length > 0;
 
     /// <summary>Whether the caller may be someone else than its certificate says.</summary>
-    public bool MayHaveToken(RpcCallContext context) => AcceptsTokens && context.RequestMetadataOrNull is { Count: > 0 };
+    public bool MayHaveUser(ServerCallContext context) =>
+        MayHaveToken(context) || context.Call is { HasUser: true } or { ForwardedUser: not null };
 
     /// <summary>Sets the call's user.</summary>
     /// <param name="context">The call.</param>
@@ -21,6 +26,14 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
             return Accept(context, known.User, known.Expires) is { } expired
                 ? new CallerIdentity(context.User, Failure: expired)
                 : known with { IsTransformed = true };
+        }
+
+        // As at a local service, an outside caller's token counts if the method asks for a scheme that the user doesn't have.
+        var forwarded = ReadForwarded(context);
+        var asksForOtherScheme = schemes.Count > 0 && forwarded?.Schemes.Any(schemes.Contains) == false;
+        if (forwarded is not null && !(asksForOtherScheme && MayHaveToken(context)))
+        {
+            return Accept(context, forwarded.User, forwarded.Expires) is { } expired ? new(context.User, Failure: expired) : forwarded;
         }
 
         string? failure = null;
@@ -41,7 +54,7 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
                 continue;
             }
 
-            return new CallerIdentity(user, [result.Scheme]);
+            return new CallerIdentity(user, [result.Scheme], result.Expires);
         }
 
         if (failure is not null)
@@ -51,6 +64,35 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
         }
 
         return new CallerIdentity(context.User, Failure: failure);
+    }
+
+    /// <summary>Beside a forwarded user, only an outside caller's metadata counts. Any other may have the member's own token.</summary>
+    private bool MayHaveToken(ServerCallContext context) =>
+        AcceptsTokens && context.RequestMetadataOrNull is { Count: > 0 } && (context.Call.ForwardedUser is null || context.IsForwarded);
+
+    /// <exception cref="RpcFaultException">The client may not assert a user. That ends a call to an open method too.</exception>
+    private CallerIdentity? ReadForwarded(ServerCallContext context)
+    {
+        if (context.Call is not ServerCall { ForwardedUser: { } bytes } call)
+        {
+            return null;
+        }
+
+        var refusal = forwarders is null ? "this server accepts none" : forwarders.RefuseMember(call.Connection);
+        try
+        {
+            return refusal is null ? ForwardedUser.Read(bytes) : throw Refuse(refusal);
+        }
+        catch (JsonException)
+        {
+            throw Refuse("the user is malformed");
+        }
+
+        RpcFaultException Refuse(string reason)
+        {
+            audit.Unauthenticated(context, $"The client forwards a user, but {reason}.", "AcceptForwardedUsers believes only members");
+            return new(RpcStatusCode.Unauthenticated, "The forwarded user isn't accepted. See the server's log for the reason.");
+        }
     }
 
     /// <summary>Sets the call's user. If the credentials have expired, returns an error message instead.</summary>
@@ -74,8 +116,11 @@ internal sealed class CallAuthentication(IRpcAuthenticator[] authenticators, Rpc
     /// <summary>Why a caller without invalid credentials has no identity.</summary>
     public string ExplainAnonymous(RpcCallContext context) =>
         context.PeerCertificate is not null ? "The caller has no authenticated identity."
+        : context is ServerCallContext { Call.ForwardedUser: not null }
+            ? "The client has ForwardUser, but it wasn't handling a call or request of a user. The call doesn't get the member's rights."
         : context.IsForwarded && (AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null)
-            ? "The call comes from outside and has no token. It doesn't get the rights of the gateway or web server."
+            ? "The call comes from outside and has no token. It doesn't get the rights of the gateway or web server. "
+                + "To pass on a signed-in user, call ForwardUser() on its client."
         : AcceptsTokens || context.RequestMetadataOrNull?["authorization"] is null ? "The client has no certificate."
         : "The client has a token but no certificate, and this server doesn't accept tokens. Call AddJwtBearer().";
 }

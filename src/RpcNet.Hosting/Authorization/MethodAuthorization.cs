@@ -18,7 +18,7 @@ internal sealed class MethodAuthorization(
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied; the reason is only in the log.</exception>
     public ValueTask AuthorizeAsync(RpcCallContext context)
     {
-        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveToken(context) || TransformsClaims || ((ServerCallContext)context).Call.HasUser)
+        if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveUser((ServerCallContext)context) || TransformsClaims)
         {
             return AuthenticateAsync((ServerCallContext)context);
         }

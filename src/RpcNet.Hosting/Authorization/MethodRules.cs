@@ -7,8 +7,8 @@ namespace RpcNet.Hosting.Authorization;
 /// <param name="settings">The settings.</param>
 /// <param name="isDevelopment">Whether the environment is Development.</param>
 /// <param name="policies">The application's policies.</param>
-/// <param name="certificates">Who is a member or an operator.</param>
-internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, IAuthorizationPolicyProvider policies, IRpcCertificates certificates)
+/// <param name="peers">Who is a member or an operator.</param>
+internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, IAuthorizationPolicyProvider policies, PeerVerdicts peers)
 {
     /// <summary>Probes call it without an identity.</summary>
     private const string Health = "rpcnet.Health/";
@@ -80,7 +80,7 @@ internal sealed class MethodRules(RpcNetSettings settings, bool isDevelopment, I
     }
 
     private ControlRequirement CreateControlRequirement(string method) =>
-        new(certificates, admitsOperators: method.StartsWith(MethodPatterns.Admin, StringComparison.OrdinalIgnoreCase));
+        new(peers, admitsOperators: method.StartsWith(MethodPatterns.Admin, StringComparison.OrdinalIgnoreCase));
 
     private async Task<MethodRule> ReadConfiguredAsync(string pattern)
     {

@@ -14,7 +14,8 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
         [.. services.GetServices<IRpcAuthenticator>().Select(a => (a as ISchemeAuthenticator)?.ForServer(registration.Name) ?? a)],
         services.GetRequiredService<RpcNetSettings>().Options.Authorization,
         services.GetRequiredService<AuthorizationAudit>(),
-        services.GetRequiredService<TimeProvider>());
+        services.GetRequiredService<TimeProvider>(),
+        registration.AcceptsUsers ? services.GetRequiredService<PeerVerdicts>() : null);
 
     private readonly ClaimsTransformation _transformation = new(services);
     private readonly PolicyServices _policies = services.GetRequiredService<PolicyServices>();
@@ -27,7 +28,8 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     private AuthorizationWarnings Warnings => field ??= new(_process, services.GetRequiredService<ILoggerFactory>());
 
     private MethodRules Rules => field ??= new MethodRules(
-        services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider, services.GetRequiredService<IRpcCertificates>());
+        services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider,
+        services.GetRequiredService<PeerVerdicts>());
 
     /// <summary>Reads the rules of all methods. The server then listens.</summary>
     /// <param name="clients">Validates the certificates of clients; null accepts none.</param>
@@ -59,6 +61,12 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
                 $"{settings.Section}:Certificates:TrustedCaPath = '': nobody could call {closed.Method}, because callers can't identify themselves "
                 + $"({closed.Rule.Source}). Set it to a PEM file with the authority of your clients' certificates, accept tokens with AddJwtBearer(), or allow "
                 + $"anonymous callers with {settings.Section}:Authorization:AllowAnonymous = true or [AllowAnonymous].");
+        }
+
+        if (registration.AcceptsUsers && (!_process.HasCluster || services.GetRequiredService<IRpcCertificates>().AllowAnonymousCluster))
+        {
+            problems.Add("AcceptForwardedUsers believes only members with a certificate. "
+                + (_process.HasCluster ? $"Turn off {settings.Section}:Certificates:Cluster:AllowAnonymous." : "Call AddCluster too."));
         }
 
         if (problems.Count > 0)

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Director;
+using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
 using RpcNet.Lifetime;
@@ -21,6 +22,7 @@ internal sealed class ClientChannels(
     ITransport transport,
     LocalHost host,
     CanarySetting canary,
+    PeerVerdicts peers,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable
@@ -116,7 +118,7 @@ internal sealed class ClientChannels(
     {
         var hasOwnWatch = client.Credentials.Count > 0
             && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
-        var key = client.Filters.Count > 0 || client.HasCertificate || hasOwnWatch ? null : ChannelKey.Of(client);
+        var key = client.Filters.Count > 0 || client.HasCertificate || client.ForwardsContext || hasOwnWatch ? null : ChannelKey.Of(client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
@@ -146,7 +148,9 @@ internal sealed class ClientChannels(
             _ => services.GetServices<IRpcTargetProvider>()
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };
-        return new RpcChannel(transport, Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director), loggers, time);
+        var callsAsMember = client is { ForwardsUser: true, HasCertificate: false };
+        var options = Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director, callsAsMember);
+        return new RpcChannel(transport, options, loggers, time);
     }
 
     /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>
@@ -199,6 +203,9 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
+        ForwardContext = client.ForwardsContext
+            ? new ContextForwarder(client.ForwardedKeys, client.ForwardedClaims, new WebRequests(services), peers).Apply
+            : null,
         FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,

@@ -50,11 +50,27 @@ public static class RpcClientBuilderExtensions
         return builder.Configure(options => options.AddBearerToken(getToken));
     }
 
+    /// <inheritdoc cref="RpcClientOptions.ForwardMetadata"/>
+    public static IRpcClientBuilder ForwardMetadata(this IRpcClientBuilder builder, params string[] keys) =>
+        builder.Forward(options => options.ForwardMetadata(keys));
+
+    /// <inheritdoc cref="RpcClientOptions.ForwardUser"/>
+    public static IRpcClientBuilder ForwardUser(this IRpcClientBuilder builder, params string[] claimTypes) =>
+        builder.Forward(options => options.ForwardUser(claimTypes));
+
     /// <summary>Uses another serializer instead of MessagePack.</summary>
     /// <returns>The builder.</returns>
     public static IRpcClientBuilder UseSerializer(this IRpcClientBuilder builder, IRpcSerializer serializer)
     {
         ArgumentNullException.ThrowIfNull(serializer);
         return builder.Configure(options => options.UseSerializer(serializer));
+    }
+
+    private static IRpcClientBuilder Forward(this IRpcClientBuilder builder, Action<RpcClientOptions> forward)
+    {
+        // A wrong argument should fail here, and not when the host starts.
+        forward(new RpcClientOptions());
+        WebRequests.AddAccessor(builder.Configure(forward).Services);
+        return builder;
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
 using RpcNet.Client;
@@ -68,6 +69,14 @@ public sealed class RpcClientOptions
 
     /// <summary>They add the client's token to the metadata of its questions to directors.</summary>
     internal List<Func<RpcMetadata, IServiceProvider, CancellationToken, ValueTask>> Credentials { get; } = [];
+
+    internal HashSet<string> ForwardedKeys { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    internal HashSet<string> ForwardedClaims { get; } = new(StringComparer.Ordinal);
+
+    internal bool ForwardsUser => ForwardedClaims.Count > 0;
+
+    internal bool ForwardsContext => ForwardsUser || ForwardedKeys.Count > 0;
 
     /// <summary>What makes up the target if <see cref="Target"/> isn't set.</summary>
     internal TargetParts Parts { get; private set; } = new();
@@ -151,6 +160,36 @@ public sealed class RpcClientOptions
         }
     }
 
+    /// <summary>Passes on metadata of the call that is being handled, or headers of the HTTP request. A call's own values come first.</summary>
+    /// <remarks>Outside of a call or request, and after its end, nothing is passed on.</remarks>
+    /// <param name="keys">The keys, such as "tenant".</param>
+    /// <exception cref="ArgumentException">A key isn't valid.</exception>
+    public RpcClientOptions ForwardMetadata(params string[] keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        ForwardedKeys.UnionWith(keys.Length > 0 && keys.All(OutsideHeaders.IsKey)
+            ? keys
+            : throw new ArgumentException("Name one or more keys, with only ASCII letters, digits, '-', '_' and '.'.", nameof(keys)));
+        return this;
+    }
+
+    /// <summary>
+    /// Makes each call with the rights of the user whose call or HTTP request is being handled, and never with this process's rights.
+    /// Without a user, the call is anonymous.
+    /// </summary>
+    /// <remarks>The servers must call AcceptForwardedUsers, and be members of this process's cluster.</remarks>
+    /// <param name="claimTypes">
+    /// The claims to pass on. Without any: the name, the id and the roles. <see cref="ClaimTypes.Name"/> and <see cref="ClaimTypes.Role"/>
+    /// also stand for the types that the user's identity has for them.
+    /// </param>
+    public RpcClientOptions ForwardUser(params string[] claimTypes)
+    {
+        ArgumentNullException.ThrowIfNull(claimTypes);
+        Array.ForEach(claimTypes, static type => ArgumentException.ThrowIfNullOrEmpty(type, nameof(claimTypes)));
+        ForwardedClaims.UnionWith(claimTypes is [] ? [ClaimTypes.Name, ClaimTypes.NameIdentifier, "sub", ClaimTypes.Role] : claimTypes);
+        return this;
+    }
+
     /// <summary>Uses another serializer instead of MessagePack.</summary>
     /// <returns>These options.</returns>
     public RpcClientOptions UseSerializer(IRpcSerializer serializer)
@@ -169,6 +208,8 @@ public sealed class RpcClientOptions
         }
 
         Filters.AddRange(other.Filters);
+        ForwardedKeys.UnionWith(other.ForwardedKeys);
+        ForwardedClaims.UnionWith(other.ForwardedClaims);
         Credentials.AddRange(other.Credentials);
         (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
     }

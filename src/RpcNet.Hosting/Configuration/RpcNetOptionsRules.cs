@@ -72,6 +72,7 @@ internal sealed class RpcNetOptionsRules
         }
 
         rules._complaints.AddRange(o.Balancing?.Validate($"{section}:{key}:Balancing") ?? []);
+        rules.CheckForwarding(o, $"{section}:{key}", registration);
         rules._complaints.AddRange(o.Retries.Validate($"{section}:{key}:Retries"));
         rules.CheckValues(o, $"{section}:{key}");
         rules.CheckTargetHost(o.TargetHost, $"{key}:TargetHost");
@@ -98,6 +99,21 @@ internal sealed class RpcNetOptionsRules
         { Server.HasServices: true } => "this process serves calls (AddService or Map)",
         _ => null,
     };
+
+    private void CheckForwarding(RpcClientOptions o, string path, RpcNetRegistration registration)
+    {
+        if (o.ForwardsUser && !registration.HasCluster)
+        {
+            _complaints.Add($"{path}: ForwardUser needs AddCluster, because servers believe only members. Others can send a token.");
+        }
+
+        if (o.ForwardsContext && Has("Hosting.Server.IServer") && !Has("Http.IHttpContextAccessor"))
+        {
+            _complaints.Add($"{path}: to forward users or headers of HTTP requests, call builder.Services.AddHttpContextAccessor().");
+        }
+
+        bool Has(string type) => registration.Services.Any(d => d.ServiceType.FullName == $"Microsoft.AspNetCore.{type}");
+    }
 
     private void CheckCanary(RpcNetCanaryOptions o)
     {

@@ -18,6 +18,8 @@ internal sealed class ServerRegistration(string? name)
     /// <summary>Whether the application serves anything of its own.</summary>
     public bool HasServices { get; private set; }
 
+    public bool AcceptsUsers { get; set; }
+
     /// <summary>What is served.</summary>
     public List<Action<RpcServiceMap, IServiceProvider>> Services { get; } = [];
 

@@ -27,7 +27,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     public sealed override IPEndPoint RemoteEndPoint => Connection.Transport.RemoteEndPoint;
 
     /// <remarks>The certificate of a gateway says nothing about those who call through it.</remarks>
-    public sealed override X509Certificate2? PeerCertificate => _isForwarded ? null : Connection.Transport.RemoteCertificate;
+    public sealed override X509Certificate2? PeerCertificate => IsForAnother ? null : Connection.Transport.RemoteCertificate;
+
+    public sealed override string? CallingMember =>
+        !IsForAnother && Connection.Server.Options.IsMember?.Invoke(Connection) == true ? Connection.Peer.MemberId : null;
 
     public sealed override bool IsForwarded => _isForwarded;
 
@@ -44,8 +47,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     /// <summary>The part of <see cref="Delay"/> that the request's size explains, at 1 MB/s or more.</summary>
     public long Transfer { get; protected set; }
 
-    /// <summary>Whether filters and handler have returned, so that only the response is left to send.</summary>
-    protected bool HasReturned => _hasReturned;
+    public sealed override bool HasReturned => _hasReturned;
+
+    /// <summary>Whether the client has given up its own rights for this call.</summary>
+    private bool IsForAnother => _isForwarded || ForwardedUser is not null;
 
     /// <summary>The largest message of this call after decompression.</summary>
     protected abstract int MaxDecompressedBytes { get; }
@@ -71,6 +76,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         Metadata = extension.Metadata;
         Trace = (extension.TraceParent, extension.TraceState, extension.Baggage);
         _isForwarded = extension.IsForwarded;
+        ForwardedUser = extension.User;
         SlotTicket = extension.Ticket;
         _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
@@ -88,7 +94,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override Task CatchUpAsync() => Connection.ClientClock!.CatchUpAsync(this);
 
-    public sealed override ClaimsPrincipal CreateUser() => _isForwarded ? base.CreateUser() : Connection.CreateUser();
+    public sealed override ClaimsPrincipal CreateUser() => IsForAnother ? base.CreateUser() : Connection.CreateUser();
 
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
     protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)

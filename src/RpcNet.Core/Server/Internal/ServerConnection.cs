@@ -28,6 +28,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     {
         Server = server;
         Limits = server.Limits;
+        Member = MemberHashes.Of(server.Host?.ClusterName, server.Host?.MemberId);
         Transport = transport;
         Time = time;
         Logger = logger;
@@ -61,6 +62,12 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     public ResponseStreams ResponseStreams { get; }
 
     public RpcLimits Limits { get; }
+
+    /// <summary>Which member the server is.</summary>
+    public MemberHashes Member { get; }
+
+    /// <summary>The client's SETTINGS. Known once the client can make calls.</summary>
+    public PeerSettings Peer => _peerSettings.Task is { IsCompletedSuccessfully: true } known ? known.Result : default;
 
     public bool IsOfOwnHost => _gate.IsOwn;
 
@@ -186,7 +193,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 ReadsForwarded = true,
                 Clock = WireClock.Read(Time),
                 Pauses = _pauses!.Settings,
-                Member = MemberHashes.Of(Server.Host?.ClusterName, Server.Host?.MemberId),
+                Member = Member,
+                AcceptsUsers = Server.Options.AcceptsUsers,
             };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))

@@ -89,7 +89,8 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         {
             if (attempt.Subchannel.Connections.FirstOrDefault() is { } connection && Unimplemented.TryAdd(call.Method, endpoint, connection.Ended))
             {
-                RoutingLog.MethodUnknown(logger, endpoint.Name, endpoint.Address, call.Method.FullName);
+                var missing = fault.Origin == FaultOrigin.Withheld ? $"{call.Method.FullName} for forwarded users" : call.Method.FullName;
+                RoutingLog.MethodUnknown(logger, endpoint.Name, endpoint.Address, missing);
             }
 
             return;

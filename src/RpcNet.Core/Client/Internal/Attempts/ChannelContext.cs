@@ -16,6 +16,7 @@ internal sealed class ChannelContext
         (Selector, DefaultTimeout, Time) = (selector, options.DefaultTimeout, selector.Pool.Time);
         (Retries, WaitsForBusyServers) = (filter?.Replace(options.Retries) ?? options.Retries, filter is not null);
         selector.HasQueues = true;
+        ForwardContext = options.ForwardContext;
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
         Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage);
@@ -37,6 +38,9 @@ internal sealed class ChannelContext
     public TimeSpan? DefaultTimeout { get; }
 
     public TimeProvider Time { get; }
+
+    /// <inheritdoc cref="RpcChannelOptions.ForwardContext"/>
+    public Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; }
 
     public RetryBudget Budget { get; }
 

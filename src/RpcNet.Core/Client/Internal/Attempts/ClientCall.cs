@@ -98,6 +98,7 @@ internal class ClientCall : ICallOwner
     /// <param name="contractKey">The argument with [RpcAffinityKey].</param>
     public void Prepare(string? contractKey)
     {
+        Options = Channel.ForwardContext?.Invoke(Method, Options) ?? Options;
         _route = Channel.Selector.Route(Options?.AffinityKey ?? contractKey, Options?.Metadata);
         if (_route.Canary is { } canary && _invoker!.OnlyServer is null)
         {
@@ -135,6 +136,7 @@ internal class ClientCall : ICallOwner
     public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, Options?.Metadata, attempt.Received)
     {
         IsForwarded = Options is { IsForwarded: true },
+        User = Options?.User,
         Scope = Options?.Scope,
         SlotTicket = attempt.SlotTicket,
 

@@ -13,6 +13,9 @@ internal readonly record struct CallSetup(
     /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
     public bool IsForwarded { get; init; }
 
+    /// <inheritdoc cref="RpcCallOptions.User"/>
+    public byte[]? User { get; init; }
+
     /// <summary><see cref="FrameFlags.TakesTicket"/> or none.</summary>
     public FrameFlags Flags { get; init; }
 

@@ -310,6 +310,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         var settings = PeerSettings.From(Limits, _options.Compression) with
         {
             HostId = _options.HostId,
+            Member = MemberHashes.Of(_options.Host?.ClusterName, nodeId: null),
+            MemberId = _options.Host?.MemberId,
             Pauses = Pauses.Settings,
             Clock = WireClock.Read(_time),
         };

@@ -14,6 +14,11 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
         PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
         RpcMethod? method = null, bool joinsBatch = false)
     {
+        if (setup.User is not null && !peer.AcceptsUsers)
+        {
+            throw Faults.CannotForwardUser(options.EndPoint);
+        }
+
         if (setup.IsForwarded && !peer.ReadsForwarded)
         {
             throw Faults.CannotForward(options.EndPoint);
@@ -24,6 +29,7 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
             Metadata = setup.Metadata,
             IsForwarded = setup.IsForwarded,
+            User = setup.User,
             Ticket = setup.SlotTicket,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = method?.FullName,

@@ -59,6 +59,15 @@ internal abstract class IncomingCall
     /// <summary>Whether the caller is outside, and reaches the server through a gateway or a web server.</summary>
     public abstract bool IsForwarded { get; }
 
+    /// <summary>The user that the client asserts, unchecked. See <see cref="RpcCallOptions.User"/>.</summary>
+    public byte[]? ForwardedUser { get; protected set; }
+
+    /// <inheritdoc cref="RpcCallContext.CallingMember"/>
+    public virtual string? CallingMember => null;
+
+    /// <summary>Whether filters and handler have returned, so that only the response is left to send.</summary>
+    public virtual bool HasReturned => false;
+
     /// <summary>Whether <see cref="AuthenticateAsync"/> finds a user without being told a scheme.</summary>
     public virtual bool HasUser => false;
 
@@ -167,6 +176,7 @@ internal abstract class IncomingCall
         ResponseState = ServerResponseState.Missing;
         User = null;
         Caller = null;
+        ForwardedUser = null;
         _service = null;
         Expiration = null;
         OverloadEntry = null;

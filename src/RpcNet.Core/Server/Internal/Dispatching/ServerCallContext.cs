@@ -13,6 +13,18 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
     /// <exception cref="InvalidOperationException">The call has ended.</exception>
     public IncomingCall Call => _call ?? throw new InvalidOperationException("The call has ended, so its context can't be used any more.");
 
+    /// <summary>Null once the handler has returned. Any thread may ask, but must ask again after it has read the pooled object.</summary>
+    public IncomingCall? RunningCall
+    {
+        get
+        {
+            Volatile.ReadBarrier();
+            return _call is { HasReturned: false } ? Volatile.Read(ref _call) : null;
+        }
+    }
+
+    public override string? CallingMember => Call.CallingMember;
+
     public override RpcCallSide Side => RpcCallSide.Server;
 
     public override RpcMethod Method => Call.Method.Descriptor;

@@ -1,0 +1,64 @@
+using System.Security.Claims;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Hosting.Authorization;
+
+/// <summary>A user as a member passes it on. docs/reference/wire-protocol.md has the format.</summary>
+internal sealed partial record ForwardedUser(ForwardedUser.Identity[] Identities, string[] Schemes, DateTimeOffset? Expires)
+{
+    /// <summary>Returns no bytes for a caller who isn't authenticated.</summary>
+    public static byte[] Write(CallerIdentity? caller, IReadOnlyCollection<string> claimTypes) => caller is not { IsAuthenticated: true }
+        ? []
+        : JsonSerializer.SerializeToUtf8Bytes(
+            new([.. caller.User.Identities.Select(i => Identity.Of(i, claimTypes))], [.. caller.Schemes.Distinct()], caller.Expires),
+            Json.Default.ForwardedUser);
+
+    /// <summary>Returns null for no bytes.</summary>
+    /// <exception cref="JsonException">The bytes are malformed.</exception>
+    public static CallerIdentity? Read(byte[] bytes)
+    {
+        var user = bytes.Length == 0 ? null : NotNull(JsonSerializer.Deserialize(bytes, Json.Default.ForwardedUser));
+        return user is null ? null : new(new(user.Identities.Select(static i => NotNull(i).Restore())), user.Schemes, user.Expires);
+    }
+
+    private static T NotNull<T>(T? value) => value ?? throw new JsonException("A value is null.");
+
+    /// <param name="Type">The authentication type; null for an identity that only adds claims.</param>
+    internal sealed record Identity(string? Type, string NameType, string RoleType, ClaimGroup[] Claims)
+    {
+        public static Identity Of(ClaimsIdentity identity, IEnumerable<string> claimTypes)
+        {
+            // The identity decides whether case counts. Otherwise a claim could mean more at the worker than here.
+            var claims = claimTypes
+                .Select(type => type switch
+                {
+                    ClaimTypes.Name => identity.NameClaimType,
+                    ClaimTypes.Role => identity.RoleClaimType,
+                    _ => type,
+                })
+                .Union(claimTypes).SelectMany(identity.FindAll).Distinct()
+                .GroupBy(static c => (c.Type, c.ValueType, c.Issuer), static c => c.Value)
+                .Select(static g => new ClaimGroup(g.Key.Type, g.Key.ValueType, g.Key.Issuer, [.. g]));
+            var type = !identity.IsAuthenticated ? null : identity.AuthenticationType is { Length: > 0 } named ? named : "Forwarded";
+            return new Identity(type, identity.NameClaimType, identity.RoleClaimType, [.. claims]);
+        }
+
+        public ClaimsIdentity Restore() => new(
+            Claims.SelectMany(static c => NotNull(c).Values, static (c, value) => new Claim(c.Type, NotNull(value), c.ValueType, c.Issuer)),
+            Type,
+            NameType,
+            RoleType);
+    }
+
+    /// <summary>Claims that differ only in their values, such as a user's roles.</summary>
+    internal sealed record ClaimGroup(string Type, string ValueType, string Issuer, string[] Values);
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true)]
+    [JsonSerializable(typeof(ForwardedUser))]
+    private sealed partial class Json : JsonSerializerContext;
+}

@@ -1,0 +1,74 @@
+using RpcNet.Hosting.Authorization;
+using RpcNet.Hosting.Certificates;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Hosting.Clients;
+
+/// <summary>Gives a client's calls the metadata and the user of the call or HTTP request that is being handled.</summary>
+/// <param name="claimTypes">Empty if the client calls with the process's own identity.</param>
+internal sealed class ContextForwarder(IReadOnlySet<string> keys, IReadOnlySet<string> claimTypes, WebRequests web, PeerVerdicts peers)
+{
+    /// <summary>The call or HTTP request that the current code handles; null once that has ended.</summary>
+    private object? Source => RpcContextAccessor.Current is { } context ? (context as ServerCallContext)?.RunningCall : web.Current;
+
+    public RpcCallOptions? Apply(RpcMethod method, RpcCallOptions? options)
+    {
+        // A gateway asks these for all of its callers.
+        if (method.ServiceName is "rpcnet.Describe" or "rpcnet.Health")
+        {
+            return options;
+        }
+
+        // The source can end while it's read, and its object can then belong to another user's call.
+        options ??= new RpcCallOptions();
+        var source = Source;
+        try
+        {
+            var added = Add(source, options);
+            return Source == source ? added : Add(source: null, options);
+        }
+        catch (Exception) when (Source != source)
+        {
+            return Add(source: null, options);
+        }
+    }
+
+    private RpcCallOptions Add(object? source, RpcCallOptions options)
+    {
+        options = source is null || keys.Count == 0 ? options : options with { Metadata = AddMetadata(source, options.Metadata) };
+        return claimTypes.Count == 0 ? options : options.WithUser(ForwardedUser.Write(FindCaller(source), claimTypes));
+    }
+
+    private RpcMetadata AddMetadata(object source, RpcMetadata own)
+    {
+        var metadata = new RpcMetadata();
+        metadata.AddAll(own);
+        if (source is IncomingCall call)
+        {
+            metadata.AddAll(call.Context!.RequestMetadataOrNull?.Where(e => IsAdded(e.Key)) ?? []);
+        }
+        else
+        {
+            OutsideHeaders.AddAll(metadata, WebRequests.ReadHeaders(source).Where(h => IsAdded(h.Key)));
+        }
+
+        return metadata;
+
+        bool IsAdded(string key) => keys.Contains(key) && !own.TryGet(key, out _);
+    }
+
+    private CallerIdentity? FindCaller(object? source)
+    {
+        if (source is not IncomingCall call)
+        {
+            return source is null ? null : WebRequests.ReadCaller(source);
+        }
+
+        // A filter may have set another user.
+        var user = call.User ?? call.CreateUser();
+        var caller = call.Caller?.User == user ? call.Caller : new CallerIdentity(user, Expires: call.Caller?.Expires);
+        var isMember = caller.Schemes.Contains(CertificateIdentity.Type) && call is ServerCall { PeerCertificate: not null } remote
+            && peers.Identify(remote.Connection.Transport).Role is PeerRole.Member or PeerRole.Nobody;
+        return isMember ? null : caller;
+    }
+}
