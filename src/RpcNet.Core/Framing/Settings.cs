@@ -57,20 +57,15 @@ internal readonly record struct PeerSettings(
             (SettingKey.NodeHash, Member.Node, Member != default),
             (SettingKey.Clock, Clock ?? 0, Clock is not null),
             (SettingKey.AcceptsUsers, 1, AcceptsUsers),
+            .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
         ];
         var sent = Array.FindAll(settings, static setting => setting.IsSent);
         var writer = new MessagePackWriter(output);
-        writer.WriteMapHeader(sent.Length + (MemberId is null ? 0 : 1));
+        writer.WriteMapHeader(sent.Length);
         foreach (var setting in sent)
         {
             writer.Write(setting.Key);
             writer.Write(setting.Value);
-        }
-
-        if (MemberId is not null)
-        {
-            writer.Write(SettingKey.MemberId);
-            writer.Write(MemberId);
         }
 
         writer.Flush();
@@ -116,7 +111,7 @@ internal readonly record struct PeerSettings(
         SettingKey.NodeHash => this with { Member = Member with { Node = reader.ReadInt64() } },
         SettingKey.Clock => this with { Clock = reader.ReadUInt32() },
         SettingKey.AcceptsUsers => this with { AcceptsUsers = ReadLimit(ref reader, 0) != 0 },
-        SettingKey.MemberId => this with { MemberId = reader.ReadString() },
+        >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         _ => Skip(ref reader),
     };
 
@@ -125,6 +120,11 @@ internal readonly record struct PeerSettings(
         reader.Skip(new SerializationContext());
         return this;
     }
+
+    /// <summary>Peers may rely on all settings being integers, so ASCII text travels as digits to the base 256.</summary>
+    private static long Pack(char[] text) => text.Aggregate(0L, static (number, c) => (number << 8) | c);
+
+    private static string Unpack(ulong number) => number == 0 ? "" : Unpack(number >> 8) + (char)(number & 0xFF);
 
     private static int ReadLimit(ref MessagePackReader reader, int minimum)
     {

@@ -71,7 +71,8 @@ internal static class SettingKey
     public const int NodeHash = 15;
     public const int Clock = 16;
     public const int AcceptsUsers = 17;
-    public const int MemberId = 18;
+    public const int MemberId = 32;
+    public const int LastOfMemberId = 39;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>
