@@ -4,7 +4,7 @@ using Shop.Contracts;
 
 namespace RpcNet.Shop.Tests;
 
-/// <summary>Places orders without a pause until it's disposed, each under a new name. Never repeats a request.</summary>
+/// <summary>Places orders without a pause until it's disposed. Never repeats a request.</summary>
 internal sealed class Customers : IAsyncDisposable
 {
     private const int AtOnce = 8;
@@ -19,9 +19,16 @@ internal sealed class Customers : IAsyncDisposable
         _ordering = Task.WhenAll(Enumerable.Range(0, AtOnce).Select(id => Task.Run(() => OrderAsync(id))));
     }
 
-    public ConcurrentQueue<string> Served { get; } = new();
+    public ConcurrentQueue<Guid> Served { get; } = new();
 
     public ConcurrentQueue<string> Failures { get; } = new();
+
+    public static async Task<HttpClient> SignInAsync(HttpClient http, string name = "Ada")
+    {
+        using var response = await http.PostAsJsonAsync("/sign-in", new { name });
+        response.EnsureSuccessStatusCode();
+        return http;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -34,10 +41,10 @@ internal sealed class Customers : IAsyncDisposable
         for (var number = 0; !_isDone; number++)
         {
             var name = $"customer-{id}-{number}";
-            using var response = await _http.PostAsJsonAsync("/orders", new NewOrder(name, "tea", 1));
+            using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("tea", 1));
             if (response.IsSuccessStatusCode)
             {
-                Served.Enqueue(name);
+                Served.Enqueue((await response.Content.ReadFromJsonAsync<Order>())!.Id);
             }
             else
             {

@@ -21,13 +21,15 @@ public sealed class InventoryTests
             {
                 builder.Configuration.AddInMemoryCollection(databases.Settings);
                 InventoryWorker.Configure(builder);
+                TestCustomer.Accept(builder.Services);
             });
         }
 
         await cluster.StartAsync();
         Assert.Equal((3, 3), await CountTeapotsAsync());
 
-        await cluster["a"].CreateClient<IInventory>().ReserveAsync(new Reservation(Guid.NewGuid(), "teapot", 3), TestContext.Current.CancellationToken);
+        await cluster["a"].CreateClient<IInventory>(TestCustomer.Ada)
+            .ReserveAsync(new Reservation(Guid.NewGuid(), "teapot", 3), TestContext.Current.CancellationToken);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.Equal((0, 0), await CountTeapotsAsync());
 

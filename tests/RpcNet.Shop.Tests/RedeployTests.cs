@@ -18,7 +18,7 @@ public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
     {
         using var http = await _shop.StartFrontEndAsync("Auto", workers: 1);
 
-        using var response = await http.PostAsJsonAsync("/orders", new NewOrder("Ada", "tea", 1), TestContext.Current.CancellationToken);
+        using var response = await http.PostAsJsonAsync("/orders", new NewOrder("tea", 1), TestContext.Current.CancellationToken);
         await _shop.FrontEnd.StopAsync();
 
         Assert.Equal(HttpStatusCode.Created, response.StatusCode);
@@ -70,7 +70,7 @@ public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
         await using var orders = _shop.Databases.OpenOrders();
         await using var inventory = _shop.Databases.OpenInventory();
         var stored = orders.Orders.ToList();
-        Assert.Equal(customers.Served.Order(), stored.Select(static order => order.Customer).Order());
+        Assert.Equal(customers.Served.Order(), stored.Select(static order => order.Id).Order());
         Assert.Equal(stored.Select(static order => order.Id).Order(), inventory.Reservations.AsEnumerable().Select(static r => r.OrderId).Order());
         Assert.Equal(1_000_000 - stored.Count, inventory.Products.Single(static product => product.Name == "tea").Stock);
         _shop.AssertNoErrors();

@@ -41,7 +41,8 @@ internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
         var web = Start(engine, "--Urls=http://127.0.0.1:0", $"--RpcNet:Listen:Address={_seed}", $"--Workers={workers}");
-        return new HttpClient { BaseAddress = new Uri((await web.ExpectAsync(@"http://127\.0\.0\.1:\d+")).Value) };
+        var http = new HttpClient { BaseAddress = new Uri((await web.ExpectAsync(@"http://127\.0\.0\.1:\d+")).Value) };
+        return await Customers.SignInAsync(http);
     }
 
     /// <summary>Waits for what a readiness probe checks.</summary>

@@ -15,21 +15,24 @@ public sealed class ShopTests : IAsyncLifetime
     private readonly WebApplicationFactory<Program> _factory = new();
     private RpcTestHost _inventory = null!;
     private RpcTestHost _orders = null!;
+    private WebApplicationFactory<Program> _web = null!;
     private HttpClient _http = null!;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _inventory = await RpcTestHost.StartAsync(InventoryWorker.Configure, new() { Settings = _databases.Settings });
+        _inventory = await RpcTestHost.StartAsync(
+            InventoryWorker.Configure, new() { Settings = _databases.Settings, ConfigureServices = TestCustomer.Accept });
         _orders = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory });
-        _http = _factory.WithWebHostBuilder(web => web.ConfigureServices(_orders.Join)).CreateClient();
+        _web = _factory.WithWebHostBuilder(web => web.ConfigureServices(_orders.Join));
+        _http = await Customers.SignInAsync(_web.CreateClient());
     }
 
     [Fact]
     public async Task Order_InStock_IsStoredAndReserved()
     {
-        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "teapot", 2), Token);
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("teapot", 2), Token);
 
         Assert.Equal(HttpStatusCode.Created, response.StatusCode);
         Assert.Equal("Ada", (await _http.GetFromJsonAsync<Order>(response.Headers.Location, Token))?.Customer);
@@ -37,14 +40,13 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("Ada", "teapot", 4, HttpStatusCode.Conflict)]
-    [InlineData("Ada", "coffee", 1, HttpStatusCode.NotFound)]
-    [InlineData("Ada", "teapot", -1, HttpStatusCode.BadRequest)]
-    [InlineData("Ada", null, 1, HttpStatusCode.BadRequest)]
-    [InlineData("", "teapot", 1, HttpStatusCode.BadRequest)]
-    public async Task Order_WithAMistake_IsRefused(string customer, string? product, int quantity, HttpStatusCode status)
+    [InlineData("teapot", 4, HttpStatusCode.Conflict)]
+    [InlineData("coffee", 1, HttpStatusCode.NotFound)]
+    [InlineData("teapot", -1, HttpStatusCode.BadRequest)]
+    [InlineData(null, 1, HttpStatusCode.BadRequest)]
+    public async Task Order_WithAMistake_IsRefused(string? product, int quantity, HttpStatusCode status)
     {
-        using var response = await _http.PostAsJsonAsync("/orders", new { customer, product, quantity }, Token);
+        using var response = await _http.PostAsJsonAsync("/orders", new { product, quantity }, Token);
 
         Assert.Equal(status, response.StatusCode);
         Assert.Equal(3, await CountTeapotsAsync());
@@ -55,15 +57,32 @@ public sealed class ShopTests : IAsyncLifetime
     [InlineData(-2, """ "errors":{"order.Quantity":["The field Quantity must be between 1 and 100."]} """)]
     public async Task RefusedOrder_HasProblemDetails(int quantity, string json)
     {
-        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "teapot", quantity), Token);
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("teapot", quantity), Token);
 
         Assert.Contains(json.Trim(), await response.Content.ReadAsStringAsync(Token));
     }
 
     [Fact]
+    public async Task Orders_WithoutTheirCustomer_CannotBePlacedOrRead()
+    {
+        var order = new NewOrder("teapot", 1);
+        using var other = _web.CreateClient();
+        using var anonymous = await other.PostAsJsonAsync("/orders", order, Token);
+        using var mapped = await other.PostAsJsonAsync("/shop.v1.Orders/Place", new { order }, Token);
+        using var placed = await _http.PostAsJsonAsync("/orders", order, Token);
+        using var read = await (await Customers.SignInAsync(other, "Bob")).GetAsync(placed.Headers.Location, Token);
+        var byCertificate = await Assert.ThrowsAsync<RpcFaultException>(
+            () => _inventory.CreateClient<IInventory>().ReserveAsync(new Reservation(Guid.NewGuid(), "teapot", 1), Token));
+
+        Assert.Equal([401, 401, 404], [(int)anonymous.StatusCode, (int)mapped.StatusCode, (int)read.StatusCode]);
+        Assert.Equal(RpcStatusCode.PermissionDenied, byCertificate.Status);
+        Assert.Equal(2, await CountTeapotsAsync());
+    }
+
+    [Fact]
     public async Task Contracts_AreServedAsJson_ButNotReservations()
     {
-        using var placed = await _http.PostAsJsonAsync("/shop.v1.Orders/Place", new { order = new NewOrder("Ada", "teapot", 1) }, Token);
+        using var placed = await _http.PostAsJsonAsync("/shop.v1.Orders/Place", new { order = new NewOrder("teapot", 1) }, Token);
         using var reserved = await _http.PostAsJsonAsync("/shop.v1.Inventory/Reserve", new { reservation = new Reservation(Guid.NewGuid(), "teapot", 1) }, Token);
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.NotFound, 2), (placed.StatusCode, reserved.StatusCode, await CountTeapotsAsync()));
@@ -73,8 +92,8 @@ public sealed class ShopTests : IAsyncLifetime
     public async Task Reservation_SentTwice_CountsOnce()
     {
         var reservation = new Reservation(Guid.NewGuid(), "teapot", 1);
-        await _inventory.CreateClient<IInventory>().ReserveAsync(reservation, Token);
-        await _inventory.CreateClient<IInventory>().ReserveAsync(reservation, Token);
+        await _inventory.CreateClient<IInventory>(TestCustomer.Ada).ReserveAsync(reservation, Token);
+        await _inventory.CreateClient<IInventory>(TestCustomer.Ada).ReserveAsync(reservation, Token);
 
         Assert.Equal(2, await CountTeapotsAsync());
     }
@@ -85,7 +104,7 @@ public sealed class ShopTests : IAsyncLifetime
         await using var next = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory }, Token);
         await _orders.StopAsync(Token);
 
-        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("Ada", "tea", 1), Token);
+        using var response = await _http.PostAsJsonAsync("/orders", new NewOrder("tea", 1), Token);
 
         Assert.Equal(HttpStatusCode.Created, response.StatusCode);
     }

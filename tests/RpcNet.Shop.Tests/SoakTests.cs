@@ -94,7 +94,7 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
     private async Task<double> PlaceOrderAsync(HttpClient http)
     {
         var started = Stopwatch.GetTimestamp();
-        using var response = await http.PostAsJsonAsync("/orders", new NewOrder("Ada", "tea", 1));
+        using var response = await http.PostAsJsonAsync("/orders", new NewOrder("tea", 1));
         if (!response.IsSuccessStatusCode)
         {
             _failures.Enqueue(await response.Content.ReadAsStringAsync());

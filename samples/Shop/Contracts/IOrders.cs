@@ -6,7 +6,7 @@ namespace Shop.Contracts;
 [RpcService("shop.v1.Orders")]
 public interface IOrders
 {
-    /// <summary>Reserves the items and stores the order. It isn't idempotent, so RpcNet never runs it twice.</summary>
+    /// <summary>Reserves the items and stores the caller's order. It isn't idempotent, so RpcNet never runs it twice.</summary>
     [RpcError<OutOfStockException>]
     Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken = default);
 
@@ -14,6 +14,6 @@ public interface IOrders
     Task<Order> GetAsync(Guid id, CancellationToken cancellationToken = default);
 }
 
-public sealed record NewOrder([Required] string Customer, [Required] string Product, [Range(1, 100)] int Quantity);
+public sealed record NewOrder([Required] string Product, [Range(1, 100)] int Quantity);
 
 public sealed record Order(Guid Id, string Customer, string Product, int Quantity);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Caching.Hybrid;
 using RpcNet;
@@ -6,11 +7,13 @@ using Shop.Contracts;
 
 namespace Shop.Inventory;
 
-internal sealed class InventoryService(InventoryDatabase database, HybridCache cache, ILogger<InventoryService> logger) : IInventory
+internal sealed class InventoryService(
+    InventoryDatabase database, HybridCache cache, IRpcContextAccessor call, ILogger<InventoryService> logger) : IInventory
 {
     /// <summary>Each worker caches the list. Removing it at one worker removes it at all.</summary>
     public const string ProductsKey = "products";
 
+    [AllowAnonymous]
     public async IAsyncEnumerable<Product> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var products = await cache.GetOrCreateAsync(
@@ -23,6 +26,8 @@ internal sealed class InventoryService(InventoryDatabase database, HybridCache c
         }
     }
 
+    // The front end has signed this customer in, two hops earlier.
+    [Authorize(Roles = "customer")]
     public async Task ReserveAsync(Reservation reservation, CancellationToken cancellationToken)
     {
         var (orderId, name, quantity) = reservation;
@@ -46,6 +51,7 @@ internal sealed class InventoryService(InventoryDatabase database, HybridCache c
         await database.SaveChangesAsync(cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         await cache.RemoveAsync(ProductsKey, CancellationToken.None);
-        logger.LogInformation("Reserved {Quantity} x {Product}", quantity, name);
+        var customer = RpcText.ToPrintable(call.Context!.User.Identity!.Name);
+        logger.LogInformation("Reserved {Quantity} x {Product} for {Customer}", quantity, name, customer);
     }
 }

@@ -9,7 +9,8 @@ public static class InventoryWorker
 
     public static void Configure(IHostApplicationBuilder builder)
     {
-        builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddValidation().AddCluster(cluster => cluster.Tags["role"] = Role);
+        builder.Services.AddRpcNet().AddService<IInventory, InventoryService>().AddValidation()
+            .AddCluster(cluster => cluster.Tags["role"] = Role).AcceptForwardedUsers();
         builder.Services.AddRpcNet().AddClusterSingleton<Restocking>();
         builder.Services.AddFusionCache().WithRpcNetBackplane().AsHybridCache();
         builder.Services.AddSqlite<InventoryDatabase>(builder.Configuration.GetConnectionString("Inventory"));

@@ -1,13 +1,18 @@
+using Microsoft.AspNetCore.Authorization;
 using RpcNet;
 using Shop.Contracts;
 
 namespace Shop.Orders;
 
-internal sealed class OrderService(OrdersDatabase database, IInventory inventory, ILogger<OrderService> logger) : IOrders
+[Authorize(Roles = "customer")]
+internal sealed class OrderService(OrdersDatabase database, IInventory inventory, IRpcContextAccessor call, ILogger<OrderService> logger)
+    : IOrders
 {
+    private string Customer => call.Context!.User.Identity!.Name!;
+
     public async Task<Order> PlaceAsync(NewOrder order, CancellationToken cancellationToken)
     {
-        var placed = new Order(Guid.CreateVersion7(), order.Customer, order.Product, order.Quantity);
+        var placed = new Order(Guid.CreateVersion7(), Customer, order.Product, order.Quantity);
 
         // Not cancellable: a customer who hangs up must not leave a reservation without an order.
         await inventory.ReserveAsync(new Reservation(placed.Id, placed.Product, placed.Quantity), CancellationToken.None);
@@ -18,5 +23,7 @@ internal sealed class OrderService(OrdersDatabase database, IInventory inventory
     }
 
     public async Task<Order> GetAsync(Guid id, CancellationToken cancellationToken) =>
-        await database.Orders.FindAsync([id], cancellationToken) ?? throw new RpcFaultException(RpcStatusCode.NotFound, $"There's no order {id}.");
+        await database.Orders.FindAsync([id], cancellationToken) is { } order && order.Customer == Customer
+            ? order
+            : throw new RpcFaultException(RpcStatusCode.NotFound, $"There's no order {id}.");
 }

@@ -8,8 +8,9 @@ public static class OrdersWorker
 
     public static void Configure(IHostApplicationBuilder builder)
     {
-        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddValidation().AddCluster(cluster => cluster.Tags["role"] = Role);
-        builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
+        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddValidation()
+            .AddCluster(cluster => cluster.Tags["role"] = Role).AcceptForwardedUsers();
+        builder.Services.AddRpcClient<IInventory>("cluster:role=inventory").ForwardUser();
         builder.Services.AddSqlite<OrdersDatabase>(builder.Configuration.GetConnectionString("Orders"));
         builder.Services.AddHostedService<DatabaseMigration<OrdersDatabase>>();
     }

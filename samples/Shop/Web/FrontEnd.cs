@@ -7,8 +7,9 @@ internal static class FrontEnd
     public static void Configure(WebApplicationBuilder builder)
     {
         builder.Services.AddRpcNet().AddCluster(cluster => cluster.Tags["role"] = "web");
-        builder.Services.AddRpcClient<IOrders>("cluster:role=orders");
+        builder.Services.AddRpcClient<IOrders>("cluster:role=orders").ForwardUser();
         builder.Services.AddRpcClient<IInventory>("cluster:role=inventory");
+        builder.Services.AddAuthentication().AddCookie();
         builder.Services.AddHealthChecks().AddRpcNet();
         builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false);
         builder.Services.ConfigureHttpJsonOptions(json =>
@@ -23,6 +24,7 @@ internal static class FrontEnd
         app.UseRpcProblemDetails();
         app.MapHealthChecks("/healthz");
         app.UseDefaultFiles().UseStaticFiles();
+        DemoSignIn.Map(app);
         app.MapRpcService<IOrders>();
         app.MapRpcService<IInventory>(method => method.Name == "List");
         app.MapGet("/products", (IInventory inventory, CancellationToken token) => inventory.ListAsync(token).ToListAsync(token));

@@ -3,7 +3,7 @@ const products = /** @type {HTMLSelectElement} */ (form.querySelector("select"))
 const output = /** @type {HTMLOutputElement} */ (form.querySelector("output"));
 
 /**
- * Calls a method of a contract.
+ * Calls a method of a contract, or another endpoint that takes JSON.
  * @param {string} method
  * @param {object} args The arguments by name.
  * @returns {Promise<Response>}
@@ -60,7 +60,8 @@ async function showProducts() {
 /** @returns {Promise<void>} */
 async function placeOrder() {
   const fields = new FormData(form);
-  const order = { customer: fields.get("customer"), product: fields.get("product"), quantity: Number(fields.get("quantity")) };
+  await call("sign-in", { name: fields.get("customer") });
+  const order = { product: fields.get("product"), quantity: Number(fields.get("quantity")) };
   const placed = await (await call("shop.v1.Orders/Place", { order })).json();
   output.value = `Ordered ${placed.quantity} x ${placed.product}.`;
   await showProducts();
