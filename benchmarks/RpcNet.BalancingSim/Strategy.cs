@@ -18,7 +18,7 @@ internal sealed record Strategy(string Name, Action<RpcBalancingOptions> Configu
     /// </summary>
     public static IReadOnlyList<Strategy> All { get; } =
     [
-        .. Enum.GetValues<LoadBalancingStrategy>().Select(WithoutEjection),
+        .. Enum.GetValues<LoadBalancingStrategy>().Except([LoadBalancingStrategy.StickyKeys]).Select(WithoutEjection),
         LeastConnectionsWithEjection,
         WithEjection(LoadBalancingStrategy.PeakEwma),
         WithEjection(LoadBalancingStrategy.RoundRobin),

@@ -73,13 +73,14 @@ public sealed class PicturesTests(Browser browser)
             Durations = { [78] = 50, [84] = 30 },
             Refused = 160,
         };
-        admin.Send(FakeAdmin.Update(FakeAdmin.Member("heavy-1") with { Loads = [new(Method, 2, 5, 2, true)] }));
+        admin.Send(FakeAdmin.Update(FakeAdmin.Member("heavy-1") with { Loads = [new(Method, 2, 5, 2, true)], Canary = new("!old", 5) }));
         await Expect(tab.Page.Locator("#problems")).ToContainTextAsync($"{Method} is overloaded at heavy-1");
         admin.Send(FakeAdmin.Update() with
         {
             Traffic = new() { Methods = [calls], Callers = [calls with { Target = "cluster:role=heavy" }] },
         });
         await Expect(tab.Page.Locator("#capacity td")).ToHaveTextAsync(["2", "2", "5", "160"]);
+        await Expect(tab.Page.Locator("#canary td")).ToHaveTextAsync(["240", "67 %", "882 ms", "2.5 s", "0", "", "", ""]);
         await Expect(tab.Row("heavy-1").Locator(".p99")).ToHaveTextAsync("2.5 s");
         foreach (var width in (int[])[1360, 900, 700, 390, 320])
         {

@@ -57,6 +57,30 @@ public sealed class TopViewTests(ITestOutputHelper output)
         Assert.Equal(text, Words.Latency(TimeSpan.FromMilliseconds(milliseconds)));
 
     [Fact]
+    public void Top_WithACanary_ComparesTheSidesOfItsRoleOverAMinute()
+    {
+        var served = View.Traffic!.Methods[0];
+        var good = served with { Member = "old", Calls = new() { [RpcStatusCode.Ok] = 589 }, Durations = new() { [40] = 589 } };
+        var update = View.Last with
+        {
+            Members =
+            [
+                new() { Id = "a", Name = "a", Tags = { ["role"] = "docs", ["VERSION"] = "2" } },
+                new() { Id = "old", Name = "old", Tags = { ["role"] = "docs" } },
+                new() { Id = "web", Name = "web", Tags = { ["role"] = "web" }, Canary = new("version=2", 5) },
+            ],
+            Traffic = new() { Methods = [served, good, good with { Member = "web" }] },
+        };
+        var view = ((int[])[0, 40, 80]).Aggregate(View, (last, second) => last.Apply(update with { Time = update.Time.AddSeconds(second) }));
+
+        var lines = TopCommand.Describe(view, view.Traffic!, 200).Where(static l => l.StartsWith("docs: ", StringComparison.Ordinal));
+
+        Assert.Equal(
+            ["docs: version=2 62 97 % 2.5 s 2.5 s 5.0 % 5 % 1 60 ResourceExhausted", "docs: stable 1178 0 % 1.2 ms 1.2 ms 95 % 1"],
+            lines.Select(static l => string.Join(' ', l.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
+    }
+
+    [Fact]
     public void Drain_NamesTheCallsThatAreLeft()
     {
         var progress = new DrainProgress("a");

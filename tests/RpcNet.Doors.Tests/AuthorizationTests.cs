@@ -13,7 +13,7 @@ public sealed class AuthorizationTests
     private const int Limit = 90_000;
     private const string OnlyAdmins = "Unauthenticated PermissionDenied Ok";
 
-    private static readonly Dictionary<string, Action<IRpcNetBuilder>> Guards = new()
+    internal static readonly Dictionary<string, Action<IRpcNetBuilder>> Guards = new()
     {
         ["class"] = static rpc => rpc.AddService<IContract, AdminContract>().AddGrpcService<OnClass>(),
         ["base class"] = static rpc => rpc.AddService<IContract, DerivedContract>().AddGrpcService<OnBaseClass>(),

@@ -22,6 +22,7 @@ public sealed partial class DocumentationSamplesTests
         global using System.Linq;
         global using System.Net;
         global using System.Runtime.CompilerServices;
+        global using System.Security.Claims;
         global using System.Security.Cryptography.X509Certificates;
         global using System.Text.Json;
         global using System.Threading;
@@ -33,6 +34,7 @@ public sealed partial class DocumentationSamplesTests
         global using Microsoft.Extensions.DependencyInjection;
         global using Microsoft.Extensions.Hosting;
         global using Microsoft.Extensions.Logging;
+        global using ModelContextProtocol.Server;
         global using PolyType;
         global using RpcNet;
         global using RpcNet.Balancing;

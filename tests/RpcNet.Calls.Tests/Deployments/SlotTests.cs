@@ -202,7 +202,7 @@ public sealed class SlotTests : TargetTests
         Assert.Equal((RpcStatusCode.ResourceExhausted, false, 11), (fault.Status, fault.MayHaveExecuted, d.Runs.Count));
     }
 
-    private static Action<Replica> Limit(int slots, int waiting = 100) => worker => worker.After = builder =>
+    internal static Action<Replica> Limit(int slots, int waiting = 100) => worker => worker.After = builder =>
     {
         builder.Configuration["RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/*:MaxCalls"] = $"{slots}";
         builder.Configuration["RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/*:MaxWaiting"] = $"{waiting}";

@@ -183,6 +183,7 @@ public sealed class StrategyTests : RegistryFixture
     [InlineData(LoadBalancingStrategy.PeakEwma)]
     [InlineData(LoadBalancingStrategy.ConsistentHash)]
     [InlineData(LoadBalancingStrategy.ZoneLocal)]
+    [InlineData(LoadBalancingStrategy.StickyKeys)]
     public async Task Select_AnyStrategy_AllocatesNothing(LoadBalancingStrategy strategy)
     {
         Membership.JoinMany(50);

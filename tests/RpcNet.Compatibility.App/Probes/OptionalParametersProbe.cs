@@ -52,6 +52,14 @@ internal static class OptionalParametersProbe
         typeof(RpcCallOptions).GetProperty("IsForwarded", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(options, true);
         await ReportAsync("unary", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
         await ReportAsync("stream", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
+        if (typeof(RpcCallOptions).GetProperty("User", BindingFlags.Instance | BindingFlags.NonPublic) is { } user)
+        {
+            var forUser = new RpcCallOptions();
+            user.SetValue(forUser, Array.Empty<byte>());
+            await ReportAsync("user", () => channel.CreateClient<IOriginal>(forUser).JoinAsync(["a", "b"]).AsTask());
+            await ReportAsync("user", () => channel.CreateClient<IGrown>(forUser).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
+        }
+
         await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
         await File.WriteAllTextAsync("done", "");
     }

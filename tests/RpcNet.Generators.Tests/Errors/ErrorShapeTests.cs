@@ -133,6 +133,7 @@ public sealed class ErrorShapeTests
     [InlineData("[RpcError<E>]", "class E : Exception; class F : E { public int A { get; } }", "RPCNET043")]
     [InlineData("[RpcError<E>, RpcError<F>]", "class E : Exception; class F : E { public int A { get; } } class G : F;", "")]
     [InlineData("", "class S : IService { [RpcError<IOException>] public Task A(int a) => null!; }", "RPCNET044")]
+    [InlineData("", "class S : IService { public Task A([RpcAffinityKey] int a) => null!; }", "RPCNET044")]
     [InlineData("", "class S : ServiceBase { public override Task A([System.ComponentModel.DataAnnotations.Range(1, 2)] int a) => null!; }", "RPCNET044")]
     public async Task Declaration_WithAMistake_IsReported(string attributes, string beside, string id) =>
         Assert.Equal(id, string.Join(",", await AnalyzerHarness.IdsAsync($"{attributes} Task A(int a);", beside)));

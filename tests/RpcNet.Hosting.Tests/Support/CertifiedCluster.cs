@@ -6,6 +6,7 @@ using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Certificates;
+using RpcNet.Lifetime;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Tests.Support;
@@ -29,6 +30,10 @@ internal sealed class CertifiedCluster : IAsyncDisposable
     public GatedGreeter Greeter { get; } = new();
 
     public IServiceProvider First => _hosts[0].Services;
+
+    public IServiceProvider Last => _hosts[^1].Services;
+
+    public Action<IRpcNetBuilder>? Configure { get; init; }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -69,6 +74,7 @@ internal sealed class CertifiedCluster : IAsyncDisposable
             o.NodeId = o.Tags["id"] = id;
             seeds.ForEach(o.Seeds.Add);
         });
+        Configure?.Invoke(builder.Services.AddRpcNet());
         var host = builder.Build();
         try
         {
@@ -92,9 +98,10 @@ internal sealed class CertifiedCluster : IAsyncDisposable
         }
     }
 
-    public RpcChannel Call(Func<TlsIdentity> identity)
+    public RpcChannel Call(Func<TlsIdentity>? identity, LocalHost? host = null)
     {
-        var channel = new RpcChannel(First.GetRequiredService<ITransport>(), new RpcChannelOptions { Target = Address, Tls = Present(identity) }, Log);
+        var options = new RpcChannelOptions { Target = Address, Tls = Present(identity), Host = host };
+        var channel = new RpcChannel(First.GetRequiredService<ITransport>(), options, Log);
         _callers.Add(channel);
         return channel;
     }
@@ -132,9 +139,10 @@ internal sealed class CertifiedCluster : IAsyncDisposable
         Folder.Dispose();
     }
 
-    private static TlsClientOptions Present(Func<TlsIdentity> identity) => new()
+    private static TlsClientOptions Present(Func<TlsIdentity>? identity) => new()
     {
-        SelectIdentity = () => new TlsIdentity(CertificateFiles.WithExportableKey(identity().Certificate), identity().Intermediates),
+        SelectIdentity = () => identity is null ? null
+            : new TlsIdentity(CertificateFiles.WithExportableKey(identity().Certificate), identity().Intermediates),
         ValidateServer = static _ => null,
     };
 }

@@ -1,0 +1,182 @@
+using Microsoft.Extensions.Configuration;
+using RpcNet.Balancing;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Cluster;
+using RpcNet.Hosting;
+
+namespace RpcNet.Calls.Tests.Deployments;
+
+/// <summary>A call leaves its side only when no member of that side works.</summary>
+public sealed class CanaryTests : TargetTests
+{
+    private const string Canary = "jobs-1";
+
+    public static TheoryData<TargetKind> Tagged { get; } = new(TargetKind.Cluster, TargetKind.Director);
+
+    [Theory]
+    [MemberData(nameof(Tagged))]
+    public async Task Share_WithEveryStrategyAndKindOfCall_HoldsAloneAndInABurst(TargetKind kind)
+    {
+        await using var d = await StartAsync(percent: 5);
+        foreach (var strategy in Enum.GetValues<LoadBalancingStrategy>())
+        {
+            var client = d.Client(kind, o => o.Balancing = new() { Strategy = strategy });
+
+            Assert.InRange((await BurstAsync(d, client, 100)).Count(IsCanary), 4, 6);
+            Assert.InRange((await d.RepeatAsync(40, i => client.RunAsync(new Job(JobKinds[i % JobKinds.Length])))).Count(IsCanary), 1, 3);
+        }
+    }
+
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(5, false)]
+    [InlineData(90, true)]
+    [InlineData(90, false)]
+    public async Task Share_WhileOneSideIsFull_Holds(int percent, bool hasSlots)
+    {
+        await using var d = await StartAsync(percent, hasSlots ? SlotTests.Limit(1) : null);
+        var client = d.Client(TargetKind.Cluster, o => o.Balancing = hasSlots ? null : new() { MaxCallsPerServer = 1, WaitWhenFull = true });
+
+        Assert.InRange((await BurstAsync(d, client, 100)).Count(IsCanary), percent - 2, percent + 2);
+    }
+
+    [Fact]
+    public async Task Canary_WithoutAShare_GetsNoRefusedCallNoHedgeAndNoLease()
+    {
+        await using var d = await StartAsync(percent: 0, SlotTests.Limit(1, waiting: 0));
+        var client = d.Client(TargetKind.Cluster, static o => o.Retries.HedgingDelay = TimeSpan.FromMilliseconds(10));
+        await d.RepeatAsync(20, _ => client.RunAsync(new Job(JobKind.Read, 50)));
+        var busy = await d.BeginAsync(client, new Job(Milliseconds: 20_000), 2);
+
+        Assert.Equal(["ResourceExhausted"], (await d.RepeatAsync(JobKinds.Length, i => client.RunAsync(new Job(JobKinds[i])))).Distinct());
+        using var lease = d.Front.Get<WorkerRegistry>().Select();
+        Assert.NotEqual(Canary, lease.Worker.Name);
+        Assert.DoesNotContain(d.Runs, static run => IsCanary(run.Worker));
+        await d.FinishAsync(busy);
+    }
+
+    [Fact]
+    public async Task Share_WhileTheFirstConnectionIsSlow_Holds()
+    {
+        await using var d = await StartAsync(percent: 100);
+        await d.Cluster.PauseAsync(Canary);
+        var calls = await d.BeginAsync(d.Client(TargetKind.Director), new Job(), 5);
+        await d.Cluster.ResumeAsync(Canary);
+
+        Assert.Equal([Canary], (await d.FinishAsync(calls)).Distinct());
+    }
+
+    [Fact]
+    public async Task Keys_HaveOneSideForAllCallers_AndKeepItWhenTheShareGrows()
+    {
+        await using var d = await StartAsync(percent: 20);
+        var client = d.Client(TargetKind.Cluster);
+        var keys = await FindCanaryKeysAsync(client);
+        Assert.InRange(keys.Count, 10, 30);
+        foreach (var strategy in (LoadBalancingStrategy[])[default, LoadBalancingStrategy.ConsistentHash, LoadBalancingStrategy.StickyKeys])
+        {
+            Assert.Equal(keys, await FindCanaryKeysAsync(d.Client(TargetKind.Director, o => o.Balancing = new() { Strategy = strategy })));
+        }
+
+        await ConfigureAsync(d, d.Front, percent: 101);
+        Assert.Equal(keys, await FindCanaryKeysAsync(client));
+        await ConfigureAsync(d, d.Front, percent: 50);
+        Assert.ProperSuperset(keys, await FindCanaryKeysAsync(client));
+
+        async Task<HashSet<int>> FindCanaryKeysAsync(IJobs jobs)
+        {
+            var workers = await d.RunAsync(() => Task.WhenAll(
+                Enumerable.Range(0, 100).Select(i => jobs.WithCallOptions(new() { AffinityKey = $"tenant-{i}" }).RunAsync(new Job()))));
+            return [.. Enumerable.Range(0, 100).Where(i => IsCanary(workers[i]))];
+        }
+    }
+
+    [Theory]
+    [InlineData("X-Canary", "true", 0, true)]
+    [InlineData("x-canary", "False", 100, false)]
+    [InlineData("x-canary", "maybe", 100, true)]
+    [InlineData(null, "true", 0, false)]
+    public async Task Header_IfConfigured_ForcesASide(string? header, string value, int percent, bool expected)
+    {
+        await using var d = await StartAsync(percent, header: header);
+        var client = d.Client(TargetKind.Cluster).WithMetadata(new() { { "x-canary", value } });
+
+        Assert.Equal([expected], (await BurstAsync(d, client, 14)).Select(IsCanary).Distinct());
+    }
+
+    [Fact]
+    public async Task Side_WithForwardMetadata_HoldsForNestedCalls()
+    {
+        await using var d = await StartAsync(percent: 50, header: "x-canary");
+        var nested = d.Client(TargetKind.Cluster, static o => o.ForwardMetadata("x-canary"));
+        d.OnJob = async (worker, job, token) =>
+            Assert.True(job.Id == 1 || IsCanary(worker.Name) == IsCanary(await nested.RunAsync(job with { Id = 1 }, token)));
+
+        Assert.InRange((await BurstAsync(d, d.Client(TargetKind.Cluster), 42)).Count(IsCanary), 19, 23);
+    }
+
+    [Theory]
+    [InlineData(100, "kill", TargetKind.Cluster)]
+    [InlineData(100, "stop", TargetKind.Director)]
+    [InlineData(100, "pause", TargetKind.Cluster)]
+    [InlineData(100, "fail", TargetKind.Director)]
+    [InlineData(0, "kill", TargetKind.Director)]
+    [InlineData(0, "stop", TargetKind.Cluster)]
+    public async Task Side_WithoutAHealthyMember_IsTakenOver(int percent, string fault, TargetKind kind)
+    {
+        await using var d = await StartAsync(percent);
+        var client = d.Client(kind);
+        var side = (await BurstAsync(d, client, 20)).Distinct().ToList();
+        d.OnJob = (worker, _, _) =>
+            side.Contains(worker.Name) ? throw new RpcFaultException(RpcStatusCode.Unavailable, "Broken.") : Task.CompletedTask;
+        foreach (var name in fault == "fail" ? [] : side)
+        {
+            await (fault == "kill" ? d.Cluster.KillAsync(name) : fault == "stop" ? d.Cluster.StopAsync(name) : d.Cluster.PauseAsync(name));
+        }
+
+        var outcomes = await d.RepeatAsync(50, _ => client.RunAsync(new Job(JobKind.Read)));
+
+        Assert.Subset(d.Workers.Select(static w => w.Name).Except(side).ToHashSet(), outcomes.ToHashSet());
+    }
+
+    [Theory]
+    [InlineData("Percent", "5", "Tags")]
+    [InlineData("Percent", "-1", "Percent")]
+    [InlineData("Tags", "version in (", "Tags")]
+    [InlineData("Header", "x canary", "Header")]
+    [InlineData("Header", "side-BIN", "Header")]
+    public async Task Setting_Wrong_IsNamedAtTheStart(string key, string value, string named)
+    {
+        await using var d = new Deployment();
+        d.Front.Before = builder => builder.Configuration[$"RpcNet:Canary:{key}"] = value;
+
+        Assert.Contains($"RpcNet:Canary:{named} = ", (await Assert.ThrowsAsync<RpcNetStartupException>(() => d.StartAsync(d.Front))).Message);
+    }
+
+    private static bool IsCanary(string worker) => worker == Canary;
+
+    private static Task<string[]> BurstAsync(Deployment d, IJobs client, int count) =>
+        d.RunAsync(() => Task.WhenAll(Enumerable.Range(0, count).Select(i => client.RunAsync(new Job(JobKinds[i % JobKinds.Length], 20)))));
+
+    private static async Task<Deployment> StartAsync(int percent, Action<Replica>? configure = null, string? header = null)
+    {
+        var d = await Deployment.StartAsync(3, worker =>
+        {
+            worker.Before = builder => builder.Configuration["RpcNet:Cluster:Tags:VERSION"] = IsCanary(worker.Name) ? "2" : "1";
+            configure?.Invoke(worker);
+        });
+        await ConfigureAsync(d, d.Front, percent, header);
+        return d;
+    }
+
+    private static Task ConfigureAsync(Deployment d, Replica caller, int percent, string? header = null) => d.RunAsync(async () =>
+    {
+        var configuration = (IConfigurationRoot)caller.Get<IConfiguration>();
+        configuration["RpcNet:Canary:Tags"] = "version=2";
+        configuration["RpcNet:Canary:Percent"] = $"{percent}";
+        configuration["RpcNet:Canary:Header"] = header;
+        configuration.Reload();
+        await Task.Delay(TimeSpan.FromMilliseconds(10), d.Cluster.Time);
+        return 0;
+    });
+}
