@@ -1,3 +1,4 @@
+using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
 using RpcNet.Transports;
@@ -149,6 +150,7 @@ public sealed class FailoverTests
                 IsIdempotent = random.Next(2) == 0,
                 WaitsForReady = random.Next(2) == 0,
                 HasJustWorked = random.Next(2) == 0,
+                Route = seed % 3 == 0 ? DrawRoute(random) : default,
                 Timeout = TimeSpan.FromMilliseconds(random.Next(1, 4000)),
             }.Run();
 
@@ -160,12 +162,52 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public void Route_WhoseServersComeAndGo_NeverFailsACallThatAnotherServerCanTake()
+    {
+        RpcFaultException?[] answers =
+        [
+            null, Fault(RpcStatusCode.Unavailable), Fault(RpcStatusCode.Unimplemented),
+            Fault(RpcStatusCode.Unavailable, origin: FaultOrigin.Connection), Fault(RpcStatusCode.Unavailable, origin: FaultOrigin.Withheld),
+        ];
+        for (var seed = 0; seed < 2000; seed++)
+        {
+            var random = new Random(seed);
+            var servers = Enumerable.Range(0, random.Next(1, 5)).Select(i =>
+            {
+                var link = Changing<Link>(random, [Link.Connected, .. Enum.GetValues<Link>()]);
+                return new ScriptedServer($"s{i}") { Connection = t => t < 5000 ? link(t) : Link.Down, Answer = Changing(random, answers) };
+            });
+
+            var call = new ScriptedCall([.. servers, new ScriptedServer("healthy")]) { Route = DrawRoute(random) }.Run();
+
+            Assert.True(call.Fault is null, $"Seed {seed} fails with {call.Fault?.Message}");
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Call_ThatWaitsForASlot_IsNotEndedByAServerThatCannotTakeIt(bool hasUser)
+    {
+        var ticket = new RpcFaultException(RpcStatusCode.ResourceExhausted, "Full.") { MayHaveExecuted = false, SlotTicket = -5 };
+        var old = new ScriptedServer("b") { Answer = _ => hasUser ? Faults.CannotForwardUser("b") : Faults.CannotForward("b") };
+
+        Assert.Equal("a", new ScriptedCall(Failing(ticket, until: 1000), old).Run().Result);
+    }
+
+    [Fact]
     public void Filters_OneServerConnectsSlowlyAndTheOtherIsDown_RunOnce()
     {
         var call = new ScriptedCall(Until(600, Link.Connecting), new ScriptedServer("b") { Connection = static _ => Link.Down }).Run();
 
         Assert.Equal(("a", 1), (call.Result, call.FilterRuns));
     }
+
+    private static CallRoute DrawRoute(Random random) => new(
+        $"key-{random.Next()}",
+        random.Next(3) == 0 ? null : new CanaryRule("", static tags => tags.ContainsKey("s0") || tags.ContainsKey("s1"), 50, Header: null),
+        IsCanary: random.Next(2) == 0,
+        IsSticky: random.Next(2) == 0);
 
     private static Func<double, T> Changing<T>(Random random, T[] choices)
     {

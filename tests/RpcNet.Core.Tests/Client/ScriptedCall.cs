@@ -2,12 +2,14 @@ using System.Net;
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
+using RpcNet.Input;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Core.Tests.Client;
 
 /// <summary>A server whose connection and answers depend on the milliseconds since the call began. A null answer is success.</summary>
-internal sealed class ScriptedServer(string name) : RpcEndpoint(new ResolvedEndpoint(name, new IPEndPoint(IPAddress.Loopback, 1)))
+internal sealed class ScriptedServer(string name)
+    : RpcEndpoint(new ResolvedEndpoint(name, new IPEndPoint(IPAddress.Loopback, 1)) { Tags = TagText.Freeze([new(name, "")]) })
 {
     public Func<double, Link> Connection { get; init; } = static _ => Link.Connected;
 
@@ -25,6 +27,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     public bool HasJustWorked { get; init; }
 
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public CallRoute Route { get; init; }
 
     public int Budget { get; init; } = 10;
 
@@ -53,7 +57,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     public ScriptedCall Run()
     {
         var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, IsIdempotent);
-        var failover = new Failover(new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady), this, new RandomSource(1));
+        var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady) { Route = Route };
+        var failover = new Failover(traits, this, new RandomSource(1));
         ScriptedServer? kept = null;
         for (var steps = 0; Result is null; steps++)
         {

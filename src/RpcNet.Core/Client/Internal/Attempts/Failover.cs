@@ -61,11 +61,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that the picker must not offer.</summary>
     public RpcEndpoint[] Excluded =>
-    [
-        .. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key),
-        .. Places.Excluded,
-        .. call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method)),
-    ];
+        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Places.Excluded, .. Foreign];
 
     public SlotPlaces Places { get; } = new(servers);
 
@@ -76,6 +72,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
+
+    private IEnumerable<RpcEndpoint> Foreign =>
+        call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method));
 
     private bool IsRunning => With(Standing.Running).Count > 0;
 
@@ -102,8 +101,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             return new RetryDecision(RetryAction.Wait, RetryCost.None, "it can wait for a slot elsewhere");
         }
 
-        var state = new RetryState(
-            call.Method.Idempotent, isCommitted, HasAttemptsLeft, ExpectsOtherServer(now), call.WaitsForBusyServers);
+        // A server that can never take the call must not end its wait for others.
+        var isPassedBy = attempt.Fault is { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.ResourceExhausted };
+        var hasOtherServer = ExpectsOtherServer(now) || (isPassedBy && With(Standing.Lost, Standing.Busy, Standing.Connecting).Count > 0);
+        var state = new RetryState(call.Method.Idempotent, isCommitted, HasAttemptsLeft, hasOtherServer, call.WaitsForBusyServers);
         return call.Advisor?.Decide(attempt.Fault, state, now.Remaining) ?? RetryPolicy.Decide(attempt.Fault, state);
     }
 
@@ -229,6 +230,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             return new Step(StepKind.WaitForResolver, "the servers aren't known yet", _resolveUntil.Value - now.Time);
         }
 
+        var mayReturn = _returns < _attempts + MaxReconnects;
+        _unfit.UnionWith(mayReturn ? [] : With(Standing.Lost));
         _unfit.UnionWith(With(Standing.Connecting).Where(s => IsTooSlow(s, now)));
 
         // Created before the check. Otherwise a server that comes in between would be reported as full.
@@ -253,7 +256,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // While an attempt ran at one server, another that was restarting may have come back.
         var restarted = _attempts > 0 ? With(Standing.Unavailable).FindAll(servers.IsConnected) : [];
         var returning = restarted.Count > 0 ? restarted : With(Standing.Lost);
-        if (returning.Count > 0 && _returns < _attempts + MaxReconnects)
+        if (returning.Count > 0 && mayReturn)
         {
             _returns++;
             Reopen(returning);
@@ -337,7 +340,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     {
         { Status: RpcStatusCode.ResourceExhausted } or { Origin: FaultOrigin.Backpressure } => false,
         _ when !call.Route.IsSticky => true,
-        { Origin: FaultOrigin.Connection } => _returns >= MaxReconnects,
+        { Origin: FaultOrigin.Connection } => false,
         _ => fault is { Status: RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented, MayHaveExecuted: false },
     };
 
