@@ -15,7 +15,8 @@ internal sealed record Tier(string Role, TargetKind Target, int Workers, LoadBal
     /// <summary>One server that restarts in place, for which callers wait.</summary>
     internal bool IsSingle => Target is TargetKind.Address or TargetKind.Name;
 
-    internal RpcCallOptions CallOptions => new() { WaitForReady = IsSingle };
+    internal RpcCallOptions CallOptions =>
+        new() { WaitForReady = IsSingle, AffinityKey = Strategy == LoadBalancingStrategy.StickyKeys ? Role : null };
 
     public void Configure(RpcClientOptions options)
     {
@@ -35,6 +36,7 @@ internal sealed class Application
     private readonly Deployment _deployment;
     private readonly Story _story;
     private readonly Random _random;
+    private readonly int? _canaryPercent;
     private readonly ConcurrentDictionary<Replica, bool> _hasDatabase = new();
 
     public Application(Deployment deployment, Story story, Random random)
@@ -46,6 +48,9 @@ internal sealed class Application
         (Singleton, Prices) = (new SingletonRuns(deployment, story), new CachedPrices(deployment, story));
         deployment.AfterJob = CallNextAsync;
         deployment.Front.After = builder => builder.Logging.AddProvider(story.LogOf(deployment.Front));
+        deployment.Front.Before = AddCanary;
+        _canaryPercent = Draw<int?>(null, null, null, 0, 30, 100);
+        story.Tell($"canary: {_canaryPercent} %");
     }
 
     public List<Tier> Tiers { get; }
@@ -84,6 +89,9 @@ internal sealed class Application
             await Task.Delay(isStarting ? migration : migration / 10, services.GetRequiredService<TimeProvider>());
             _hasDatabase[worker] = isStarting;
         })));
+        var version = Draw("1", "1", "2");
+        Register(builder => builder.Configuration["RpcNet:Cluster:Tags:version"] = version);
+        Register(AddCanary);
         Register(Singleton.AddTo);
         Register(Prices.AddTo);
         if (NextOf(worker) is { } next)
@@ -106,6 +114,12 @@ internal sealed class Application
     }
 
     private static IJobs ClientOf(IServiceProvider services, Tier tier) => services.GetRequiredKeyedService<IJobs>("next").WithCallOptions(tier.CallOptions);
+
+    private void AddCanary(HostApplicationBuilder builder)
+    {
+        builder.Configuration["RpcNet:Canary:Tags"] = _canaryPercent is null ? "" : "version=2";
+        builder.Configuration["RpcNet:Canary:Percent"] = $"{_canaryPercent}";
+    }
 
     private Tier? NextOf(Replica worker) => Tiers.SkipWhile(t => t.Role != worker.Role).ElementAtOrDefault(1);
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using RpcNet.Balancing;
 using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
@@ -128,6 +129,11 @@ internal sealed class Day(Deployment deployment, Application application, Story 
             return;
         }
 
+        // Shares are equal once the rollout is over.
+        var configuration = (IConfigurationRoot)deployment.Front.Get<IConfiguration>();
+        configuration["RpcNet:Canary:Tags"] = "";
+        configuration["RpcNet:Canary:Percent"] = "";
+        await deployment.Cluster.RunAsync(() => Task.Run(configuration.Reload));
         for (var round = 0; round < 6; round++)
         {
             var outcomes = await deployment.RepeatAsync(20 * workers.Count, _ => workers.TrueForAll(static w => w.IsUpgraded)
