@@ -71,7 +71,8 @@ public sealed class TopViewTests(ITestOutputHelper output)
             ],
             Traffic = new() { Methods = [served, good, good with { Member = "web" }] },
         };
-        var view = ((int[])[0, 40, 80]).Aggregate(View, (last, second) => last.Apply(update with { Time = update.Time.AddSeconds(second) }));
+        var view = ((int[])[0, 40, 80])
+            .Aggregate(View, (last, second) => last.Apply(update with { Time = update.Time.AddSeconds(second) }));
 
         var lines = TopCommand.Describe(view, view.Traffic!, 200).Where(static l => l.StartsWith("docs: ", StringComparison.Ordinal));
 

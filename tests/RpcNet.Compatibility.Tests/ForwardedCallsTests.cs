@@ -34,6 +34,7 @@ public sealed class ForwardedCallsTests(Versions versions)
         Assert.Equal(["8"], facts[0]["stream"]);
 
         // A server of 0.3 would give a call for a user the member's rights.
-        Assert.Equal(releaseForwards ? 0 : 2, facts[0]["user"].Count(static f => f.Contains("AcceptForwardedUsers()", StringComparison.Ordinal)));
+        Assert.Equal(
+            releaseForwards ? 0 : 2, facts[0]["user"].Count(static f => f.Contains("AcceptForwardedUsers()", StringComparison.Ordinal)));
     }
 }

@@ -127,7 +127,8 @@ public sealed class ForwardingTests
     [Fact(Timeout = Limit)]
     public async Task Forwarding_WithoutAccessToRequests_FailsAtTheStart()
     {
-        await using var d = new Deployment { MapFront = static app => app.MapRpcGrpcGateway(Deployment.Target, static o => o.ForwardUser()) };
+        await using var d =
+            new Deployment { MapFront = static app => app.MapRpcGrpcGateway(Deployment.Target, static o => o.ForwardUser()) };
 
         Assert.Contains("AddHttpContextAccessor()", (await Assert.ThrowsAsync<ArgumentException>(() => d.StartAsync())).Message);
     }
@@ -164,7 +165,8 @@ public sealed class ForwardingTests
     }
 
     /// <summary>The process has an admin's token of its own, which must never count.</summary>
-    private static void Forward(RpcClientOptions o) => o.ForwardUser().ForwardMetadata("TENANT").AddBearerToken(static (_, _) => new("admin"));
+    private static void Forward(RpcClientOptions o) =>
+        o.ForwardUser().ForwardMetadata("TENANT").AddBearerToken(static (_, _) => new("admin"));
 
     private async Task<string> CallAsync(Deployment d, Door door, Call call, Dictionary<string, string> headers)
     {

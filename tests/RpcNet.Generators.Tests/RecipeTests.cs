@@ -29,7 +29,8 @@ public sealed class RecipeTests
         await using var worker = await RpcTestHost.StartAsync(
             static b => b.Services.AddRpcNet().AddService<IPrices, Prices>().AddCluster(static o => o.Tags["role"] = "prices"));
         await using var web = await RpcTestHost.StartAsync(builder => Configure(builder.Services), new() { Join = worker });
-        await using var model = await McpClient.CreateAsync(new StreamClientTransport(requests.Writer.AsStream(), responses.Reader.AsStream()));
+        await using var model = await McpClient.CreateAsync(
+            new StreamClientTransport(requests.Writer.AsStream(), responses.Reader.AsStream()));
 
         var tool = Assert.Single(await model.ListToolsAsync());
         var result = await tool.CallAsync(new Dictionary<string, object?> { ["product"] = "tea" });

@@ -73,7 +73,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
         TimeProvider? timeProvider,
         int? seed,
         string? filter)
-        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed), balancing, loggerFactory, timeProvider, seed, filter)
+        : this(membership, CreateSubchannels(transport, connections, loggerFactory, timeProvider, seed),
+            balancing, loggerFactory, timeProvider, seed, filter)
     {
         Transport = transport;
         Endpoints.FindCanary = connections?.FindCanary;

@@ -50,7 +50,7 @@ public abstract class RpcCallContext
     public virtual string? CallingMember => null;
 
     /// <summary>
-    /// Who makes the call: the user that a member forwards, or that of its bearer token, or of <see cref="PeerCertificate"/>, or an identity
+    /// Who makes the call: the user that a member forwards, or that of its token, or of <see cref="PeerCertificate"/>, or an identity
     /// that isn't authenticated. A server's filter can set another user. On a client, the user has no claims and can't be set.
     /// </summary>
     /// <remarks>Each call has its own object, so claims that are added to it don't affect other calls.</remarks>

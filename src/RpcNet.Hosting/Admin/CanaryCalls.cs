@@ -26,10 +26,12 @@ internal sealed class CanaryCalls(ImmutableList<(DateTimeOffset Time, MethodTraf
 
     private static IEnumerable<Side> FindSides(IEnumerable<MemberInfo> members)
     {
-        foreach (var rule in members.Select(static m => m.Canary).OfType<CanaryInfo>().GroupBy(static c => c.Tags).OrderBy(static g => g.Key))
+        var rules = members.Select(static m => m.Canary).OfType<CanaryInfo>().GroupBy(static c => c.Tags);
+        foreach (var rule in rules.OrderBy(static r => r.Key, StringComparer.Ordinal))
         {
             var tags = TagExpression.TryParse(rule.Key, out var parsed, out _) ? parsed : null;
-            var percents = rule.Select(static c => c.Percent).Distinct().Order().Select(static p => p.ToString(CultureInfo.InvariantCulture));
+            var percents = rule.Select(static c => c.Percent).Distinct().Order()
+                .Select(static p => p.ToString(CultureInfo.InvariantCulture));
             var wanted = $"{string.Join(" or ", percents)} %";
             var roles = members.GroupBy(static m => MemberConditions.RoleOf(m.Tags)).Where(r => r.Any(IsCanary)).ToList();
             if (roles.Count == 0)

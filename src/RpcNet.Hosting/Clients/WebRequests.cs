@@ -62,7 +62,8 @@ internal sealed class WebRequests(IServiceProvider services)
         return new CallerIdentity((ClaimsPrincipal)Get(http, User)!, [(string?)Get(ticket, Scheme)], (DateTimeOffset?)Get(ticket, Expires));
     }
 
-    private static PropertyInfo? Find([DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicProperties)] Type? type, string name) =>
+    private static PropertyInfo? Find(
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicProperties)] Type? type, string name) =>
         type?.GetProperty(name);
 
     private static object? Get(object? value, params ReadOnlySpan<PropertyInfo?> path) =>

@@ -160,8 +160,8 @@ public sealed class RpcClientOptions
         }
     }
 
-    /// <summary>Passes on metadata of the call that is being handled, or headers of the HTTP request. A call's own values come first.</summary>
-    /// <remarks>Outside of a call or request, and after its end, nothing is passed on.</remarks>
+    /// <summary>Passes on metadata of the call that is being handled, or headers of the HTTP request.</summary>
+    /// <remarks>A call's own values win. Outside of a call or request, and after its end, nothing is passed on.</remarks>
     /// <param name="keys">The keys, such as "tenant".</param>
     /// <exception cref="ArgumentException">A key isn't valid.</exception>
     public RpcClientOptions ForwardMetadata(params string[] keys)

@@ -9,7 +9,7 @@ public sealed class RpcNetCanaryOptions
     /// <value>A tag expression such as <c>version=2</c>. Default null: there are no canaries.</value>
     public string? Tags { get; set; }
 
-    /// <summary>The share of the calls that the canaries get together. For calls with an affinity key, it's the share of the keys.</summary>
+    /// <summary>The share of the calls that the canaries get together. With affinity keys, it's the share of the keys.</summary>
     /// <value>0 … 100; default 0.</value>
     [AllowedRange(0.0, 100.0)]
     public double Percent { get; set; }

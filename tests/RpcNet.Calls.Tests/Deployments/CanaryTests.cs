@@ -35,7 +35,8 @@ public sealed class CanaryTests : TargetTests
     public async Task Share_WhileOneSideIsFull_Holds(int percent, bool hasSlots)
     {
         await using var d = await StartAsync(percent, hasSlots ? SlotTests.Limit(1) : null);
-        var client = d.Client(TargetKind.Cluster, o => o.Balancing = hasSlots ? null : new() { MaxCallsPerServer = 1, WaitWhenFull = true });
+        var client = d.Client(
+            TargetKind.Cluster, o => o.Balancing = hasSlots ? null : new() { MaxCallsPerServer = 1, WaitWhenFull = true });
 
         Assert.InRange((await BurstAsync(d, client, 100)).Count(IsCanary), percent - 2, percent + 2);
     }
@@ -150,7 +151,8 @@ public sealed class CanaryTests : TargetTests
         await using var d = new Deployment();
         d.Front.Before = builder => builder.Configuration[$"RpcNet:Canary:{key}"] = value;
 
-        Assert.Contains($"RpcNet:Canary:{named} = ", (await Assert.ThrowsAsync<RpcNetStartupException>(() => d.StartAsync(d.Front))).Message);
+        Assert.Contains(
+            $"RpcNet:Canary:{named} = ", (await Assert.ThrowsAsync<RpcNetStartupException>(() => d.StartAsync(d.Front))).Message);
     }
 
     private static bool IsCanary(string worker) => worker == Canary;

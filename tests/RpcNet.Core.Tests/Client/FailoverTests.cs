@@ -167,7 +167,7 @@ public sealed class FailoverTests
         RpcFaultException?[] answers =
         [
             null, Fault(RpcStatusCode.Unavailable), Fault(RpcStatusCode.Unimplemented),
-            Fault(RpcStatusCode.Unavailable, origin: FaultOrigin.Connection), Fault(RpcStatusCode.Unavailable, origin: FaultOrigin.Withheld),
+            Fault(RpcStatusCode.Unavailable, origin: FaultOrigin.Connection), Faults.CannotForward("s"),
         ];
         for (var seed = 0; seed < 2000; seed++)
         {

@@ -52,7 +52,8 @@ public sealed class ForwardedUserTests
         foreach (var caller in callers)
         {
             var identity = caller.Certificate is null ? null : Issue(cluster, caller.Certificate);
-            var channel = cluster.Call(identity is null ? null : () => identity, new() { ClusterName = caller.Cluster, MemberId = caller.Node });
+            var channel = cluster.Call(
+                identity is null ? null : () => identity, new() { ClusterName = caller.Cluster, MemberId = caller.Node });
 
             Assert.Equal(caller, caller with { Own = await AskAsync(channel), Asserting = await AskAsync(channel, As(Ada)) });
             Assert.Equal(caller.Asserting, await AskAsync(channel, As(Ada), text: new string('x', 100_000)));
@@ -65,7 +66,8 @@ public sealed class ForwardedUserTests
     {
         await using var cluster = new CertifiedCluster
         {
-            Configure = static rpc => Serve(rpc).Services.Configure<RpcNetOptions>(o => o.Authorization.CloseOnAuthenticationExpiration = true),
+            Configure = static rpc => Serve(rpc).Services
+                .Configure<RpcNetOptions>(o => o.Authorization.CloseOnAuthenticationExpiration = true),
         };
         await cluster.StartAsync("a", Issue(cluster, $"{Here}/member/a"));
         var identity = Issue(cluster, $"{Here}/member/b");
@@ -115,7 +117,8 @@ public sealed class ForwardedUserTests
         await real.StartAsync("a", shared);
         await real.StartAsync("b", shared);
         await using var a = await RpcTestHost.StartAsync(static b => Serve(b.Services.AddRpcNet().AddCluster(o => o.Tags["id"] = "a")));
-        await using var b = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddCluster(o => o.NodeId = "b"), new() { Join = a });
+        await using var b = await RpcTestHost.StartAsync(
+            static b => b.Services.AddRpcNet().AddCluster(o => o.NodeId = "b"), new() { Join = a });
         await using var outsider = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet(), new() { Join = a });
 
         Assert.EndsWith("|b", await AskAsync(real.Last, "cluster:id=a"));
@@ -162,10 +165,12 @@ public sealed class ForwardedUserTests
     [Fact]
     public void Claims_ThatAreChosen_MeanTheSameAtTheWorker()
     {
-        Claim[] claims = [new("n", "Åsa"), new("r", "a"), new("r", "b"), new("R", "admin"), new("tenant", "7", "int", "idp"), new("x", "y")];
+        Claim[] claims =
+            [new("n", "Åsa"), new("r", "a"), new("r", "b"), new("R", "admin"), new("tenant", "7", "int", "idp"), new("x", "y")];
         var user = new ClaimsPrincipal([new CaseSensitiveClaimsIdentity(claims, "Jwt", "n", "r"), new([new(ClaimTypes.Role, "added")])]);
 
-        var read = ForwardedUser.Read(ForwardedUser.Write(new CallerIdentity(user, ["Bearer"]), [ClaimTypes.Name, ClaimTypes.Role, "tenant"]))!;
+        var read = ForwardedUser.Read(
+            ForwardedUser.Write(new CallerIdentity(user, ["Bearer"]), [ClaimTypes.Name, ClaimTypes.Role, "tenant"]))!;
 
         Assert.Equal("Åsa", read.User.Identity!.Name);
         Assert.Equal(["a", "b", "added"], ((string[])["a", "b", "admin", "added"]).Where(read.User.IsInRole));
@@ -175,7 +180,8 @@ public sealed class ForwardedUserTests
         Assert.Contains("Bearer", read.Schemes);
     }
 
-    private static TlsIdentity Issue(CertifiedCluster cluster, string name) => CertificateShape.Issue($"CN=x spiffe://{name}", cluster.Root);
+    private static TlsIdentity Issue(CertifiedCluster cluster, string name) =>
+        CertificateShape.Issue($"CN=x spiffe://{name}", cluster.Root);
 
     private static RpcCallOptions As(string user) => new RpcCallOptions().WithUser(Encoding.UTF8.GetBytes(user));
 
