@@ -55,7 +55,7 @@ public sealed class ForwardingTests
         foreach (var (door, call) in CallsOf([.. Forwarding, Door.Contract, Door.Grpc]))
         {
             Assert.Equal("Ok", await CallAsync(d, door, call, headers));
-            Assert.Equal((door, call.Kind, "ann,ann|acme|||"), (door, call.Kind, seen));
+            Assert.Equal((door, call.Kind, "ann,ann,gold|acme|||"), (door, call.Kind, seen));
         }
 
         // A worker has authenticated these users itself.
@@ -159,7 +159,8 @@ public sealed class ForwardingTests
     /// <summary>Returns the cookie in the body, so that the HttpClient doesn't keep it.</summary>
     private static async Task<string> IssueCookieAsync(HttpContext http, string name)
     {
-        await http.SignInAsync(new(new ClaimsIdentity([new("n", name), new("r", name), new("secret", "s")], "Password", "n", "r")));
+        await http.SignInAsync(
+            new(new ClaimsIdentity([new("n", name), new("r", name), new("plan", "gold"), new("secret", "s")], "Password", "n", "r")));
         http.Response.Headers.Remove("Set-Cookie", out var cookie);
         return cookie.ToString().Split(';')[0];
     }
@@ -167,6 +168,8 @@ public sealed class ForwardingTests
     /// <summary>The process has an admin's token of its own, which must never count.</summary>
     private static void Forward(RpcClientOptions o) =>
         o.ForwardUser().ForwardMetadata("TENANT").AddBearerToken(static (_, _) => new("admin"));
+
+    private static void ForwardPlan(RpcClientOptions o) => Forward(o.ForwardUser("plan"));
 
     private async Task<string> CallAsync(Deployment d, Door door, Call call, Dictionary<string, string> headers)
     {
@@ -189,14 +192,14 @@ public sealed class ForwardingTests
             builder.Services.AddOutputCache().AddDataProtection().UseEphemeralDataProtectionProvider();
             builder.Services.AddAuthentication().AddCookie("Site");
             builder.Services.AddRpcGrpcClient<Probe.ProbeClient>().ForwardUser();
-            builder.Services.ConfigureAll<RpcClientOptions>(Forward);
+            builder.Services.ConfigureAll<RpcClientOptions>(ForwardPlan);
         },
         MapFront = app =>
         {
             app.UseOutputCache();
             var methods = app.MapRpcService<IContract>();
             _ = serve is null ? methods : methods.CacheOutput(new CacheEverything());
-            app.MapRpcGrpcGateway(Deployment.Target, Forward);
+            app.MapRpcGrpcGateway(Deployment.Target, ForwardPlan);
             app.MapGet("/sign-in", IssueCookieAsync);
             app.MapGet("/own", () => _endpoint());
         },

@@ -20,7 +20,10 @@ internal sealed partial record ForwardedUser(ForwardedUser.Identity[] Identities
     public static CallerIdentity? Read(byte[] bytes)
     {
         var user = bytes.Length == 0 ? null : NotNull(JsonSerializer.Deserialize(bytes, Json.Default.ForwardedUser));
-        return user is null ? null : new(new(user.Identities.Select(static i => NotNull(i).Restore())), user.Schemes, user.Expires);
+        return user is null ? null : new(new(user.Identities.Select(static i => NotNull(i).Restore())), user.Schemes, user.Expires)
+        {
+            ForwardedClaims = user.Identities.SelectMany(static i => i.Claims).Select(static c => c.Type),
+        };
     }
 
     private static T NotNull<T>(T? value) => value ?? throw new JsonException("A value is null.");

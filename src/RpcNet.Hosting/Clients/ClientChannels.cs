@@ -203,9 +203,7 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
-        ForwardContext = client.ForwardsContext
-            ? new ContextForwarder(client.ForwardedKeys, client.ForwardedClaims, new WebRequests(services), peers).Apply
-            : null,
+        ForwardContext = client.ForwardsContext ? new ContextForwarder(client, new WebRequests(services), peers).Apply : null,
         FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,

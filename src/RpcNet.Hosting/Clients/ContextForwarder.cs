@@ -5,8 +5,7 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Hosting.Clients;
 
 /// <summary>Gives a client's calls the metadata and the user of the call or HTTP request that is being handled.</summary>
-/// <param name="claimTypes">Empty if the client calls with the process's own identity.</param>
-internal sealed class ContextForwarder(IReadOnlySet<string> keys, IReadOnlySet<string> claimTypes, WebRequests web, PeerVerdicts peers)
+internal sealed class ContextForwarder(RpcClientOptions client, WebRequests web, PeerVerdicts peers)
 {
     /// <summary>The call or HTTP request that the current code handles; null once that has ended.</summary>
     private object? Source => RpcContextAccessor.Current is { } context ? (context as ServerCallContext)?.RunningCall : web.Current;
@@ -35,8 +34,15 @@ internal sealed class ContextForwarder(IReadOnlySet<string> keys, IReadOnlySet<s
 
     private RpcCallOptions Add(object? source, RpcCallOptions options)
     {
-        options = source is null || keys.Count == 0 ? options : options with { Metadata = AddMetadata(source, options.Metadata) };
-        return claimTypes.Count == 0 ? options : options.WithUser(ForwardedUser.Write(FindCaller(source), claimTypes));
+        if (source is not null && client.ForwardedKeys.Count > 0)
+        {
+            options = options with { Metadata = AddMetadata(source, options.Metadata) };
+        }
+
+        var received = client.KeepsClaims ? (source as IncomingCall)?.Caller?.ForwardedClaims : null;
+        return client.ForwardsUser
+            ? options.WithUser(ForwardedUser.Write(FindCaller(source), [.. client.ForwardedClaims, .. received ?? []]))
+            : options;
     }
 
     private RpcMetadata AddMetadata(object source, RpcMetadata own)
@@ -54,7 +60,7 @@ internal sealed class ContextForwarder(IReadOnlySet<string> keys, IReadOnlySet<s
 
         return metadata;
 
-        bool IsAdded(string key) => keys.Contains(key) && !own.TryGet(key, out _);
+        bool IsAdded(string key) => client.ForwardedKeys.Contains(key) && !own.TryGet(key, out _);
     }
 
     private CallerIdentity? FindCaller(object? source)

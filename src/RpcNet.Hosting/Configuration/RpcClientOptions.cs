@@ -74,6 +74,9 @@ public sealed class RpcClientOptions
 
     internal HashSet<string> ForwardedClaims { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Whether the claims that an earlier hop has chosen are passed on too.</summary>
+    internal bool KeepsClaims { get; private set; }
+
     internal bool ForwardsUser => ForwardedClaims.Count > 0;
 
     internal bool ForwardsContext => ForwardsUser || ForwardedKeys.Count > 0;
@@ -179,13 +182,14 @@ public sealed class RpcClientOptions
     /// </summary>
     /// <remarks>The servers must call AcceptForwardedUsers, and be members of this process's cluster.</remarks>
     /// <param name="claimTypes">
-    /// The claims to pass on. Without any: the name, the id and the roles. <see cref="ClaimTypes.Name"/> and <see cref="ClaimTypes.Role"/>
-    /// also stand for the types that the user's identity has for them.
+    /// The claims to pass on. Without any: the name, the id, the roles, and the claims that were forwarded to this process.
+    /// <see cref="ClaimTypes.Name"/> and <see cref="ClaimTypes.Role"/> also stand for the types that the user's identity has for them.
     /// </param>
     public RpcClientOptions ForwardUser(params string[] claimTypes)
     {
         ArgumentNullException.ThrowIfNull(claimTypes);
         Array.ForEach(claimTypes, static type => ArgumentException.ThrowIfNullOrEmpty(type, nameof(claimTypes)));
+        KeepsClaims |= claimTypes is [];
         ForwardedClaims.UnionWith(claimTypes is [] ? [ClaimTypes.Name, ClaimTypes.NameIdentifier, "sub", ClaimTypes.Role] : claimTypes);
         return this;
     }
@@ -210,6 +214,7 @@ public sealed class RpcClientOptions
         Filters.AddRange(other.Filters);
         ForwardedKeys.UnionWith(other.ForwardedKeys);
         ForwardedClaims.UnionWith(other.ForwardedClaims);
+        KeepsClaims |= other.KeepsClaims;
         Credentials.AddRange(other.Credentials);
         (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
     }

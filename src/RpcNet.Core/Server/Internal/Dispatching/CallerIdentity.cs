@@ -17,5 +17,8 @@ internal sealed record CallerIdentity(
     /// <summary>Whether the web server has run the claims transformation.</summary>
     public bool IsTransformed { get; init; }
 
+    /// <summary>The types of the claims that a member has forwarded; null for any other caller.</summary>
+    public IEnumerable<string>? ForwardedClaims { get; init; }
+
     public bool IsAuthenticated => User.Identities.Any(static i => i.IsAuthenticated);
 }
