@@ -57,6 +57,23 @@ public sealed class CanaryTests : TargetTests
     }
 
     [Fact]
+    public async Task Call_ThatFailedEverywhere_AndFindsItsSideFull_Ends()
+    {
+        await using var d = await StartAsync(percent: 100);
+        var client = d.Client(TargetKind.Cluster, static o => o.Balancing = new() { MaxCallsPerServer = 1 });
+        Task<string> filling = null!;
+        d.OnJob = (_, job, _) =>
+        {
+            var runs = d.Runs.Count(static run => run.Job.Id == 1);
+            filling = job.Id == 1 && runs == 3 ? client.RunAsync(new Job(Milliseconds: 5000)) : filling;
+            return job.Id == 1 && runs <= 3 ? throw new RpcFaultException(RpcStatusCode.Unavailable, "Not now.") : Task.CompletedTask;
+        };
+
+        Assert.NotEqual(Canary, await d.RunAsync(() => client.RunAsync(new Job(JobKind.Read, Id: 1))));
+        Assert.Equal(Canary, await d.FinishAsync(filling));
+    }
+
+    [Fact]
     public async Task Share_WhileTheFirstConnectionIsSlow_Holds()
     {
         await using var d = await StartAsync(percent: 100);

@@ -106,10 +106,14 @@ internal sealed class EndpointSelector
         return !IsLoad(kind) || TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
     }
 
+    /// <summary>An ejected endpoint is only worth a wait as the owner of a key.</summary>
+    public EndpointSet FindWorthWaitingFor(ReadOnlySpan<RpcEndpoint> exclude) =>
+        HasStickyKeys ? Health.Snapshot.Without(exclude) : Candidates.Without(exclude);
+
     /// <summary>Creates the fault that says why a selection failed.</summary>
     public RpcFaultException CreateFault(ReadOnlySpan<RpcEndpoint> exclude)
     {
-        var candidates = Health.Snapshot.Without(exclude);
+        var candidates = FindWorthWaitingFor(exclude);
         var which = exclude.IsEmpty ? Name : $"{Name} that the call can use";
         return candidates.Count > 0
             ? new RpcFaultException(

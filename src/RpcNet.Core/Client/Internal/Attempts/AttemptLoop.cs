@@ -138,14 +138,18 @@ internal sealed class AttemptLoop(ClientCall call)
         }
 
         // Outside of the lock, because balancers and event handlers are the application's code.
-        return call.Pick(excluded);
+        var attempt = call.Pick(excluded);
+
+        // The exclusions keep the call on its route. Where they allow more, failover expects the picker to offer it.
+        var mayLeaveRoute = !attempt.Exists && call.HasRoute && _channel.Picker.HasRoom(excluded);
+        return mayLeaveRoute ? call.Pick(excluded, keepsRoute: false) : attempt;
     }
 
     private bool HasServers()
     {
         lock (_gate)
         {
-            return _channel.Picker.Snapshot.Without(Failover.Excluded).Count > 0;
+            return _channel.Selector.FindWorthWaitingFor(Failover.Excluded).Count > 0;
         }
     }
 

@@ -46,6 +46,8 @@ internal class ClientCall : ICallOwner
 
     public string? AffinityKey => _route.Key;
 
+    public bool HasRoute => _route.IsSticky || _route.Canary is not null;
+
     public CallLine? Line => Channel.Picker.FindLine(_route);
 
     public bool IsFirstInLine { get; set; }
@@ -117,10 +119,10 @@ internal class ClientCall : ICallOwner
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;
 
-    public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded) => _invoker!.OnlyServer is { } only
+    public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded, bool keepsRoute = true) => _invoker!.OnlyServer is { } only
         ? Channel.Picker.Pick(Method, only)
         : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
-        : Channel.Picker.Pick(Method, _route, excluded);
+        : Channel.Picker.Pick(Method, keepsRoute ? _route : new CallRoute(AffinityKey), excluded);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>
     public Attempt Begin(in Attempt attempt)

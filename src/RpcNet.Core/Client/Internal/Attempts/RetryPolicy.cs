@@ -52,7 +52,7 @@ internal static class RetryPolicy
         {
             _ when call.IsCommitted => Fail("it's tied to this attempt"),
             { Origin: FaultOrigin.Local } => Fail("it failed in this process"),
-            { Origin: FaultOrigin.Withheld } =>
+            { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.Unimplemented } =>
                 call.HasOtherServer ? new(RetryAction.OtherServer, RetryCost.None, "the server can't take it") : Fail("no server can take it"),
             { ErrorName: not null } => Fail("the service has answered with a declared error"),
             { MayHaveExecuted: true } when !call.IsIdempotent => Fail("it may have run and isn't idempotent"),
