@@ -19,6 +19,10 @@ internal sealed class PeerVerdicts(IRpcCertificates certificates)
     /// <summary>Decides who the client's certificate is.</summary>
     public PeerVerdict Identify(ITransportConnection connection) => Find(connection).Verdict;
 
+    /// <summary>Whether the client's certificate is a member's, or may have been one before it lapsed.</summary>
+    public bool MayBeMember(ITransportConnection connection) =>
+        Identify(connection).Role == PeerRole.Member || (certificates as RpcCertificates)?.FindLapse(connection) is not null;
+
     /// <summary>Returns null if the client has a member's certificate and names itself as a member of this cluster, or why not.</summary>
     public string? RefuseMember(ServerConnection connection)
     {
@@ -44,7 +48,7 @@ internal sealed class PeerVerdicts(IRpcCertificates certificates)
 
         // An application's own validator doesn't say when it changes, so its refusals aren't kept.
         var version = own?.Version;
-        var leastKept = own is null ? PeerRole.Operator : PeerRole.Caller;
+        var leastKept = own is null ? PeerRole.Operator : PeerRole.Nobody;
         if (!_known.TryGetValue(connection, out var peer) || peer.Version != version || peer.Verdict.Role < leastKept)
         {
             var verdict = ConnectedPeers.Identify(certificates, connection, certificate);

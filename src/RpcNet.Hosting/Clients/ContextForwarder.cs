@@ -1,5 +1,4 @@
 using RpcNet.Hosting.Authorization;
-using RpcNet.Hosting.Certificates;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Clients;
@@ -74,7 +73,7 @@ internal sealed class ContextForwarder(RpcClientOptions client, WebRequests web,
         var user = call.User ?? call.CreateUser();
         var caller = call.Caller?.User == user ? call.Caller : new CallerIdentity(user, Expires: call.Caller?.Expires);
         var isMember = caller.Schemes.Contains(CertificateIdentity.Type) && call is ServerCall { PeerCertificate: not null } remote
-            && peers.Identify(remote.Connection.Transport).Role is PeerRole.Member or PeerRole.Nobody;
+            && peers.MayBeMember(remote.Connection.Transport);
         return isMember ? null : caller;
     }
 }
