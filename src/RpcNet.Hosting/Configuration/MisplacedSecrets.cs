@@ -32,7 +32,8 @@ internal static class MisplacedSecrets
 
     /// <summary>Tags are the application's data, and a target provider may take a URL with a password.</summary>
     private static bool TakesAnyText(OptionsModel setting) =>
-        setting.Name is nameof(RpcNetIdentityOptions.Password) or nameof(ClusterOptions.Tags) or nameof(RpcClientOptions.Target);
+        setting.Name is nameof(RpcNetIdentityOptions.Password) or nameof(RpcClientOptions.Target)
+        || setting is { Name: nameof(ClusterOptions.Tags), Kind: OptionsKind.Map };
 
     private static IEnumerable<(string Key, string Value)> ListTexts(object? value, OptionsModel model, string path) => (model.Kind, value) switch
     {

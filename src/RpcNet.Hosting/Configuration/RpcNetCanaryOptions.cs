@@ -5,7 +5,7 @@ namespace RpcNet.Hosting;
 /// <summary>Sends a share of this process's calls to members with certain tags. Configuration section <c>RpcNet:Canary</c>.</summary>
 public sealed class RpcNetCanaryOptions
 {
-    /// <summary>The members that are canaries. All others are stable. Targets without such a member aren't affected.</summary>
+    /// <summary>The members that are canaries. All others are stable. Targets without such a member are balanced as usual.</summary>
     /// <value>A tag expression such as <c>version=2</c>. Default null: there are no canaries.</value>
     public string? Tags { get; set; }
 
