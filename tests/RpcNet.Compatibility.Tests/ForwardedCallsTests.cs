@@ -35,6 +35,7 @@ public sealed class ForwardedCallsTests(Versions versions)
 
         // A server of 0.3 would give a call for a user the member's rights.
         Assert.Equal(
-            releaseForwards ? 0 : 2, facts[0]["user"].Count(static f => f.Contains("AcceptForwardedUsers()", StringComparison.Ordinal)));
+            releaseForwards ? 0 : 2,
+            facts[0]["user"].Concat(facts[0]["users"]).Count(static f => f.Contains("AcceptForwardedUsers()", StringComparison.Ordinal)));
     }
 }

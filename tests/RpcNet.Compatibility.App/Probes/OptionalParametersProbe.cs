@@ -57,7 +57,7 @@ internal static class OptionalParametersProbe
             var forUser = new RpcCallOptions();
             user.SetValue(forUser, Array.Empty<byte>());
             await ReportAsync("user", () => channel.CreateClient<IOriginal>(forUser).JoinAsync(["a", "b"]).AsTask());
-            await ReportAsync("user", () => channel.CreateClient<IGrown>(forUser).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
+            await ReportAsync("users", () => channel.CreateClient<IGrown>(forUser).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
         }
 
         await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
