@@ -71,6 +71,9 @@ public class RpcEndpoint
 
     internal PeakEwma Ewma { get; } = new();
 
+    /// <summary>The calls of this process that a late report may still include; null for a fixed address.</summary>
+    internal RecentPeak? OwnPeak { get; set; }
+
     /// <summary>The state according to the resolver and the server itself: never Ejected.</summary>
     internal RpcEndpointState ListedState { get; private set; }
 
@@ -121,7 +124,12 @@ public class RpcEndpoint
     /// <summary>Counts a call. The caller must call <see cref="Leave"/> when it ends.</summary>
     internal int Enter() => Interlocked.Increment(ref _load);
 
-    internal void Leave() => Interlocked.Decrement(ref _load);
+    /// <param name="wasSent">False if the call has only been counted.</param>
+    internal void Leave(bool wasSent = true)
+    {
+        OwnPeak?.Add(wasSent ? LocalInFlight : 0);
+        Interlocked.Decrement(ref _load);
+    }
 
     /// <summary>Counts a call that another process makes, until the next report, which includes the call if it's running.</summary>
     internal void HandOver() => Interlocked.Increment(ref _handedOver);
@@ -166,8 +174,8 @@ public class RpcEndpoint
     internal void ForgetFailures() => Volatile.Write(ref _failuresInARow, 0);
 
     /// <summary>
-    /// Applies a load report. The calls of other processes are the reported total minus the local calls at this moment. A call that was on
-    /// its way when the report was made is misattributed until the next report. The caller serializes access.
+    /// Applies a load report. The calls of other processes are the reported total minus the local calls at this moment. A report is
+    /// always late, so the only caller doesn't assume others while its own recent calls explain the total. The caller serializes access.
     /// </summary>
     /// <remarks>
     /// If all clients acted on the same report, they would all choose the endpoint that was least loaded a moment ago, and overload it
@@ -187,7 +195,8 @@ public class RpcEndpoint
         UpdateCapacity();
         var handedOver = Interlocked.Exchange(ref _handedOver, 0);
         var local = Volatile.Read(ref _load) - _expectedOfOthers - handedOver;
-        var others = Math.Max(0, report.InFlight - Math.Max(0, local));
+        var isOnlyCaller = _reportedByOthers == 0 && handedOver == 0 && report.InFlight <= OwnPeak?.Add(0);
+        var others = isOnlyCaller ? 0 : Math.Max(0, report.InFlight - Math.Max(0, local));
         var weight = isFirst ? 1 : 1 - Math.Exp((_reportedAt - now) / ticksOfMean);
         _meanOfOthers += (others - _meanOfOthers) * weight;
         _reportedAt = now;

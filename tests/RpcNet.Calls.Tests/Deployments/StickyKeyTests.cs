@@ -55,7 +55,6 @@ public sealed class StickyKeyTests : TargetTests
             o.Balancing.WaitWhenFull = full == "line";
         });
         var owners = await FindOwnersAsync(d, client);
-        await d.AdvanceAsync(5);
         var busy = await d.BeginAsync(WithKey(client, 0), new Job(Milliseconds: 5000));
         var next = await d.BeginAsync(WithKey(client, 0), new Job());
         await d.RunAsync(() => WithKey(client, owners.FindIndex(o => o != owners[0])).RunAsync(new Job()));

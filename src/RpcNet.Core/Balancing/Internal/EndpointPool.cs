@@ -355,6 +355,7 @@ internal sealed class EndpointPool : IAsyncDisposable
         }
 
         endpoint = _create(resolved);
+        endpoint.OwnPeak = IsFixed ? null : new RecentPeak(Time);
         endpoint.SetState(StateOf(endpoint), ejection: null);
         endpoint.ReadySince = isFirstList ? null : Time.GetTimestamp();
         _endpoints[resolved.Id] = endpoint;
