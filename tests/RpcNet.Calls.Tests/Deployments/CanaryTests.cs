@@ -13,6 +13,9 @@ public sealed class CanaryTests : TargetTests
 
     public static TheoryData<TargetKind> Tagged { get; } = new(TargetKind.Cluster, TargetKind.Director);
 
+    public static MatrixTheoryData<TargetKind, int, LoadBalancingStrategy> BrokenSides { get; } =
+        new([TargetKind.Cluster, TargetKind.Director], [5, 100], [default, LoadBalancingStrategy.ConsistentHash]);
+
     [Theory]
     [MemberData(nameof(Tagged))]
     public async Task Share_WithEveryStrategyAndKindOfCall_HoldsAloneAndInABurst(TargetKind kind)
@@ -155,6 +158,42 @@ public sealed class CanaryTests : TargetTests
         var outcomes = await d.RepeatAsync(50, _ => client.RunAsync(new Job(JobKind.Read)));
 
         Assert.Subset(d.Workers.Select(static w => w.Name).Except(side).ToHashSet(), outcomes.ToHashSet());
+    }
+
+    [Theory]
+    [MemberData(nameof(BrokenSides))]
+    public async Task Side_WhoseMembersAllThrow_IsTakenOverUntilItWorks(TargetKind kind, int percent, LoadBalancingStrategy strategy)
+    {
+        await using var d = await StartAsync(percent);
+        var client = d.Client(kind, o => o.Balancing = new() { Strategy = strategy });
+        var hasKeys = strategy == LoadBalancingStrategy.ConsistentHash;
+        foreach (var job in (JobKind[])[JobKinds[0], JobKinds[^1]])
+        {
+            d.OnJob = (worker, _, _) => IsCanary(worker.Name) == percent > 50 ? throw new InvalidOperationException() : Task.CompletedTask;
+            Assert.InRange((await CallAsync(job)).Count(static outcome => outcome == "Internal"), 2, 30);
+
+            d.OnJob = static (_, _, _) => Task.CompletedTask;
+            await d.AdvanceAsync(40);
+            Assert.InRange((await CallAsync(job)).Count(IsCanary), (2 * percent) - 7, (2 * percent) + 7);
+        }
+
+        Task<List<string>> CallAsync(JobKind job) =>
+            d.RepeatAsync(200, i => client.WithCallOptions(new() { AffinityKey = hasKeys ? $"tenant-{i}" : null }).RunAsync(new Job(job)));
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0)]
+    [InlineData(5, 9, 16)]
+    [InlineData(100, 180, 200)]
+    public async Task Share_WhenBothSidesThrow_Holds(int percent, int least, int most)
+    {
+        await using var d = await StartAsync(percent);
+        var client = d.Client(TargetKind.Cluster);
+        d.OnJob = static (_, _, _) => throw new InvalidOperationException();
+
+        await d.RepeatAsync(200, _ => client.RunAsync(new Job()));
+
+        Assert.InRange(d.Runs.Count(static run => IsCanary(run.Worker)), least, most);
     }
 
     [Theory]

@@ -21,6 +21,11 @@ internal sealed class CallStatistics
     /// <summary>Errors since the last success. Repeated errors with one affinity key count once, since no other server sees that key.</summary>
     public int ErrorsInARow => Volatile.Read(ref _errorsInARow);
 
+    /// <summary>As <see cref="ErrorsInARow"/>, but only a success ends it.</summary>
+    public int Streak { get; private set; }
+
+    public long LastErrorAt { get; private set; }
+
     /// <summary>When the first of <see cref="ErrorsInARow"/> arrived.</summary>
     public Moment FirstErrorAt { get; private set; }
 
@@ -45,6 +50,7 @@ internal sealed class CallStatistics
         {
             case CallOutcome.Answered:
                 _errorsInARow = 0;
+                Streak = 0;
                 LastSuccessStartedAt = startedAt;
                 ErrorShare = ErrorShare < Weight / 100 ? 0 : ErrorShare * (1 - Weight);
                 break;
@@ -52,6 +58,8 @@ internal sealed class CallStatistics
                 Interlocked.Increment(ref _failures);
                 ErrorShare += (1 - ErrorShare) * Weight;
                 _lastErrorKey = affinityKey;
+                Streak++;
+                LastErrorAt = now.Timestamp;
                 if (Interlocked.Increment(ref _errorsInARow) == 1)
                 {
                     FirstErrorAt = now;
@@ -60,6 +68,8 @@ internal sealed class CallStatistics
                 break;
         }
     }
+
+    public CallStatistics Restart() => new() { Streak = Streak, LastErrorAt = LastErrorAt };
 
     /// <summary>Clears <see cref="Counts"/>.</summary>
     public void StartWindow()

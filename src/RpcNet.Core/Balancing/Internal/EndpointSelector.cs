@@ -11,6 +11,9 @@ internal sealed class EndpointSelector
     /// <summary>The share of calls that a new endpoint gets at first.</summary>
     private const double LeastWarmShare = 0.1;
 
+    /// <summary>The share of its calls that a failing side keeps, to show when it works again.</summary>
+    private const double LeastTrialShare = 0.02;
+
     /// <summary>2⁶⁴ divided by the golden ratio. Its multiples meet a share after few calls, and follow no pattern of the calls.</summary>
     private const ulong LotStep = 0x9E3779B97F4A7C15;
 
@@ -63,12 +66,13 @@ internal sealed class EndpointSelector
     public static bool IsLoad(object? kind) => kind is not RpcMethod method || !BuiltInServices.Contains(method);
 
     /// <summary>Decides where a call belongs, once for all of its attempts.</summary>
-    public CallRoute Route(string? key, RpcMetadata? metadata = null)
+    public CallRoute Route(string? key, RpcMetadata? metadata = null, RpcMethod? method = null)
     {
         var canary = _pool.FindCanary?.Invoke();
         var isCanary = canary is not null
             && (canary.ReadSide(metadata) ?? canary.Includes(key is null ? DrawLot() : ConsistentHashBalancer.HashOf(key)));
-        return new CallRoute(key, canary, isCanary, IsSticky: key is not null && HasStickyKeys);
+        var route = new CallRoute(key, canary, isCanary, IsSticky: key is not null && HasStickyKeys);
+        return method is not null && IsTakenOver(route, method) ? route with { IsCanary = !isCanary } : route;
     }
 
     /// <summary>Selects an endpoint and counts a call there. The caller must call <see cref="RpcEndpoint.Leave"/> when it ends.</summary>
@@ -141,6 +145,25 @@ internal sealed class EndpointSelector
         return false;
     }
 
+    /// <summary>
+    /// Whether a call changes sides because all members of its side fail the method. Ejection can't do that: it needs calls
+    /// to others to compare with, and stops at half of the members. Each further error halves the calls that stay.
+    /// </summary>
+    private bool IsTakenOver(in CallRoute route, RpcMethod method)
+    {
+        var isRolledBack = route is { IsCanary: false, Canary.Percent: 0 };
+        var limit = Health.Options.FailuresBeforeEjection;
+        if (route is not { IsSticky: false, Canary: { } canary } || isRolledBack || limit == 0)
+        {
+            return false;
+        }
+
+        var all = Health.Snapshot;
+        return Health.FindShortestStreak(all.GetSide(canary, route.IsCanary).Candidates, method) - limit is >= 0 and int excess
+            && Health.FindShortestStreak(all.GetSide(canary, !route.IsCanary).Candidates, method) < limit
+            && _pool.Random.NextDouble() >= Math.Max(LeastTrialShare, Math.Pow(0.5, excess + 1.0));
+    }
+
     /// <summary>The first lot is random, so that callers who make only one call meet the share together.</summary>
     private ulong DrawLot() => Interlocked.Add(ref _lot, _lot == 0 ? _pool.Random.Next() : LotStep);
 
@@ -148,7 +171,7 @@ internal sealed class EndpointSelector
     {
         if (endpoint.Enter() > MaxCalls)
         {
-            endpoint.Leave();
+            endpoint.Leave(wasSent: false);
             return false;
         }
 

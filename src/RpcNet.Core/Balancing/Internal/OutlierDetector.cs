@@ -44,6 +44,8 @@ internal sealed class OutlierDetector(EndpointPauses pauses)
 
     public EndpointPauses Pauses => pauses;
 
+    public CallStatistics? Find(RpcEndpoint endpoint) => _statistics.GetValueOrDefault(endpoint);
+
     /// <summary>Counts a call between two timestamps, and returns its endpoint's statistics.</summary>
     public CallStatistics Record(RpcEndpoint endpoint, CallOutcome outcome, string? affinityKey, long startedAt, long now)
     {
@@ -56,7 +58,7 @@ internal sealed class OutlierDetector(EndpointPauses pauses)
     /// <summary>Forgets an endpoint's calls, and starts a new window for the others.</summary>
     public void Forget(RpcEndpoint endpoint)
     {
-        _statistics[endpoint] = new CallStatistics();
+        _statistics[endpoint] = Find(endpoint)?.Restart() ?? new CallStatistics();
         StartWindow();
     }
 

@@ -104,6 +104,26 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     public EndpointSet Narrow(EndpointSet candidates, object kind) =>
         candidates.Count > 1 && _detectors.TryGetValue(kind, out var known) ? known.Pauses.Narrow(candidates) : candidates;
 
+    /// <summary>Returns the fewest errors in a row at any endpoint; 0 if all errors are old, and null without endpoints.</summary>
+    public int? FindShortestStreak(EndpointSet endpoints, object kind)
+    {
+        var detector = _detectors.GetValueOrDefault(kind);
+        int? shortest = null;
+        var isRecent = false;
+        foreach (var endpoint in endpoints.Endpoints)
+        {
+            if (detector?.Find(endpoint) is not { Streak: > 0 } statistics)
+            {
+                return 0;
+            }
+
+            shortest = Math.Min(shortest ?? int.MaxValue, statistics.Streak);
+            isRecent |= IsRecent(statistics.LastErrorAt);
+        }
+
+        return isRecent || shortest is null ? shortest : 0;
+    }
+
     /// <summary>Ejects an endpoint for a while, within the limit on ejections.</summary>
     public void Eject(RpcEndpoint endpoint, string reason, EjectionCause cause = EjectionCause.Failing) =>
         pool.Change(notices => Eject(new Outlier(endpoint, reason, cause), notices));

@@ -101,7 +101,7 @@ internal class ClientCall : ICallOwner
     public void Prepare(string? contractKey)
     {
         Options = Channel.ForwardContext?.Invoke(Method, Options) ?? Options;
-        _route = Channel.Selector.Route(Options?.AffinityKey ?? contractKey, Options?.Metadata);
+        _route = Channel.Selector.Route(Options?.AffinityKey ?? contractKey, Options?.Metadata, Method);
         if (_route.Canary is { } canary && _invoker!.OnlyServer is null)
         {
             Options = canary.WriteSide(Options, _route.IsCanary);
