@@ -124,6 +124,20 @@ public sealed class ForwardingTests
         Assert.Equal(expected, $"{(await d.CallAsync(Door.HttpForwarded, call)).Status}");
     }
 
+    [Theory(Timeout = Limit)]
+    [InlineData("Partner,Site", "Ok")]
+    [InlineData("Site,Partner,Certificate", "Ok")]
+    [InlineData("Partner", "Unauthenticated")]
+    [InlineData("Partner,Certificate", "Unauthenticated")]
+    public async Task User_OfAnEndpointWithSeveralSchemes_MeetsARuleThatAllowsThemAll(string schemes, string expected)
+    {
+        await using var d = await StartAsync(rpc => rpc.AddService<IContract, Contract>().Services.Configure<AuthorizationOptions>(
+            o => o.FallbackPolicy = new AuthorizationPolicyBuilder(schemes.Split(',')).RequireAuthenticatedUser().Build()));
+        _endpoint = async () => $"{(await d.CallAsync(Door.Contract, new Call(RpcMethodKind.Unary))).Status}";
+
+        Assert.Equal(expected, await GetAsync(d, await SignInAsync(d, "ann"), "/either"));
+    }
+
     [Fact(Timeout = Limit)]
     public async Task Forwarding_WithoutAccessToRequests_FailsAtTheStart()
     {
@@ -147,9 +161,9 @@ public sealed class ForwardingTests
     private static async Task<Dictionary<string, string>> SignInAsync(Deployment d, string? user) =>
         user is null ? [] : new() { ["cookie"] = await d.Front.Http.GetStringAsync($"/sign-in?name={user}") };
 
-    private static async Task<string> GetAsync(Deployment d, Dictionary<string, string> headers)
+    private static async Task<string> GetAsync(Deployment d, Dictionary<string, string> headers, string path = "/own")
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/own");
+        using var request = new HttpRequestMessage(HttpMethod.Get, path);
         headers.ToList().ForEach(h => request.Headers.Add(h.Key, h.Value));
         using var response = await d.Front.Http.SendAsync(request);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
@@ -190,7 +204,8 @@ public sealed class ForwardingTests
         ConfigureFront = builder =>
         {
             builder.Services.AddOutputCache().AddDataProtection().UseEphemeralDataProtectionProvider();
-            builder.Services.AddAuthentication().AddCookie("Site");
+            builder.Services.AddAuthorization().AddAuthentication(static o => o.DefaultScheme = "Site")
+                .AddCookie("Site").AddCookie("Partner");
             builder.Services.AddRpcGrpcClient<Probe.ProbeClient>().ForwardUser();
             builder.Services.ConfigureAll<RpcClientOptions>(ForwardPlan);
         },
@@ -202,6 +217,7 @@ public sealed class ForwardingTests
             app.MapRpcGrpcGateway(Deployment.Target, ForwardPlan);
             app.MapGet("/sign-in", IssueCookieAsync);
             app.MapGet("/own", () => _endpoint());
+            app.MapGet("/either", [Authorize(AuthenticationSchemes = "Site,Partner")] () => _endpoint());
         },
     }.StartAsync();
 }

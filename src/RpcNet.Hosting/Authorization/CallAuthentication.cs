@@ -30,7 +30,7 @@ internal sealed class CallAuthentication(
 
         // As at a local service, an outside caller's token counts if the method asks for a scheme that the user doesn't have.
         var forwarded = ReadForwarded(context);
-        var asksForOtherScheme = schemes.Count > 0 && forwarded?.Schemes.Any(schemes.Contains) == false;
+        var asksForOtherScheme = schemes.Count > 0 && forwarded?.HasSchemeOf(schemes) == false;
         if (forwarded is not null && !(asksForOtherScheme && MayHaveToken(context)))
         {
             return Accept(context, forwarded.User, forwarded.Expires) is { } expired ? new(context.User, Failure: expired) : forwarded;

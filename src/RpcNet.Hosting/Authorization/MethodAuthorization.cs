@@ -48,7 +48,7 @@ internal sealed class MethodAuthorization(
 
         foreach (var policy in rule.Policies)
         {
-            if (policy.AuthenticationSchemes is { Count: > 0 } schemes && !schemes.Any(caller.Schemes.Contains))
+            if (policy.AuthenticationSchemes is { Count: > 0 } schemes && !caller.HasSchemeOf(schemes))
             {
                 throw Unauthenticated(
                     rule, context, caller.Failure ?? $"The caller must authenticate by {string.Join(" or ", schemes)}, not {caller.Schemes.FirstOrDefault() ?? "anonymously"}.");

@@ -89,14 +89,7 @@ public sealed class ForwardedUserTests
     [Fact]
     public async Task SecondHop_GetsTheCaller_UnlessThatIsAMember()
     {
-        await using var cluster = new CertifiedCluster
-        {
-            Configure = static rpc => Serve(rpc).MapUnary<string, string>("test.Who/Relay", static async (_, call, _) =>
-            {
-                await using var next = call.Services!.GetRequiredService<IRpcChannelFactory>().Create("cluster:id=a", o => o.ForwardUser());
-                return await AskAsync(next);
-            }),
-        };
+        await using var cluster = new CertifiedCluster { Configure = static rpc => Relay(Serve(rpc)) };
 
         // This member's clients have a certificate that isn't a member's.
         var client = Issue(cluster, $"{Here}/client/c");
@@ -107,6 +100,25 @@ public sealed class ForwardedUserTests
         Assert.Equal("x|", await AskAsync(cluster.Call(() => client), method: "Relay"));
         Assert.Equal("bob|", await AskAsync(cluster.Call(() => member), NameAuthenticator.As("bob"), "Relay"));
         Assert.Equal(Refused, await AskAsync(cluster.Call(() => member), method: "Relay"));
+    }
+
+    [Fact]
+    public async Task SecondHop_GetsTheCallerOfANamedServerWithItsOwnAuthority()
+    {
+        await using var cluster = new CertifiedCluster
+        {
+            Configure = static rpc => Relay(Serve(rpc).Services
+                .Configure<RpcNetOptions>(o => o.Servers["partners"] = new() { Address = "127.0.0.1:0", Certificate = "p" })
+                .AddRpcNet("partners")),
+        };
+        var authority = CertificateShape.Issue("CN=partners +ca", issuer: null);
+        var partner = CertificateShape.Issue("CN=acme", authority);
+        cluster.Write("partners", authority);
+        cluster.Write("p", CertificateShape.Issue("CN=p localhost", authority));
+        await cluster.StartAsync(
+            "a", Issue(cluster, $"{Here}/member/a"), "Names:p:Path=p.crt Names:p:KeyPath=p.key Names:p:TrustedCaPath=partners.crt");
+
+        Assert.Equal("acme|", await AskAsync(cluster.Call(() => partner, server: "partners"), method: "Relay"));
     }
 
     [Fact]
@@ -191,6 +203,12 @@ public sealed class ForwardedUserTests
         return rpc.AcceptForwardedUsers()
             .MapUnary<string, string>("test.Who/Ask", static (_, call, _) => new($"{call.User.Identity!.Name}|{call.CallingMember}"));
     }
+
+    private static void Relay(IRpcNetBuilder rpc) => rpc.MapUnary<string, string>("test.Who/Relay", static async (_, call, _) =>
+    {
+        await using var next = call.Services!.GetRequiredService<IRpcChannelFactory>().Create("cluster:id=a", o => o.ForwardUser());
+        return await AskAsync(next);
+    });
 
     private static async Task<string> AskAsync(IServiceProvider caller, string target)
     {

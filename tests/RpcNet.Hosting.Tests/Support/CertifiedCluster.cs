@@ -98,9 +98,10 @@ internal sealed class CertifiedCluster : IAsyncDisposable
         }
     }
 
-    public RpcChannel Call(Func<TlsIdentity>? identity, LocalHost? host = null)
+    public RpcChannel Call(Func<TlsIdentity>? identity, LocalHost? host = null, string? server = null)
     {
-        var options = new RpcChannelOptions { Target = Address, Tls = Present(identity), Host = host };
+        var address = server is null ? Address : First.GetRequiredKeyedService<IRpcNetEndpoint>(server).LocalEndPoint!;
+        var options = new RpcChannelOptions { Target = address, Tls = Present(identity), Host = host };
         var channel = new RpcChannel(First.GetRequiredService<ITransport>(), options, Log);
         _callers.Add(channel);
         return channel;

@@ -21,4 +21,7 @@ internal sealed record CallerIdentity(
     public IEnumerable<string>? ForwardedClaims { get; init; }
 
     public bool IsAuthenticated => User.Identities.Any(static i => i.IsAuthenticated);
+
+    /// <summary>After a policy with several schemes, ASP.NET Core says only "A;B": one of them has succeeded.</summary>
+    public bool HasSchemeOf(IReadOnlyList<string> allowed) => Schemes.Any(s => allowed.Contains(s) || s.Split(';').All(allowed.Contains));
 }
