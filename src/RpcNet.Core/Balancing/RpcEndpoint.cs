@@ -89,6 +89,9 @@ public class RpcEndpoint
     /// <summary>The timestamp of the last call for which the server was <see cref="CallOutcome.Busy"/>.</summary>
     internal long? BusyAt { get; private set; }
 
+    /// <summary>The timestamp of the last call that missed its deadline at the server.</summary>
+    internal long? LateAt { get; set; }
+
     /// <summary>The calls in progress that load balancing uses. May be negative for a moment.</summary>
     internal int Load => Volatile.Read(ref _load);
 

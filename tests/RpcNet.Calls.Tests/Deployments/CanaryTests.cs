@@ -44,6 +44,44 @@ public sealed class CanaryTests : TargetTests
         Assert.InRange((await BurstAsync(d, client, 100)).Count(IsCanary), percent - 2, percent + 2);
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(5, false)]
+    [InlineData(95, true)]
+    [InlineData(95, false)]
+    public async Task Share_WhileOneSideMissesDeadlinesFromOverload_Holds(int percent, bool hasSlots)
+    {
+        await using var d = await StartAsync(percent, hasSlots ? SlotTests.Limit(1) : null);
+        var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromMilliseconds(300));
+        await BurstAsync(d, client, 7);
+        d.Runs.Clear();
+        d.OnJob = (worker, _, token) => Task.Delay(TimeSpan.FromMilliseconds(30 * worker.Running), d.Cluster.Time, token);
+
+        var faults = await d.RunAsync(() => Task.WhenAll(Enumerable.Range(0, 600).Select(async i =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(5 * i), d.Cluster.Time);
+            return await Record.ExceptionAsync(() => client.RunAsync(new Job(JobKinds[i / 300 * (JobKinds.Length - 1)])));
+        })));
+
+        Assert.InRange(faults.Count(static fault => fault is not null), 200, 600);
+        Assert.InRange(d.Runs.Count(run => IsCanary(run.Worker) == percent < 50), 28, 32);
+    }
+
+    [Theory]
+    [InlineData(50, 100, 98, 102)]
+    [InlineData(50, 60_000, 2, 20)]
+    [InlineData(100, 60_000, 5, 20)]
+    public async Task SlowCanary_KeepsItsShare_UnlessItNeverAnswers(int percent, int milliseconds, int least, int most)
+    {
+        await using var d = await StartAsync(percent);
+        var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromMilliseconds(300));
+        d.OnJob = (w, _, token) => Task.Delay(TimeSpan.FromMilliseconds(IsCanary(w.Name) ? milliseconds : 0), d.Cluster.Time, token);
+
+        await d.RepeatAsync(200, _ => client.RunAsync(new Job()));
+
+        Assert.InRange(d.Runs.Count(static run => IsCanary(run.Worker)), least, most);
+    }
+
     [Fact]
     public async Task Canary_WithoutAShare_GetsNoRefusedCallNoHedgeAndNoLease()
     {

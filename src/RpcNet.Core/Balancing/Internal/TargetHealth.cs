@@ -112,7 +112,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         var isRecent = false;
         foreach (var endpoint in endpoints.Endpoints)
         {
-            if (detector?.Find(endpoint) is not { Streak: > 0 } statistics)
+            if (detector?.Find(endpoint) is not { Streak: > 0 } statistics || MayBeOverloaded(endpoint))
             {
                 return 0;
             }
@@ -177,7 +177,14 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     /// <summary>Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.</summary>
     private bool IsNeeded(RpcEndpoint endpoint, EjectionCause cause) => cause is EjectionCause.Errors or EjectionCause.Slow
         && IsRecent(endpoint.AnsweredAt)
-        && _snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt));
+        && (_snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt)) || KeepsShare(endpoint, cause));
+
+    /// <summary>A canary's sides have unequal loads, so the last member of a side isn't ejected for what load can cause.</summary>
+    private bool KeepsShare(RpcEndpoint endpoint, EjectionCause cause) => (cause == EjectionCause.Slow || MayBeOverloaded(endpoint))
+        && pool.FindCanary?.Invoke() is { } canary
+        && _snapshot.GetSide(canary, canary.Matches(endpoint.Tags)).Candidates.Without([endpoint]).Count == 0;
+
+    private bool MayBeOverloaded(RpcEndpoint endpoint) => IsRecent(endpoint.LateAt) && IsRecent(endpoint.AnsweredAt);
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && pool.Time.GetElapsedTime(at) < Lately;
 

@@ -96,6 +96,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             return;
         }
 
+        endpoint.LateAt = fault.Status == RpcStatusCode.DeadlineExceeded ? _pool.Time.GetTimestamp() : endpoint.LateAt;
         var outcome = OutcomeOf(fault);
         if (outcome == CallOutcome.Failed)
         {
