@@ -8,7 +8,8 @@ namespace RpcNet.Cluster.Swim;
 /// Called by the <see cref="SwimMachine"/>. Asks the driver for the seeds' addresses, sends joins, and answers joins with the
 /// whole member table or the reason for a refusal.
 /// </remarks>
-internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates updates, ReceivedRows received, Quorum quorum)
+internal sealed class Joining(
+    LocalNode node, TableRows rows, ReceivedUpdates updates, ReceivedRows received, Quorum quorum, ShortLives shortLives)
 {
     /// <summary>
     /// A name may stand for all nodes. Each answers a join with its whole table, so only a few are asked at once.
@@ -94,6 +95,7 @@ internal sealed class Joining(LocalNode node, TableRows rows, ReceivedUpdates up
         if (message.From.Id != node.Id)
         {
             updates.Apply(now, message);
+            shortLives.NoteJoin(message.From);
         }
 
         rows.Send(joiner, message.From, MessageKind.JoinReply, bucketCount: 1, static _ => true, wanted: [], quorum.TableText);

@@ -18,7 +18,8 @@ internal sealed class MemberStates(
     Probations probations,
     ReachabilityCheck reachability,
     PartitionDetector partitions,
-    Interruptions interruptions)
+    Interruptions interruptions,
+    ShortLives shortLives)
 {
     /// <summary>The local node finds a member unreachable: it becomes suspect, or the suspicion is confirmed.</summary>
     public void Accuse(TimeSpan now, MemberEntry entry, double? phi = null)
@@ -114,6 +115,7 @@ internal sealed class MemberStates(
     {
         suspicions.End(entry);
         reachability.Hear(entry.Id);
+        shortLives.NoteFailure(entry);
         if (entry.IsLive && node.Rules.RestartEndsOldLife)
         {
             heartbeats.Monitor.Forget(entry.Id);
@@ -137,6 +139,11 @@ internal sealed class MemberStates(
         if (state == MemberState.Failed && entry.State == MemberState.Alive)
         {
             watched.NoteLoss(now, entry.Id);
+        }
+
+        if (state == MemberState.Failed || generation != entry.Generation)
+        {
+            shortLives.NoteFailure(entry);
         }
 
         suspicions.End(entry);

@@ -114,6 +114,7 @@ internal sealed class MessageDispatcher(SwimModules modules)
         {
             modules.Heartbeats.Monitor.Hear(sender.Id, now);
             modules.Reachability.Hear(sender.Id);
+            ShortLives.NoteMessage(now, sender);
         }
         else
         {

@@ -25,7 +25,8 @@ internal sealed class ReceivedUpdates(
     Inquiries inquiries,
     Verdicts verdicts,
     RecordRequests requests,
-    IdClaims claims)
+    IdClaims claims,
+    ShortLives shortLives)
 {
     /// <summary>
     /// The monitors reach a verdict over seconds, in which its subject goes on refuting other accusations. It counts against
@@ -60,11 +61,7 @@ internal sealed class ReceivedUpdates(
                 continue;
             }
 
-            if (update.State != MemberState.Alive && update.Subject.Generation > (entry?.Generation ?? node.Record.Generation))
-            {
-                node.Effects.Overlooked(update.Subject);
-            }
-
+            shortLives.Receive(entry, update);
             switch (update.State)
             {
                 case MemberState.Alive:

@@ -21,7 +21,9 @@ internal sealed class SwimModules
         var acceptance = new Acceptance(node);
         var watched = new WatchedNewcomers(node, acceptance);
         Votes = new Votes(node);
-        States = new MemberStates(node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions);
+        var shortLives = new ShortLives(node);
+        States = new MemberStates(
+            node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions, shortLives);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
         Majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
@@ -35,11 +37,12 @@ internal sealed class SwimModules
         var refutation = new Refutation(node, Dissemination, Heartbeats, Partitions, Interruptions, Conflict, Quorum, standing);
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
-            node, States, Suspicions, Dissemination, acceptance, watched, Probations, refutation, Inquiries, verdicts, Requests, Claims);
+            node, States, Suspicions, Dissemination, acceptance, watched, Probations, refutation, Inquiries, verdicts, Requests, Claims,
+            shortLives);
         var received = new ReceivedRows(node, Updates, States, acceptance, watched, Votes, refutation, Probing, verdicts);
         PushPull = new PushPull(node, Dissemination, Probing, rows, received, Quorum, VoteExchange);
         Reconnection = new Reconnection(node, PushPull, Votes, Quorum, Partitions);
-        Joining = new Joining(node, rows, Updates, received, Quorum);
+        Joining = new Joining(node, rows, Updates, received, Quorum, shortLives);
         Leaving = new Leaving(node, Dissemination, Probing, Suspicions);
         DeadMembers = new DeadMembers(node, Dissemination, States, acceptance, Votes, Probations, Quarantine, Quorum);
     }

@@ -122,17 +122,36 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal("b1", Seen("a")[0]);
     }
 
-    [Fact]
-    public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap()
+    public static MatrixTheoryData<int, bool, double> ShortLives => new([4, 16], [false, true], [0, 0.5, 3, double.PositiveInfinity]);
+
+    [Theory]
+    [MemberData(nameof(ShortLives))]
+    public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap(int members, bool ranBefore, double downtime)
     {
-        await StartAsync(4);
-        await _members.AddAsync(Configure);
-        await PublishAsync("e", 1, 1);
+        await StartAsync(members);
 
-        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length == 5, 1);
-        await _members.Cluster.KillAsync("e");
+        // In their first seconds, members take the seed's word for a newcomer.
+        await _members.AdvanceAsync(12);
+        var others = _members.Running.ToList();
+        var sender = await _members.AddAsync(Configure);
+        if (ranBefore)
+        {
+            await _members.AdvanceAsync(4);
+            await _members.Cluster.StopAsync(sender);
+            await _members.Cluster.StartAsync(sender);
+        }
 
-        await _members.AdvanceUntilAsync(() => _members.Running.All(m => Seen(m).Count > 0), 15);
+        others.ForEach(m => _subscribers[m].Items.Clear());
+        await PublishAsync(sender, 1, 1);
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length > members, 1);
+        await _members.Cluster.KillAsync(sender);
+        if (double.IsFinite(downtime))
+        {
+            await _members.AdvanceAsync(downtime);
+            await _members.Cluster.StartAsync(sender);
+        }
+
+        await _members.AdvanceUntilAsync(() => others.All(m => Seen(m).Count > 0), 30);
     }
 
     [Fact]

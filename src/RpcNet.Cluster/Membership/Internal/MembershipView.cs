@@ -13,9 +13,6 @@ namespace RpcNet.Cluster.Membership;
 /// <remarks>The <see cref="MembershipLoop"/> calls everything but <see cref="Local"/>, which may be read concurrently.</remarks>
 internal sealed class MembershipView : ISwimEffects
 {
-    /// <summary>How long the members may need to hear of a new one and to connect to it.</summary>
-    public static readonly TimeSpan DiscoveryTime = TimeSpan.FromSeconds(3);
-
     private const int MaxNamesLogged = 20;
     private const int MaxOverlooked = 256;
     private const int MaxLeaves = 256;
@@ -158,7 +155,7 @@ internal sealed class MembershipView : ISwimEffects
                 break;
             case SwimEventKind.Paused:
                 ClusterLog.Paused(_logger, e.Duration);
-                if (e.Duration >= DiscoveryTime)
+                if (e.Duration >= ShortLives.DiscoveryTime)
                 {
                     MayHaveOverlooked?.Invoke("any member", "this process stood still");
                 }

@@ -18,6 +18,12 @@ internal sealed class MemberEntry
 
     public ulong Generation { get; set; }
 
+    /// <summary>The life that the local node knew before this one.</summary>
+    public ulong? PreviousGeneration { get; set; }
+
+    /// <summary>The life that joined through the local node, while other members may not know it.</summary>
+    public ulong? Introduced { get; set; }
+
     /// <summary>The incarnation that <see cref="State"/> refers to. The record may have a lower one.</summary>
     public ulong Incarnation { get; set; }
 

@@ -90,7 +90,12 @@ internal sealed partial class MemberTable
             entry.StateSince = now;
         }
 
-        entry.Joined = entry.Generation == generation ? entry.Joined : now;
+        if (entry.Generation != generation)
+        {
+            entry.Joined = now;
+            entry.PreviousGeneration = entry.Generation;
+        }
+
         entry.IsReplaced &= !isLive;
         entry.Announced = isLive ? null : entry.Announced;
         entry.Generation = generation;

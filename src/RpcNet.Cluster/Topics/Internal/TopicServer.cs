@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using RpcNet.Cluster.Links;
-using RpcNet.Cluster.Membership;
+using RpcNet.Cluster.Swim;
 
 namespace RpcNet.Cluster.Topics;
 
@@ -48,7 +48,7 @@ internal sealed class TopicServer
     /// <summary>Ends the topics, and waits for a short time until the subscribers have all messages.</summary>
     public async Task FlushAsync()
     {
-        if (MembershipView.DiscoveryTime - _links.Node.Uptime is { Ticks: > 0 } rest && _logs.Values.Any(static log => !log.IsEmpty))
+        if (ShortLives.DiscoveryTime - _links.Node.Uptime is { Ticks: > 0 } rest && _logs.Values.Any(static log => !log.IsEmpty))
         {
             await Task.Delay(rest, _links.Time).ConfigureAwait(false);
         }
