@@ -7,7 +7,7 @@ namespace RpcNet.Cluster.Swim;
 /// </summary>
 /// <remarks>
 /// Called by <see cref="Joining"/>, the <see cref="MessageDispatcher"/>, <see cref="MemberStates"/> and <see cref="ReceivedUpdates"/>.
-/// Owns <see cref="MemberEntry.Introduced"/>.
+/// Its state is in <see cref="MemberEntry.Introduced"/> and <see cref="MemberEntry.MayBeUnknown"/>.
 /// </remarks>
 internal sealed class ShortLives(LocalNode node)
 {
@@ -19,37 +19,26 @@ internal sealed class ShortLives(LocalNode node)
     {
         if (node.Members.TryGet(process.Id, out var entry) && process.Generation >= entry.Generation)
         {
-            // At another address, it replaces the earlier process only after a while.
-            if (process.Generation > entry.Generation)
-            {
-                NoteFailure(entry);
-            }
-
             entry.Introduced = process.Generation;
+            entry.MayBeUnknown |= process.Generation == entry.Generation;
         }
     }
 
     /// <summary>A live member has sent a message.</summary>
-    public static void NoteMessage(TimeSpan now, MemberEntry sender)
-    {
-        if (sender.Introduced == sender.Generation && now - sender.Joined > DiscoveryTime)
-        {
-            sender.Introduced = null;
-        }
-    }
+    public static void NoteMessage(TimeSpan now, MemberEntry sender) => sender.MayBeUnknown &= now - sender.Joined <= DiscoveryTime;
 
     /// <summary>A member's present life is about to end without a leave.</summary>
     public void NoteFailure(MemberEntry entry)
     {
         // A node doesn't have enough connections to tell more members at once.
-        if (!entry.IsLive || entry.Introduced != entry.Generation || node.LiveCount > ReachabilityCheck.MaxAsked)
+        if (!entry.IsLive || !entry.MayBeUnknown || node.LiveCount > ReachabilityCheck.MaxAsked)
         {
             return;
         }
 
         // Unlike a failure, a suspicion doesn't change the table of a member that knows another life.
         MemberUpdate[] news = [MemberUpdate.Accuse(MemberState.Suspect, entry.Identity, entry.Incarnation, node.Id)];
-        entry.Introduced = null;
+        entry.MayBeUnknown = false;
         foreach (var member in node.Members.Live)
         {
             if (member != entry)

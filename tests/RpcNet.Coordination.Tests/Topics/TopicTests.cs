@@ -122,11 +122,12 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal("b1", Seen("a")[0]);
     }
 
-    public static MatrixTheoryData<int, bool, double> ShortLives => new([4, 16], [false, true], [0, 0.5, 3, double.PositiveInfinity]);
+    public static MatrixTheoryData<int, bool, double, bool> ShortLives =>
+        new(TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]);
 
     [Theory]
     [MemberData(nameof(ShortLives))]
-    public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap(int members, bool ranBefore, double downtime)
+    public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap(int members, bool ranBefore, double downtime, bool moves)
     {
         await StartAsync(members);
 
@@ -148,7 +149,9 @@ public sealed class TopicTests : IAsyncDisposable
         if (double.IsFinite(downtime))
         {
             await _members.AdvanceAsync(downtime);
-            await _members.Cluster.StartAsync(sender);
+            await (moves
+                ? _members.AddAsync((builder, rpc) => Configure(builder, rpc.AddCluster(cluster => cluster.NodeId = sender)))
+                : _members.Cluster.StartAsync(sender));
         }
 
         await _members.AdvanceUntilAsync(() => others.All(m => Seen(m).Count > 0), 30);
