@@ -69,6 +69,9 @@ public sealed class FailoverTests
             (new(Until(2100, Link.Down)) { HasJustWorked = true }, "Unavailable", 2000, 2050),
             (new() { HasJustWorked = true, Timeout = TimeSpan.FromSeconds(1) }, "Unavailable", 500, 550),
             (new(Failing(Fault(Unimplemented))) { HasJustWorked = true }, "Unimplemented", 1, 1),
+            (new(Until(300, Link.Down)) { HasJustWorked = true, OtherAnswerAt = 10 }, "a", 300, 351),
+            (new() { HasJustWorked = true, OtherAnswerAt = 10 }, "Unavailable", 2010, 2060),
+            (new(Failing(Fault(Unavailable))) { HasJustWorked = true, OtherAnswerAt = 10 }, "Unavailable", 50, 55),
             (new(Until(10, Link.Down)), "Unavailable", 0, 0),
         ],
         ["has [`WaitForReady`]"] =
@@ -201,6 +204,20 @@ public sealed class FailoverTests
         var call = new ScriptedCall(Until(600, Link.Connecting), new ScriptedServer("b") { Connection = static _ => Link.Down }).Run();
 
         Assert.Equal(("a", 1), (call.Result, call.FilterRuns));
+    }
+
+    [Fact]
+    public void Hedge_WithoutASecondServer_BeginsNoOutage()
+    {
+        var server = new ScriptedServer("a");
+        var failover = new ScriptedCall(server) { IsIdempotent = true, HasJustWorked = true }.CreateFailover();
+        failover.Next(new Candidate(server, Link.Connected), default);
+        failover.OnHedged();
+
+        var step = failover.Next(candidate: null, default);
+
+        Assert.Equal(StepKind.Fail, step.Kind);
+        Assert.False(step.IsOutage);
     }
 
     private static CallRoute DrawRoute(Random random) => new(

@@ -26,6 +26,9 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     /// <summary>Whether the target had a working server when the call began.</summary>
     public bool HasJustWorked { get; init; }
 
+    /// <summary>When another call gets an answer, which ends the outage.</summary>
+    public double? OtherAnswerAt { get; init; }
+
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public CallRoute Route { get; init; }
@@ -50,15 +53,20 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public EndpointSnapshot Snapshot { get; } = new([.. servers], static _ => RpcEndpointState.Ready, static _ => null);
 
-    public int? RecentOutage => HasJustWorked && Time < 2000 ? 1 : null;
+    public int? RecentOutage => Time - OtherAnswerAt is >= 0 and < 2000 ? 2 : HasJustWorked && Time < 2000 ? 1 : null;
 
     private CallTime Now => new(TimeSpan.FromMilliseconds(Time), Timeout - TimeSpan.FromMilliseconds(Time));
 
-    public ScriptedCall Run()
+    public Failover CreateFailover()
     {
         var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, IsIdempotent);
         var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady) { Route = Route };
-        var failover = new Failover(traits, this, new RandomSource(1));
+        return new Failover(traits, this, new RandomSource(1));
+    }
+
+    public ScriptedCall Run()
+    {
+        var failover = CreateFailover();
         ScriptedServer? kept = null;
         for (var steps = 0; Result is null; steps++)
         {

@@ -304,7 +304,12 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         var last = _faults.MostTelling;
         var isFull = shortage.Status == RpcStatusCode.ResourceExhausted;
         var isOutage = !isFull && !RetryPolicy.IsUnknownMethod(last?.Fault);
-        _outage ??= isOutage ? servers.RecentOutage : null;
+
+        // If a server has answered other calls and is gone again, it hasn't refused this one.
+        if (isOutage && (_outage is null || !servers.Snapshot.All.Any(servers.IsConnected)))
+        {
+            _outage = servers.RecentOutage;
+        }
 
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
@@ -320,7 +325,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a replacement may come", ShortestPause)
             : last is not null && (!isFull || MayHaveExecuted) ? Fail("no other server is left", last)
             : new Step(StepKind.Fail, "no server can take it") { Fault = _faults.Conclude(shortage, server: null) };
-        return step with { IsOutage = isOutage };
+        return step with { IsOutage = isOutage && !IsRunning };
     }
 
     private Step Fail(string reason, FailedAttempt attempt) =>
