@@ -23,7 +23,8 @@ internal sealed class SwimModules
         Votes = new Votes(node);
         var shortLives = new ShortLives(node);
         States = new MemberStates(
-            node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions, shortLives);
+            node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions,
+            shortLives);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
         Majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);

@@ -122,6 +122,23 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal("b1", Seen("a")[0]);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Sender_ThatFallsSilentJustAfterJoining_IsAGap(bool isPaused)
+    {
+        await StartAsync(12);
+        await _members.AdvanceAsync(12);
+        var others = _members.Running.Skip(1).ToList();
+        var sender = await _members.AddAsync(Configure);
+        await PublishAsync(sender, 1, 1);
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length == 13, 1);
+
+        await (isPaused ? _members.Cluster.PauseAsync(sender) : _members.CutOffAsync(sender));
+
+        await _members.AdvanceUntilAsync(() => others.All(m => Seen(m).Count > 0), 30);
+    }
+
     public static MatrixTheoryData<int, bool, double, bool> ShortLives =>
         new(TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]);
 
