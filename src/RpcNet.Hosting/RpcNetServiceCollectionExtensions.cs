@@ -14,6 +14,7 @@ using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Transports;
 using RpcNet.Lifetime;
 using RpcNet.Server;
+using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 using ServiceScope = RpcNet.Hosting.Server.ServiceScope;
 
@@ -149,7 +150,7 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<ILoggerFactory>(),
             p.GetRequiredService<TimeProvider>(),
             p.GetRequiredService<RpcNetSettings>().Options.Transport,
-            p.GetRequiredService<RpcNetSettings>().Options.Transport.GetTlsPolicy(p.GetService<IHostEnvironment>(), p.GetService<SystemTls>() ?? SystemTls.Current),
+            GetTlsPolicy(p),
             () => TransportKeys.Derive(p.GetRequiredService<RpcNetSettings>(), p.GetRequiredService<IHostEnvironment>())));
         services.TryAddSingleton(static p => p.GetRequiredService<IRpcTransportFactory>()
             .Create(p.GetRequiredService<RpcNetSettings>().Options.Transport.Engine));
@@ -157,6 +158,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.TryAddSingleton<RpcNet.IRpcContextAccessor, RpcNet.RpcContextAccessor>();
         services.AddSingleton<RpcNetEndpoint>();
         services.AddSingleton<IRpcNetEndpoint>(static p => p.GetRequiredService<RpcNetEndpoint>());
+        services.AddSingleton(CreateCarriedListener);
         services.AddSingleton<CanarySetting>();
         services.AddSingleton<ClientChannels>();
         services.TryAddSingleton<IRpcChannelFactory>(static p => p.GetRequiredService<ClientChannels>());
@@ -172,6 +174,18 @@ public static partial class RpcNetServiceCollectionExtensions
             p.GetRequiredService<TimeProvider>()));
         LifecycleRegistration.Add(services);
         return registration;
+    }
+
+    private static TlsPolicy GetTlsPolicy(IServiceProvider p) => p.GetRequiredService<RpcNetSettings>().Options.Transport
+        .GetTlsPolicy(p.GetService<IHostEnvironment>(), p.GetService<SystemTls>() ?? SystemTls.Current);
+
+    private static CarriedListener CreateCarriedListener(IServiceProvider p)
+    {
+        var loggers = p.GetRequiredService<ILoggerFactory>();
+        var tls = GetTlsPolicy(p);
+        return new CarriedListener(
+            new TcpTransport(loggers, p.GetRequiredService<TimeProvider>()) { Platform = tls.Platform, AllowTls12 = tls.AllowsTls12 },
+            SafeLogger.Create<RpcListener>(loggers));
     }
 
     private static RpcNetRegistration AddServer(IServiceCollection services)

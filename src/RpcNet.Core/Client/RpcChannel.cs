@@ -146,7 +146,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
             {
                 return new Subchannel(
                     transport,
-                    options.For(endpoint.Address, endpoint.Resolved),
+                    options.For((EndPoint?)endpoint.Resolved.Route ?? endpoint.Address, endpoint.Resolved),
                     logger,
                     time,
                     new Random(random.Next()),

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Net;
 using RpcNet.Framing;
 using RpcNet.Lifetime;
+using RpcNet.Transports;
 
 namespace RpcNet.Resolvers;
 
@@ -33,6 +34,9 @@ public record ResolvedEndpoint(string Id, IPEndPoint Address)
 
     /// <summary>The server's last load report; null if there's none.</summary>
     public ServerLoad? Load { get; init; }
+
+    /// <summary>How to connect, if not to <see cref="Address"/>.</summary>
+    internal CarriedEndPoint? Route { get; init; }
 
     /// <summary>The caller's host, if the server belongs to it too.</summary>
     internal LocalHost? OwnHost { get; init; }

@@ -13,7 +13,7 @@ namespace RpcNet.Server;
 public sealed partial class RpcListener : IAsyncDisposable
 {
     private readonly ITransportListener _listener;
-    private readonly Dictionary<SslApplicationProtocol, IConnectionHandler> _handlers;
+    private readonly IEnumerable<IConnectionHandler> _handlers;
     private readonly ConcurrentDictionary<Task, byte> _connections = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly LoopbackTethers _tethers;
@@ -24,7 +24,7 @@ public sealed partial class RpcListener : IAsyncDisposable
     private RpcListener(ITransportListener listener, IReadOnlyList<IConnectionHandler> handlers, LoopbackTethers tethers, ILogger logger)
     {
         _listener = listener;
-        _handlers = handlers.ToDictionary(static h => h.ApplicationProtocol);
+        _handlers = handlers.ToDictionary(static h => h.ApplicationProtocol).Values;
         _tethers = tethers;
         _logger = logger;
 
@@ -60,14 +60,7 @@ public sealed partial class RpcListener : IAsyncDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transport);
-        var options = new TransportListenerOptions
-        {
-            EndPoint = endPoint,
-            Tls = tls,
-            ApplicationProtocols = [.. handlers.Select(static h => h.ApplicationProtocol)],
-            DefaultStreamErrorCode = RpcErrorCode.Cancelled,
-            DefaultCloseErrorCode = RpcErrorCode.NoError,
-        };
+        var options = CreateOptions(endPoint, tls, handlers);
         options = configure?.Invoke(options) ?? options;
         options = options.At(options.EndPoint);
         options.DefersIdleTimeout = handlers.Any(static h => h.ApplicationProtocol == RpcProtocol.Alpn);
@@ -85,6 +78,16 @@ public sealed partial class RpcListener : IAsyncDisposable
 
         return new ValueTask(_disposal);
     }
+
+    internal static TransportListenerOptions CreateOptions(
+        IPEndPoint endPoint, TlsServerOptions tls, IEnumerable<IConnectionHandler> handlers) => new()
+        {
+            EndPoint = endPoint,
+            Tls = tls,
+            ApplicationProtocols = [.. handlers.Select(static h => h.ApplicationProtocol)],
+            DefaultStreamErrorCode = RpcErrorCode.Cancelled,
+            DefaultCloseErrorCode = RpcErrorCode.NoError,
+        };
 
     private async Task StopAsync()
     {
@@ -104,7 +107,7 @@ public sealed partial class RpcListener : IAsyncDisposable
             {
                 var connection = await _listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
                 _tethers.OfferTo(connection);
-                var serving = Task.Run(() => ServeAsync(connection));
+                var serving = Task.Run(() => ServeAsync(connection, _handlers, _logger, _stopping.Token));
                 _connections[serving] = 0;
                 _ = serving.ContinueWith(
                     static (task, connections) => ((ConcurrentDictionary<Task, byte>)connections!).TryRemove(task, out _),
@@ -117,25 +120,27 @@ public sealed partial class RpcListener : IAsyncDisposable
         }
     }
 
-    private async Task ServeAsync(ITransportConnection connection)
+    /// <summary>Passes a connection to its handler, and then disposes it.</summary>
+    internal static async Task ServeAsync(
+        ITransportConnection connection, IEnumerable<IConnectionHandler> handlers, ILogger logger, CancellationToken stopping)
     {
         await using (connection.ConfigureAwait(false))
         {
-            if (!_handlers.TryGetValue(connection.ApplicationProtocol, out var handler))
+            if (handlers.FirstOrDefault(h => h.ApplicationProtocol == connection.ApplicationProtocol) is not { } handler)
             {
-                LogUnknownProtocol(_logger, connection.RemoteEndPoint, connection.ApplicationProtocol);
-                await connection.CloseAsync(RpcErrorCode.ApplicationProtocolNotServed).ConfigureAwait(false);
+                LogUnknownProtocol(logger, connection.RemoteEndPoint, connection.ApplicationProtocol);
+                await connection.CloseAsync(RpcErrorCode.ApplicationProtocolNotServed, CancellationToken.None).ConfigureAwait(false);
                 return;
             }
 
             try
             {
-                await handler.HandleConnectionAsync(connection, _stopping.Token).ConfigureAwait(false);
+                await handler.HandleConnectionAsync(connection, stopping).ConfigureAwait(false);
             }
             catch (Exception e)
             {
-                LogHandlerFailed(_logger, connection.ApplicationProtocol, connection.RemoteEndPoint, e);
-                await connection.CloseAsync(RpcErrorCode.InternalError).ConfigureAwait(false);
+                LogHandlerFailed(logger, connection.ApplicationProtocol, connection.RemoteEndPoint, e);
+                await connection.CloseAsync(RpcErrorCode.InternalError, CancellationToken.None).ConfigureAwait(false);
             }
         }
     }

@@ -17,7 +17,7 @@ namespace RpcNet.Server;
 
 /// <summary>Handles calls on the connections of a <see cref="RpcListener"/>.</summary>
 /// <remarks>All members can be called concurrently. To shut down, call <see cref="DrainAsync"/>, then dispose the listener.</remarks>
-public sealed partial class RpcServer : IConnectionHandler
+public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 {
     // An idle connection takes about 48 KiB, so idle ones can use two thirds of the memory.
     private const int ConnectionBytes = 72 << 10;
@@ -185,8 +185,8 @@ public sealed partial class RpcServer : IConnectionHandler
     internal Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken) =>
         DrainDoorsAsync(reason, timeout, includesOwnHost: false, cancellationToken);
 
-    /// <inheritdoc cref="ServerConnection.AskToReconnect"/>
-    internal void AskToReconnect(ITransportConnection connection, string reason) => _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);
+    void IRenewingHandler.AskToReconnect(ITransportConnection connection, string reason) =>
+        _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);
 
     /// <summary>
     /// The serializer for a codec; null without one. RpcNet's own services always have theirs. So do methods with a format of their own, which

@@ -3,6 +3,7 @@ using System.Net.Security;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Server;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Hosting.Authorization;
 
@@ -12,13 +13,13 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
     /// <summary>"Unauthorized" in docs/reference/wire-protocol.md.</summary>
     private const long Unauthorized = 7;
 
-    private readonly RpcServer _server;
+    private readonly IRenewingHandler _server;
     private readonly AuthorizationAudit _audit;
     private readonly RpcCertificates? _certificates;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<ITransportConnection, byte> _open = [];
 
-    public AuditedConnectionHandler(RpcServer server, AuthorizationAudit audit, IRpcCertificates certificates, TimeProvider time)
+    public AuditedConnectionHandler(IRenewingHandler server, AuthorizationAudit audit, IRpcCertificates certificates, TimeProvider time)
     {
         (_server, _audit, _time) = (server, audit, time);
         if (certificates is RpcCertificates own)
@@ -41,13 +42,14 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
             // The revocation list may have changed since the handshake.
             await CheckAsync(connection).ConfigureAwait(false);
             var serving = _server.HandleConnectionAsync(connection, cancellationToken);
+            var renewing = RenewAsync(connection, serving);
             if (first is not null && await CertificateDeadline.WaitAsync(serving, first.NotAfter, AskToReconnect, _time).ConfigureAwait(false))
             {
                 _audit.CertificateExpired(connection, first.Expiry);
                 await connection.CloseAsync(Unauthorized, CancellationToken.None).ConfigureAwait(false);
             }
 
-            await serving.ConfigureAwait(false);
+            await Task.WhenAll(serving, renewing).ConfigureAwait(false);
         }
         finally
         {
@@ -55,6 +57,14 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
         }
 
         void AskToReconnect() => _server.AskToReconnect(connection, "the client's certificate on this connection expires soon");
+    }
+
+    private async Task RenewAsync(ITransportConnection connection, Task serving)
+    {
+        if (Carrier.Of(connection)?.Outdated is { } outdated && await Task.WhenAny(serving, outdated).ConfigureAwait(false) == outdated)
+        {
+            _server.AskToReconnect(connection, "the connection has reached its maximum age");
+        }
     }
 
     /// <summary>If an application's own validator has accepted an expired certificate, that stands.</summary>

@@ -96,7 +96,7 @@ internal sealed class RpcNetOptionsRules
     private static string? WhyItListens(RpcNetRegistration registration) => registration switch
     {
         { HasCluster: true } => "this process is a member of a cluster (AddCluster)",
-        { Server.HasServices: true } => "this process serves calls (AddService or Map)",
+        { Server.HasServices: true, HasCarriers: false } => "this process serves calls (AddService or Map)",
         _ => null,
     };
 

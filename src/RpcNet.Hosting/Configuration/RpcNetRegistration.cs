@@ -17,6 +17,9 @@ internal sealed class RpcNetRegistration
 
     public bool HasCluster { get; set; }
 
+    /// <summary>Whether connections reach the process's own server without its port, so that it needs none.</summary>
+    public bool HasCarriers { get; set; }
+
     /// <summary>The process's own server, beside which the cluster runs.</summary>
     public ServerRegistration Server { get; } = new(name: null);
 

@@ -72,7 +72,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     private async Task StartPartsAsync(bool mayPostpone, CancellationToken cancellationToken)
     {
         var settings = parts.Settings.Options.Server;
-        var serves = parts.Servers.Any(static server => server.HasAddress);
+        var serves = parts.Servers.Any(static server => server.Serves);
         try
         {
             await parts.Certificates.LoadAsync(serves, parts.Member is not null, cancellationToken).ConfigureAwait(false);
@@ -122,7 +122,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     private Task DrainAsync(CancellationToken cancellationToken)
     {
         var own = parts.Servers[0];
-        parts.Outside.StartDrain(own.HasAddress ? Shorten(_drainTimeout, own) : own.DrainTimeout);
+        parts.Outside.StartDrain(own.Serves ? Shorten(_drainTimeout, own) : own.DrainTimeout);
         var singletons = parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask;
         var servers = parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken));
         return Task.WhenAll([singletons, .. servers]);

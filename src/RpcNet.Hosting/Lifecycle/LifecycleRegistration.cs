@@ -65,7 +65,7 @@ internal static class LifecycleRegistration
         _ = p.GetRequiredService<ClientChannels>();
 
         // IHost.StartAsync runs this code, so the value flows into the constructors and start methods of the other hosted services.
-        LocalHost.Current = parts.Servers.Any(static server => server.HasAddress) ? host : LocalHost.Current;
+        LocalHost.Current = parts.Servers.Any(static server => server.Serves) ? host : LocalHost.Current;
         return new HostLifecycle(
             parts,
             host,
@@ -89,7 +89,10 @@ internal static class LifecycleRegistration
             p.GetRequiredService<RpcNetRegistration>(),
             Get<RpcNetEndpoint>(),
             p.GetRequiredService<IHostApplicationLifetime>(),
-            p.GetRequiredService<ILoggerFactory>());
+            p.GetRequiredService<ILoggerFactory>())
+        {
+            Carried = name is null && p.GetRequiredService<RpcNetRegistration>().HasCarriers ? Get<CarriedListener>() : null,
+        };
 
         T Get<T>()
             where T : notnull => name is null ? p.GetRequiredService<T>() : p.GetRequiredKeyedService<T>(name);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Cluster;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
@@ -28,7 +29,10 @@ internal sealed class HostedServer(
     private volatile bool _stopping;
 
     /// <summary>False in a process that only calls.</summary>
-    public bool HasAddress => Address.Length > 0;
+    public bool Serves => Address.Length > 0 || Carried is not null;
+
+    /// <summary>Null for a server that has only its port.</summary>
+    public CarriedListener? Carried { get; init; }
 
     /// <summary>How long the settings let this server wait for its calls.</summary>
     public TimeSpan DrainTimeout => parts.Settings.Options.GetServer(parts.Name).DrainTimeout;
@@ -39,9 +43,15 @@ internal sealed class HostedServer(
 
     public async Task ListenAsync(CancellationToken cancellationToken)
     {
-        if (HasAddress)
+        if (Serves)
         {
-            await BindAsync(cancellationToken).ConfigureAwait(false);
+            var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
+            await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
+
+            // Members reach each other's ports, so gossip stays away from public routes.
+            List<IConnectionHandler> handlers = [.. parts.Handlers.Where(static h => h.ApplicationProtocol != ClusterProtocol.Alpn)];
+            Carried?.Open(Configure(RpcListener.CreateOptions(new IPEndPoint(IPAddress.Any, 0), tls, handlers)), handlers);
+            await (Address.Length > 0 ? BindAsync(tls, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
         else if (parts.Settings.Options.Listen.Address is { Length: > 0 } unused)
         {
@@ -52,7 +62,7 @@ internal sealed class HostedServer(
     /// <summary>Waits for the calls of other hosts, and takes no new ones from them.</summary>
     public async Task DrainOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (_listeners.Count == 0)
+        if (_listeners.Count == 0 && Carried is null)
         {
             return;
         }
@@ -81,6 +91,7 @@ internal sealed class HostedServer(
     public async ValueTask DisposeAsync()
     {
         _stopping = true;
+        await (Carried?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         if (_listeners.Count > 0)
         {
             await Task.WhenAll(_listeners.Select(static listener => listener.DisposeAsync().AsTask())).ConfigureAwait(false);
@@ -90,20 +101,14 @@ internal sealed class HostedServer(
         }
     }
 
-    private async Task BindAsync(CancellationToken cancellationToken)
+    private TransportListenerOptions Configure(TransportListenerOptions defaults) =>
+        ConnectionSettings.Listener(defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport);
+
+    private async Task BindAsync(TlsServerOptions tls, CancellationToken cancellationToken)
     {
-        var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
-        await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
         var address = AddressText.ReadListener(Address).Value;
-        var ports = new ListenAddress(endPoint => RpcListener.StartAsync(
-            parts.Transport,
-            endPoint,
-            tls,
-            parts.Handlers,
-            defaults => ConnectionSettings.Listener(
-                defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport),
-            loggers,
-            cancellationToken));
+        var ports = new ListenAddress(endPoint =>
+            RpcListener.StartAsync(parts.Transport, endPoint, tls, parts.Handlers, Configure, loggers, cancellationToken));
         try
         {
             _listeners = await ports.OpenAsync(address, cancellationToken).ConfigureAwait(false);

@@ -9,11 +9,10 @@ namespace RpcNet.Transports.Liveness;
 /// <param name="Value">From the highest bits: 16 bits of the SHA-256 of the server's address as IPv6, the server's port, the client's port.</param>
 internal readonly record struct TcpRoute(long Value)
 {
-    public static TcpRoute Of(Socket socket, bool isServer)
-    {
-        var (local, remote) = ((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!);
-        return isServer ? Of(remote, local) : Of(local, remote);
-    }
+    public static TcpRoute Of(Socket socket, bool isServer) =>
+        Of((IPEndPoint)socket.LocalEndPoint!, (IPEndPoint)socket.RemoteEndPoint!, isServer);
+
+    public static TcpRoute Of(IPEndPoint local, IPEndPoint remote, bool isServer) => isServer ? Of(remote, local) : Of(local, remote);
 
     public static TcpRoute Of(IPEndPoint client, IPEndPoint server)
     {

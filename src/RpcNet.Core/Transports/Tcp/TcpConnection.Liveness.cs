@@ -24,7 +24,8 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
 
     void IPeerProbe.Ask() => Ping();
 
-    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) => TcpAcknowledgements.GetResult(_socket, sinceAsked);
+    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) =>
+        Carrier.Socket is { } socket ? TcpAcknowledgements.GetResult(socket, sinceAsked) : ProbeResult.Acknowledged;
 
     private void OnHeard()
     {
@@ -95,8 +96,9 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
         RunQueuedSender();
     }
 
-    private TimeSpan? CheckProgress() =>
-        _stall is null ? TimeSpan.MaxValue : _stall.Check(TcpAcknowledgements.GetProgress(_socket), _time.GetElapsedTime(0));
+    private TimeSpan? CheckProgress() => _stall is not null && Carrier.Socket is { } socket
+        ? _stall.Check(TcpAcknowledgements.GetProgress(socket), _time.GetElapsedTime(0))
+        : TimeSpan.MaxValue;
 
     // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
     private void EndStalled()
@@ -104,7 +106,7 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
         var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
         Stalls?.Add(RemoteEndPoint, TransportError.ConnectionAborted);
         End(new TransportException(TransportError.ConnectionAborted, message), last: null);
-        _socket.Close(timeout: 0);
+        Carrier.Socket!.Close(timeout: 0);
     }
 
     // If the server's data is stuck, so are its signs of life. The client only sees silence, and then perhaps a reset.
@@ -120,7 +122,7 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
     // Data that waits for a thread of the pool is a sign of life too, and may contain a ping.
     private void NoticeUnreadData()
     {
-        if (Sockets.HasUnreadData(_socket))
+        if (Carrier.HasUnreadData)
         {
             OnHeard();
             _owesSign = true;

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
 
 namespace RpcNet.Transports.Tcp;
@@ -150,7 +149,7 @@ internal sealed partial class TcpConnection : IValueTaskSource, IThreadPoolWorkI
 
                 if (hasEnded)
                 {
-                    _socket.Shutdown(SocketShutdown.Send);
+                    await Carrier.EndWritesAsync().ConfigureAwait(false);
                     return;
                 }
 

@@ -16,7 +16,6 @@ internal sealed partial class TcpConnection : ITransportConnection
     /// <summary>How long a connection waits after its end until the peer has received the reason.</summary>
     private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly Socket _socket;
     private readonly SslStream _tls;
     private readonly PeerCertificateCheck _certificateCheck;
     private readonly ILogger _logger;
@@ -31,7 +30,7 @@ internal sealed partial class TcpConnection : ITransportConnection
 
     /// <summary>Creates the connection after the handshake. <see cref="Start"/> follows.</summary>
     public TcpConnection(
-        Socket socket,
+        Carrier carrier,
         SslStream tls,
         TransportConnectionOptions options,
         PeerSettings peerSettings,
@@ -39,7 +38,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         ILogger logger,
         TimeProvider time)
     {
-        _socket = socket;
+        Carrier = carrier;
         _tls = tls;
         _certificateCheck = certificateCheck;
         _logger = logger;
@@ -49,24 +48,24 @@ internal sealed partial class TcpConnection : ITransportConnection
         PeerSettings = peerSettings;
         Budget = new ReceiveBudget(options);
         ApplicationProtocol = tls.NegotiatedApplicationProtocol;
-        LocalEndPoint = Sockets.Unmapped(socket.LocalEndPoint);
-        RemoteEndPoint = Sockets.Unmapped(socket.RemoteEndPoint);
         RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
         _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
         _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
         _idleTimeout = options.GetIdleTimeout(peerSettings.IdleTimeout);
         _stall = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new TcpStall(_idleTimeout);
-        IsProxied = peerSettings.Route?.IsProxied(TcpRoute.Of(socket, tls.IsServer)) ?? false;
+        IsProxied = carrier.Socket is not { } socket || peerSettings.Route?.IsProxied(TcpRoute.Of(socket, tls.IsServer)) == true;
         Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, peerSettings.Route is null ? null : this);
     }
 
     public SslApplicationProtocol ApplicationProtocol { get; }
 
-    public TransportPath Path => TransportPath.Tcp;
+    public Carrier Carrier { get; }
 
-    public IPEndPoint LocalEndPoint { get; }
+    public TransportPath Path => Carrier.Path;
 
-    public IPEndPoint RemoteEndPoint { get; }
+    public IPEndPoint LocalEndPoint => Carrier.LocalEndPoint;
+
+    public IPEndPoint RemoteEndPoint => Carrier.RemoteEndPoint;
 
     public X509Certificate2? RemoteCertificate { get; }
 
@@ -89,6 +88,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         // The connection outlives the call that opened it, so it mustn't keep that call's ambient data.
         using (ExecutionContext.SuppressFlow())
         {
+            Carrier.AllowInlineReads();
             _sending = SendAsync();
             _receiving = Task.Run(ReceiveAsync);
             _running = Task.Run(RunAsync);
@@ -155,7 +155,8 @@ internal sealed partial class TcpConnection : ITransportConnection
                 End(violation, new Frame(FrameKind.Fail, (long)Failure.ProtocolViolation));
                 break;
             case IOException or SocketException or ObjectDisposedException:
-                End(new(TransportError.ConnectionAborted, $"The TCP connection to {RemoteEndPoint} was lost: {e.Message}", innerException: e), last: null);
+                var message = Carrier.Socket is null ? e.Message : $"The TCP connection to {RemoteEndPoint} was lost: {e.Message}";
+                End(new(TransportError.ConnectionAborted, message, innerException: e), last: null);
                 break;
             default:
                 TcpLog.ConnectionFailed(_logger, e, RemoteEndPoint);
@@ -179,7 +180,7 @@ internal sealed partial class TcpConnection : ITransportConnection
             TcpLog.PeerKeptOpen(_logger, RemoteEndPoint);
         }
 
-        _socket.Dispose();
+        Carrier.Dispose();
         await loops.ConfigureAwait(false);
         await _tls.DisposeAsync().ConfigureAwait(false);
     }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
@@ -19,8 +18,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
     private readonly LogLimiter _rejections = new(time, TimeSpan.FromSeconds(1));
 
     /// <summary>Runs a handshake until the token is cancelled.</summary>
-    public async Task<TcpConnection> RunAsync(
-        Socket socket, EndPoint peer, Func<Task<TcpConnection>> handshake, CancellationToken cancellationToken)
+    public async Task<TcpConnection> RunAsync(Carrier carrier, Func<Task<TcpConnection>> handshake, CancellationToken cancellationToken)
     {
         var running = Task.Run(handshake, CancellationToken.None);
         try
@@ -29,17 +27,17 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The handshake ends with its socket, but a certificate validator can block it for longer. Nobody waits for that.
-            socket.Dispose();
-            _ = DiscardAsync(running, peer);
+            // The handshake ends with its carrier, but a certificate validator can block it for longer. Nobody waits for that.
+            carrier.Dispose();
+            _ = DiscardAsync(running, carrier.RemoteEndPoint);
             throw;
         }
     }
 
     public async Task<TcpConnection> ConnectAsync(
-        Socket socket, TransportConnectOptions options, string targetHost, PeerCertificateCheck check)
+        Carrier carrier, TransportConnectOptions options, string targetHost, PeerCertificateCheck check)
     {
-        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        var tls = new SslStream(carrier.Stream);
         try
         {
             await tls.AuthenticateAsClientAsync(
@@ -60,7 +58,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
                 CancellationToken.None).ConfigureAwait(false);
             if (policy.Refuse(tls.SslProtocol, tls.NegotiatedCipherSuite) is { } weakness)
             {
-                throw new TransportException(TransportError.AuthenticationFailed, $"Connecting to {socket.RemoteEndPoint} failed: {weakness}.")
+                throw new TransportException(TransportError.AuthenticationFailed, $"Connecting to {carrier.RemoteEndPoint} failed: {weakness}.")
                 {
                     IsBeforeProtocolChoice = !HasProtocol(tls),
                 };
@@ -71,7 +69,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
                 throw Failures.FromPeer((long)Failure.ApplicationProtocolMismatch);
             }
 
-            return await ExchangeSettingsAsync(socket, tls, options, check).ConfigureAwait(false);
+            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
         }
         catch
         {
@@ -80,12 +78,12 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
     }
 
-    public async Task<TcpConnection> AcceptAsync(Socket socket, TransportListenerOptions options)
+    public async Task<TcpConnection> AcceptAsync(Carrier carrier, TransportListenerOptions options)
     {
-        var client = Sockets.Unmapped(socket.RemoteEndPoint);
+        var client = carrier.RemoteEndPoint;
         var check = new PeerCertificateCheck(
             options.Tls.ValidateClient, targetHost: null, client, acceptAbsent: options.Tls.ClientCertificates != ClientCertificateMode.Required);
-        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        var tls = new SslStream(carrier.Stream);
         try
         {
             await tls.AuthenticateAsServerAsync(
@@ -100,18 +98,18 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
 
             if (FailureOf(tls, options.Tls, check, client) is { } failure)
             {
-                await RefuseAsync(socket, tls, failure).ConfigureAwait(false);
+                await RefuseAsync(carrier, tls, failure).ConfigureAwait(false);
                 throw new AuthenticationException($"The client was refused: {failure}. {check.Rejection}");
             }
 
-            return await ExchangeSettingsAsync(socket, tls, options, check).ConfigureAwait(false);
+            return await ExchangeSettingsAsync(carrier, tls, options, check).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             LogRefusal(client, policy.ExplainClient(e.GetBaseException()));
             if (e is NoIdentityException)
             {
-                await socket.SendAsync(s_unrecognizedName).ConfigureAwait(false);
+                await carrier.Stream.WriteAsync(s_unrecognizedName).ConfigureAwait(false);
             }
 
             await tls.DisposeAsync().ConfigureAwait(false);
@@ -141,12 +139,12 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         },
     };
 
-    private static async Task RefuseAsync(Socket socket, SslStream tls, Failure failure)
+    private static async Task RefuseAsync(Carrier carrier, SslStream tls, Failure failure)
     {
         var frame = new byte[Frame.MaxSize];
         var size = new Frame(FrameKind.Fail, (long)failure).Write(frame);
         await tls.WriteAsync(frame.AsMemory(0, size), CancellationToken.None).ConfigureAwait(false);
-        socket.Shutdown(SocketShutdown.Send);
+        await carrier.EndWritesAsync().ConfigureAwait(false);
 
         // The client could lose the frame if the socket were closed with unread data.
         while (await tls.ReadAsync(frame, CancellationToken.None).ConfigureAwait(false) > 0)
@@ -197,11 +195,12 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
     }
 
     private async Task<TcpConnection> ExchangeSettingsAsync(
-        Socket socket, SslStream tls, TransportConnectionOptions options, PeerCertificateCheck check)
+        Carrier carrier, SslStream tls, TransportConnectionOptions options, PeerCertificateCheck check)
     {
-        await PeerSettings.SendAsync(tls, options, TcpRoute.Of(socket, tls.IsServer), CancellationToken.None).ConfigureAwait(false);
+        var route = TcpRoute.Of(carrier.LocalEndPoint, carrier.RemoteEndPoint, tls.IsServer);
+        await PeerSettings.SendAsync(tls, options, route, CancellationToken.None).ConfigureAwait(false);
         var settings = await PeerSettings.ReceiveAsync(tls, CancellationToken.None).ConfigureAwait(false);
-        var connection = new TcpConnection(socket, tls, options, settings, check, logger, time);
+        var connection = new TcpConnection(carrier, tls, options, settings, check, logger, time);
         connection.Start();
         return connection;
     }

@@ -31,6 +31,8 @@ public sealed class TcpTransport : ITransport
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly RecentFailures _stalls;
+    private readonly ClientLimit _carriedHandshakes = new(TcpTransportListener.MaxHandshakes);
+    private readonly LogLimiter _refusals;
 
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes and refused clients.</param>
@@ -40,6 +42,7 @@ public sealed class TcpTransport : ITransport
         _logger = SafeLogger.Create<TcpTransport>(loggers);
         _time = time ?? TimeProvider.System;
         _stalls = new RecentFailures(_time, s_stallMemory);
+        _refusals = LogLimiter.ForCalls(_time);
     }
 
     /// <summary>
@@ -86,6 +89,56 @@ public sealed class TcpTransport : ITransport
             host, addresses, port, target => ConnectAsync(options, host, target, cancellationToken)).ConfigureAwait(false);
     }
 
+    /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options must have a TargetHost.</summary>
+    internal async ValueTask<ITransportConnection> ConnectAsync(
+        Func<CancellationToken, Task<Carrier>> open, TransportConnectOptions options, CancellationToken cancellationToken)
+    {
+        ThrowIfUnsupported();
+        var targetHost = options.Tls.TargetHost!;
+        var check = new PeerCertificateCheck(options.Tls.ValidateServer, targetHost, options.EndPoint, acceptAbsent: false);
+        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        try
+        {
+            var carrier = await open(limit.Token).ConfigureAwait(false);
+            return await Handshake.RunAsync(
+                carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (NeedsDescription(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Describe(e, options.EndPoint, check);
+        }
+    }
+
+    /// <summary>Does a server's handshake over a carrier. If that fails, it logs the reason and returns null.</summary>
+    internal async Task<ITransportConnection?> AcceptAsync(
+        Carrier carrier, TransportListenerOptions options, CancellationToken cancellationToken)
+    {
+        var client = carrier.RemoteEndPoint;
+        if ((Policy.UnsupportedReason ?? _carriedHandshakes.TryEnter(client.Address)) is { } reason)
+        {
+            _refusals.Log(count => TcpLog.ClientRefused(_logger, client, $"no handshake can start: {reason}", count));
+            return null;
+        }
+
+        try
+        {
+            using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+            return await Handshake.RunAsync(carrier, () => Handshake.AcceptAsync(carrier, options), limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            TcpLog.HandshakeFailed(_logger, e, client);
+            return null;
+        }
+        finally
+        {
+            _carriedHandshakes.Leave(client.Address);
+        }
+    }
+
     private async ValueTask<ITransportConnection> ConnectAsync(
         TransportConnectOptions options, string host, IPEndPoint target, CancellationToken cancellationToken)
     {
@@ -106,8 +159,9 @@ public sealed class TcpTransport : ITransport
 
             // Certificates can already need large packets.
             using var noting = timeout.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
+            var carrier = new SocketCarrier(socket);
             var connection = await Handshake.RunAsync(
-                socket, target, () => Handshake.ConnectAsync(socket, options, targetHost, check), limit.Token).ConfigureAwait(false);
+                carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
             connection.Stalls = _stalls;
             return connection;
         }
@@ -115,7 +169,7 @@ public sealed class TcpTransport : ITransport
         {
             socket.Dispose();
             cancellationToken.ThrowIfCancellationRequested();
-            if (e is IOException and not TransportException or SocketException or AuthenticationException or OperationCanceledException)
+            if (NeedsDescription(e))
             {
                 throw Describe(e, target, check);
             }
@@ -124,7 +178,10 @@ public sealed class TcpTransport : ITransport
         }
     }
 
-    private TransportException Describe(Exception e, IPEndPoint target, PeerCertificateCheck check)
+    private static bool NeedsDescription(Exception e) =>
+        e is IOException and not TransportException or SocketException or AuthenticationException or OperationCanceledException;
+
+    private TransportException Describe(Exception e, EndPoint target, PeerCertificateCheck check)
     {
         if (check.Rejection is { } rejection)
         {

@@ -11,7 +11,7 @@ namespace RpcNet.Transports.Tcp;
 /// <summary>Accepts TCP connections, and does many handshakes at the same time.</summary>
 internal sealed class TcpTransportListener : ITransportListener
 {
-    private const int MaxHandshakes = 1024;
+    public const int MaxHandshakes = 1024;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
@@ -161,8 +161,9 @@ internal sealed class TcpTransportListener : ITransportListener
             return;
         }
 
+        var carrier = new SocketCarrier(socket);
         var connection = await _handshake.RunAsync(
-            socket, client, () => _handshake.AcceptAsync(socket, _options), limit.Token).ConfigureAwait(false);
+            carrier, () => _handshake.AcceptAsync(carrier, _options), limit.Token).ConfigureAwait(false);
         if (!_ready.Writer.TryWrite(connection))
         {
             if (!_stop.IsCancellationRequested)

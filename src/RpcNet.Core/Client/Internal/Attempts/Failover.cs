@@ -118,7 +118,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         }
 
         var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
-        var patience = isSilent ? ReconnectAfterSilence : ReconnectAfterClose;
+        var patience = attempt.Server.Resolved.Route?.ReconnectTime ?? (isSilent ? ReconnectAfterSilence : ReconnectAfterClose);
         _attempts += decision.Cost == RetryCost.None ? 0 : 1;
         var visit = decision.Action switch
         {

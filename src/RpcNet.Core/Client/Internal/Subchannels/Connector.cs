@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Client.Internal;
 
@@ -265,6 +266,10 @@ internal sealed partial class Connector(
             {
                 _background.Add(Task.Run(() => TryQuicAsync(connection)));
             }
+            else if (Carrier.Of(connection.Transport)?.Outdated is { } outdated)
+            {
+                _background.Add(StandDownAsync(connection, outdated));
+            }
 
             return connection;
         }
@@ -307,6 +312,15 @@ internal sealed partial class Connector(
             {
                 LogStaysWithTcp(logger, options.EndPoint.ToString()!, Reason(e));
             }
+        }
+    }
+
+    private static async Task StandDownAsync(ClientConnection connection, Task outdated)
+    {
+        await outdated.WaitAsync(connection.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (outdated.IsCompleted && connection.IsUsable)
+        {
+            connection.StandDown();
         }
     }
 
@@ -371,7 +385,8 @@ internal sealed partial class Connector(
 
         async Task<ClientConnection> StartAsync(bool defersIdleTimeout)
         {
-            connection = await transport.ConnectAsync(ConnectOptions(isQuicRequired, defersIdleTimeout), linked.Token).ConfigureAwait(false);
+            var connecting = ConnectOptions(isQuicRequired, defersIdleTimeout);
+            connection = await CarriedEndPoint.ConnectAsync(transport, connecting, linked.Token).ConfigureAwait(false);
             var started = await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
             if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
             {
@@ -442,7 +457,7 @@ internal sealed partial class Connector(
     private void Retire(ClientConnection connection)
     {
         _ready = null;
-        if (time.GetElapsedTime(_readySince) >= MinLifetime)
+        if (time.GetElapsedTime(_readySince) >= MinLifetime || Carrier.Of(connection.Transport)?.Outdated?.IsCompleted == true)
         {
             _failures = 0;
             changes.Add(RpcChannelState.Idle, connection.GoAwayReason);
