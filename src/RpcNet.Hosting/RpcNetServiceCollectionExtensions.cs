@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Clients;
@@ -160,6 +161,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton<IRpcNetEndpoint>(static p => p.GetRequiredService<RpcNetEndpoint>());
         services.AddSingleton(CreateCarriedListener);
         services.AddSingleton<CanarySetting>();
+        services.AddSingleton<AgentTargets>();
         services.AddSingleton<ClientChannels>();
         services.TryAddSingleton<IRpcChannelFactory>(static p => p.GetRequiredService<ClientChannels>());
         services.AddSingleton<PeerVerdicts>();
@@ -226,6 +228,8 @@ public static partial class RpcNetServiceCollectionExtensions
                 CallerKey = options.Server.CallerKey,
                 AcceptsUsers = registration.AcceptsUsers,
                 IsMember = connection => peers.RefuseMember(connection) is null,
+                IsAgent = static connection => AgentName.Find(connection.RemoteCertificate) is not null,
+                AllowsAgents = options.Authorization.AllowAgents,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),
             },

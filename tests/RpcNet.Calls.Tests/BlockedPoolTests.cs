@@ -29,10 +29,10 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     [MemberData(nameof(Engines))]
     public async Task Calls_ThePoolIsBlocked_EndAtTheirDeadline(string engine)
     {
-        await ServeAsync(engine);
         Dictionary<string, IExchange> clients = [];
         foreach (var target in Enum.GetValues<TargetKind>())
         {
+            await (target is TargetKind.Address or TargetKind.Agents ? ServeAsync(engine, target == TargetKind.Agents) : Task.CompletedTask);
             foreach (var state in new[] { "new", "connected", "filtered", "hedged", "full" })
             {
                 clients[$"{target}, {state}"] = await CreateClientAsync(target, state);
@@ -244,7 +244,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         return [.. started.Where(static method => !method.EndsWith("/Ping", StringComparison.Ordinal))];
     }
 
-    private async Task ServeAsync(string engine)
+    private async Task ServeAsync(string engine, bool isAgent = false)
     {
         var obstacle = engine switch
         {
@@ -255,9 +255,9 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
         _transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : engine == "Tcp" ? new TcpTransport() : new SystemNetQuicTransport();
         var listener = await RpcListener.StartAsync(
-            _transport,
+            isAgent ? new AgentTransport(_transport) : _transport,
             new IPEndPoint(IPAddress.Loopback, 0),
-            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server },
+            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
             [new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange).AddService<IBlobs>(new Blobs()), new RpcServerOptions())]);
         _owned.Push(listener);
         _server = listener.LocalEndPoint;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Calls.Tests.Support;
+using RpcNet.Cluster.Agents;
 using RpcNet.Hosting;
 using RpcNet.Transports;
 
@@ -29,6 +30,7 @@ public abstract partial class CallSuite
     [Fact(Timeout = Limit)]
     public async Task Client_FromTheContainer_Calls()
     {
+        Assert.SkipWhen(target == TargetKind.Agents, "An agent has no address.");
         await ServeAsync();
         var builder = Builder();
         builder.Services.AddRpcClient<IExchange>(EndPoint.ToString()).Configure(static o => o.TargetHost = "localhost");
@@ -51,8 +53,20 @@ public abstract partial class CallSuite
         var builder = Builder();
         builder.Configuration["RpcNet:Listen:Address"] = $"{Address}:0";
         configure(builder);
-        var host = Own(new RunningHost(await StartAsync(builder)));
-        return Connect(endPoint: host.Host.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint, hasIdentity: hasIdentity).CreateClient<IExchange>();
+        var listening = target == TargetKind.Agents ? await StartAgentAsync(builder) : Own(new RunningHost(await StartAsync(builder))).Host;
+        return Connect(endPoint: listening.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint, hasIdentity: hasIdentity).CreateClient<IExchange>();
+    }
+
+    /// <returns>The agent's hub.</returns>
+    private async Task<IHost> StartAgentAsync(HostApplicationBuilder agent)
+    {
+        var builder = Builder();
+        builder.Services.AddRpcNet(o => o.Listen.Address = $"{Address}:0").AcceptAgents();
+        var hub = Own(new RunningHost(await StartAsync(builder))).Host;
+        agent.Services.AddRpcNet().AddAgent($"{hub.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint}");
+        Own(new RunningHost(await StartAsync(agent)));
+        await Eventually.True(() => hub.Services.GetRequiredService<AgentHub>().Agents.Count == 1);
+        return hub;
     }
 
     private static HostApplicationBuilder Builder() => Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());

@@ -92,7 +92,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     {
         Server = new RpcServer(new RpcServiceMap().AddService<IExchange>(Exchange).AddService<IBlobs>(Blobs).AddService<IDeclaringExchange>(Exchange).AddBuiltInServices(), options ?? new RpcServerOptions());
         Listener = Own(await RpcListener.StartAsync(
-            ServerTransport,
+            target == TargetKind.Agents ? new AgentTransport(ServerTransport) : ServerTransport,
             new IPEndPoint(Address, port),
             new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
             [Server],

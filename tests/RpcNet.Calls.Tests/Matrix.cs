@@ -34,6 +34,8 @@ public static class Matrix
 
     public sealed class InMemoryByService() : InMemoryCalls(TargetKind.Service);
 
+    public sealed class InMemoryByAgents() : InMemoryCalls(TargetKind.Agents);
+
     public sealed class Ngtcp2ByAddress() : Ngtcp2Calls(TargetKind.Address);
 
     public sealed class Ngtcp2ByName() : Ngtcp2Calls(TargetKind.Name);
@@ -45,6 +47,8 @@ public static class Matrix
     public sealed class Ngtcp2ByDirector() : Ngtcp2Calls(TargetKind.Director);
 
     public sealed class Ngtcp2ByService() : Ngtcp2Calls(TargetKind.Service);
+
+    public sealed class Ngtcp2ByAgents() : Ngtcp2Calls(TargetKind.Agents);
 
     public sealed class LossyRequests() : LossyCalls(isServerLossy: false);
 
@@ -62,6 +66,8 @@ public static class Matrix
 
     public sealed class TcpByService() : TcpCalls(TargetKind.Service);
 
+    public sealed class TcpByAgents() : TcpCalls(TargetKind.Agents);
+
     public sealed class SystemNetQuicByAddress() : SystemNetQuicCalls(TargetKind.Address);
 
     public sealed class SystemNetQuicByName() : SystemNetQuicCalls(TargetKind.Name);
@@ -73,4 +79,6 @@ public static class Matrix
     public sealed class SystemNetQuicByDirector() : SystemNetQuicCalls(TargetKind.Director);
 
     public sealed class SystemNetQuicByService() : SystemNetQuicCalls(TargetKind.Service);
+
+    public sealed class SystemNetQuicByAgents() : SystemNetQuicCalls(TargetKind.Agents);
 }

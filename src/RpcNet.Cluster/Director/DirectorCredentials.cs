@@ -1,4 +1,4 @@
-using RpcNet.Client.Internal;
+using RpcNet.Threading;
 
 namespace RpcNet.Cluster.Director;
 

@@ -11,6 +11,7 @@ using RpcNet.Framing;
 using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Director;

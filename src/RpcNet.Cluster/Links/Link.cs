@@ -18,9 +18,24 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
     private int _start;
     private int _end;
 
+    public int FrameLimit { get; init; } = MaxFrameBytes;
+
     /// <summary>Whether the network or the peer caused an exception.</summary>
     public static bool IsFailure(Exception e) =>
         e is TransportException or IOException or InvalidDataException or FormatException or OverflowException or OperationCanceledException or ObjectDisposedException;
+
+    /// <summary>Awaits work that ends when its stream or connection does.</summary>
+    public static async Task IgnoreFailureAsync(Task work)
+    {
+        try
+        {
+            await work.ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            // Whoever owns the connection sees it too.
+        }
+    }
 
     /// <summary>Whether a frame has further fields. Those of 0.3 end sooner.</summary>
     public static bool HasMore(BinaryReader fields) => fields.BaseStream.Position < fields.BaseStream.Length;
@@ -44,7 +59,7 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
         }
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(_start));
-        var frame = length is >= 0 and <= MaxFrameBytes ? new byte[length] : throw new InvalidDataException($"A frame has {length} bytes.");
+        var frame = length >= 0 && length <= FrameLimit ? new byte[length] : throw new InvalidDataException($"A frame has {length} bytes.");
         var filled = Math.Min(length, _end - _start - HeaderBytes);
         _buffer.AsSpan(_start + HeaderBytes, filled).CopyTo(frame);
         _start += HeaderBytes + filled;

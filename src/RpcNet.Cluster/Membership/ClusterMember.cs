@@ -46,6 +46,8 @@ public sealed record ClusterMember
     /// <summary>Whether the node says who it is, in SETTINGS and on links. Those of 0.3 and those without a host don't.</summary>
     internal bool NamesItself { get; init; }
 
+    internal bool AcceptsAgents { get; init; }
+
     /// <summary>Null if the application has created this object.</summary>
     internal string? ClusterName { get; init; }
 

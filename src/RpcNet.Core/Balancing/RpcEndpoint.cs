@@ -28,7 +28,7 @@ public class RpcEndpoint
     {
         ArgumentNullException.ThrowIfNull(resolved);
         _resolved = resolved;
-        Hash = ConsistentHashBalancer.HashOf(resolved.Expected?.NodeId ?? resolved.Id);
+        Hash = ConsistentHashBalancer.HashOf(resolved.Expected?.NodeId ?? resolved.Route?.ToString() ?? resolved.Id);
         UpdateCapacity();
     }
 

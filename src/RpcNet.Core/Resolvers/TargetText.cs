@@ -7,12 +7,13 @@ internal readonly record struct TargetText(string Scheme, string Value)
 {
     public const string Cluster = "cluster";
     public const string Director = "director";
+    public const string Agents = "agents";
 
     /// <summary>The addresses in a director target.</summary>
     public string Directors => Value.Split('?', 2)[0].Trim().Trim('/');
 
-    /// <summary>The tags in a cluster or director target.</summary>
-    public string Tags => Scheme == Cluster ? Value.TrimStart('/', '?', ' ') : Value.Split('?', 2) is [_, var tags] ? tags : "";
+    /// <summary>The tags in a cluster, agents or director target.</summary>
+    public string Tags => Scheme is Cluster or Agents ? Value.TrimStart('/', '?', ' ') : Value.Split('?', 2) is [_, var tags] ? tags : "";
 
     /// <summary>Whether an address stands where tags belong, as in "cluster:host:61000".</summary>
     public bool HasAddressAsTags => HostPort.TryParse(Tags.TrimEnd('/'), out _);

@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -14,7 +14,7 @@ public sealed partial class RpcListener : IAsyncDisposable
 {
     private readonly ITransportListener _listener;
     private readonly IEnumerable<IConnectionHandler> _handlers;
-    private readonly ConcurrentDictionary<Task, byte> _connections = new();
+    private readonly BackgroundTasks _connections = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly LoopbackTethers _tethers;
     private readonly ILogger _logger;
@@ -93,7 +93,7 @@ public sealed partial class RpcListener : IAsyncDisposable
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(_connections.Keys).ConfigureAwait(false);
+        await _connections.WhenDoneAsync().ConfigureAwait(false);
         await _listener.DisposeAsync().ConfigureAwait(false);
         await _tethers.DisposeAsync().ConfigureAwait(false);
         _stopping.Dispose();
@@ -107,11 +107,7 @@ public sealed partial class RpcListener : IAsyncDisposable
             {
                 var connection = await _listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
                 _tethers.OfferTo(connection);
-                var serving = Task.Run(() => ServeAsync(connection, _handlers, _logger, _stopping.Token));
-                _connections[serving] = 0;
-                _ = serving.ContinueWith(
-                    static (task, connections) => ((ConcurrentDictionary<Task, byte>)connections!).TryRemove(task, out _),
-                    _connections, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+                _connections.Add(Task.Run(() => ServeAsync(connection, _handlers, _logger, _stopping.Token)));
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

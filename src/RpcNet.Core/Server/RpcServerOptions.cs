@@ -1,3 +1,4 @@
+using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
 
@@ -89,6 +90,12 @@ public sealed class RpcServerOptions
 
     /// <summary>Returns the key by which callers share a full server; null for the caller's identity.</summary>
     internal Func<RpcCallContext, string?>? CallerKey { get; init; }
+
+    /// <summary>Whether a client has an agent's certificate.</summary>
+    internal Func<ITransportConnection, bool>? IsAgent { get; init; }
+
+    /// <summary>Whether an agent's certificate identifies a caller of the application's methods.</summary>
+    internal bool AllowsAgents { get; init; }
 }
 
 /// <summary>The services of a call. Disposed when the call ends.</summary>

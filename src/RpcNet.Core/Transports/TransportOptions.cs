@@ -9,6 +9,8 @@ public abstract class TransportConnectionOptions
 {
     private static readonly TimeSpan MinIdleTimeout = TimeSpan.FromMilliseconds(100);
 
+    private bool _hasNoTimeout;
+
     /// <summary>The application protocols (ALPN) to offer or accept, in order of preference. At least one.</summary>
     public required IReadOnlyList<SslApplicationProtocol> ApplicationProtocols { get; init; }
 
@@ -17,14 +19,14 @@ public abstract class TransportConnectionOptions
     /// 10.1).
     /// </summary>
     /// <value>Default 2.5 s; at least 100 ms; <see cref="Timeout.InfiniteTimeSpan"/> for no timeout.</value>
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(2.5);
+    public TimeSpan IdleTimeout { get => _hasNoTimeout ? Timeout.InfiniteTimeSpan : field; init; } = TimeSpan.FromSeconds(2.5);
 
     /// <summary>
     /// The interval of keep-alive packets on an idle connection. A listener leaves them to its clients: it sends one only to a client that has been
     /// silent for most of the idle timeout.
     /// </summary>
     /// <value>Default 1 s; must be shorter than <see cref="IdleTimeout"/>; <see cref="Timeout.InfiniteTimeSpan"/> to disable them.</value>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan KeepAliveInterval { get => _hasNoTimeout ? Timeout.InfiniteTimeSpan : field; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The time within which a handshake must complete.</summary>
     /// <value>Default 10 s.</value>
@@ -103,6 +105,9 @@ public abstract class TransportConnectionOptions
         Require(DefaultStreamErrorCode is >= 0 and <= ErrorCodes.Largest, nameof(DefaultStreamErrorCode), "must be 0 to 2^62-1");
         Require(DefaultCloseErrorCode is >= 0 and <= ErrorCodes.Largest, nameof(DefaultCloseErrorCode), "must be 0 to 2^62-1");
     }
+
+    /// <summary>For a relayed connection. Each hop below it has its own keep-alives, and reports its failure.</summary>
+    internal void DisableIdleTimeout() => _hasNoTimeout = true;
 
     /// <summary>Returns the idle timeout of a connection: the smaller one of both sides.</summary>
     internal TimeSpan GetIdleTimeout(TimeSpan ofPeer) =>

@@ -6,10 +6,10 @@ using Google.Protobuf.Reflection;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Client;
-using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Grpc.Methods;
+using RpcNet.Threading;
 
 namespace RpcNet.Grpc.Gateway;
 

@@ -63,10 +63,11 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
                 + $"anonymous callers with {settings.Section}:Authorization:AllowAnonymous = true or [AllowAnonymous].");
         }
 
-        if (registration.AcceptsUsers && (!_process.HasCluster || services.GetRequiredService<IRpcCertificates>().AllowAnonymousCluster))
+        var knowsMembers = _process.HasCluster || _process.IsAgent;
+        if (registration.AcceptsUsers && (!knowsMembers || services.GetRequiredService<IRpcCertificates>().AllowAnonymousCluster))
         {
             problems.Add("AcceptForwardedUsers believes only members with a certificate. "
-                + (_process.HasCluster ? $"Turn off {settings.Section}:Certificates:Cluster:AllowAnonymous." : "Call AddCluster too."));
+                + (knowsMembers ? $"Turn off {settings.Section}:Certificates:Cluster:AllowAnonymous." : "Call AddCluster too."));
         }
 
         if (problems.Count > 0)

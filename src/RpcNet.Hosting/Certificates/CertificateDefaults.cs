@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
@@ -31,10 +32,15 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
 
         if (registration.HasCluster
             && (options.Cluster.NodeId is null || options.Cluster.ClusterName is null)
-            && FindName(options.Certificates, environment.ContentRootPath) is { } member)
+            && FindName(options.Certificates, environment.ContentRootPath, MemberName.Find) is { } member)
         {
             options.Cluster.NodeId ??= member.NodeId.Value;
             options.Cluster.ClusterName ??= member.Cluster;
+        }
+
+        if (registration.IsAgent)
+        {
+            options.Cluster.ClusterName ??= FindName(options.Certificates, environment.ContentRootPath, AgentName.Find)?.Cluster;
         }
     }
 
@@ -98,7 +104,8 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
     }
 
     /// <summary>What can't be read here is reported when the certificates are loaded.</summary>
-    private MemberName? FindName(RpcNetCertificateOptions options, string root)
+    private T? FindName<T>(RpcNetCertificateOptions options, string root, Func<X509Certificate2?, T?> read)
+        where T : class
     {
         try
         {
@@ -108,7 +115,7 @@ internal sealed class CertificateDefaults(RpcNetRegistration registration, IHost
                 { IsInStore: true } => CertificateStores.Find(options, CertificateStores.DefaultNames, key: "", time.GetUtcNow()),
                 _ => null,
             };
-            return MemberName.Find(certificate);
+            return read(certificate);
         }
         catch (Exception e) when (e is CryptographicException or RpcNetStartupException)
         {

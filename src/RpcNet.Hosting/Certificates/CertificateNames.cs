@@ -29,6 +29,8 @@ internal sealed class CertificateNames
 
     public MemberName? Member { get; }
 
+    public AgentName? Agent => AgentName.Find(_certificate);
+
     /// <summary>Whether its usages allow server authentication.</summary>
     public bool CanServe { get; }
 

@@ -106,7 +106,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
             {
                 problems.Add(
                     $"{Key}:Path = '{options.Path}': the certificate '{identity.Certificate.Subject}' lacks the server authentication usage, as those of clients "
-                    + "and operators do. A member needs both usages. With `rpcnet certs issue`, leave out --client and --operator.");
+                    + "and operators do. A member needs both usages. With `rpcnet certs issue`, leave out --agent, --client and --operator.");
                 return;
             }
 

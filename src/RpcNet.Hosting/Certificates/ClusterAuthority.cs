@@ -138,6 +138,14 @@ public sealed class ClusterAuthority : IDisposable
         IssueCaller(directory, "operator", name, validity, overwrite);
 
     /// <summary>
+    /// Issues the identity of an agent, which serves calls through a member but can't join, and writes it to a folder as
+    /// <see cref="IssueMember"/> does.
+    /// </summary>
+    /// <inheritdoc cref="IssueClient"/>
+    public X509Certificate2 IssueAgent(string directory, string name, TimeSpan? validity = null, bool overwrite = false) =>
+        IssueCaller(directory, "agent", name, validity, overwrite);
+
+    /// <summary>
     /// Revokes all certificates that were issued to a member or client. Processes refuse them once they have the new ca.crl: copy it to their folders.
     /// </summary>
     /// <param name="name">The node id or the client's name.</param>

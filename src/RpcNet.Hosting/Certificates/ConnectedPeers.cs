@@ -6,16 +6,32 @@ namespace RpcNet.Hosting.Certificates;
 /// <summary>Identifies the client of an open connection.</summary>
 internal static class ConnectedPeers
 {
-    /// <summary>Decides who the client is. An application's own <see cref="IRpcCertificates"/> knows only members and callers.</summary>
+    /// <summary>Decides who a peer is. An application's own <see cref="IRpcCertificates"/> knows no operators.</summary>
+    public static PeerVerdict Identify(IRpcCertificates certificates, PeerCertificateContext peer, bool isReported)
+    {
+        if (certificates is RpcCertificates own)
+        {
+            return own.Identify(peer, client: null, isReported);
+        }
+
+        if (AgentName.Find(peer.Certificate) is { } agent)
+        {
+            var distrust = (certificates.ValidateClient ?? certificates.ValidateMember)(peer);
+            return distrust is null ? PeerVerdict.OfAgent(agent) : new(PeerRole.Nobody, distrust);
+        }
+
+        var complaint = certificates.ValidateMember(peer);
+        return complaint is null ? new(PeerRole.Member, certificates.GetType().Name) : new(PeerRole.Caller, complaint);
+    }
+
+    /// <summary>Decides who the client is.</summary>
     public static PeerVerdict Identify(IRpcCertificates certificates, ITransportConnection connection, X509Certificate2 certificate)
     {
         var intermediates = connection.GetRemoteIntermediates();
         try
         {
             var peer = new PeerCertificateContext(certificate, intermediates, TargetHost: null, connection.RemoteEndPoint);
-            return certificates is RpcCertificates own ? own.Identify(peer)
-                : certificates.ValidateMember(peer) is { } complaint ? new(PeerRole.Caller, complaint)
-                : new(PeerRole.Member, certificates.GetType().Name);
+            return Identify(certificates, peer, isReported: false);
         }
         finally
         {

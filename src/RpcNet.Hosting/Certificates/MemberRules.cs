@@ -7,7 +7,7 @@ using RpcNet.Transports;
 namespace RpcNet.Hosting.Certificates;
 
 /// <summary>
-/// Decides who a certificate is: a member, an operator, a caller or nobody. It reads no clock, file or store. See
+/// Decides who a certificate is: a member, an operator, a caller, an agent or nobody. It reads no clock, file or store. See
 /// docs/decisions/0033-a-valid-name-does-not-make-a-member.md.
 /// </summary>
 /// <param name="cluster">The cluster's name.</param>
@@ -71,6 +71,13 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
     /// <summary>A certificate that states its role has it with every setting.</summary>
     private PeerVerdict? IdentifyByUri(CertificateNames peer, bool isReported)
     {
+        if (peer.Agent is { } agent)
+        {
+            return isReported || agent.Cluster.Equals(cluster, StringComparison.OrdinalIgnoreCase)
+                ? PeerVerdict.OfAgent(agent)
+                : Caller(peer, $"is that of an agent of the cluster '{agent.Cluster}'");
+        }
+
         if (peer.Member is { } member && (isReported || member.IsOf(cluster)))
         {
             return Member("the certificate names the node");

@@ -6,6 +6,9 @@ internal enum PeerRole
     /// <summary>The certificate isn't trusted.</summary>
     Nobody,
 
+    /// <summary>It can serve calls through a member.</summary>
+    Agent,
+
     /// <summary>It can call services.</summary>
     Caller,
 
@@ -24,6 +27,8 @@ internal sealed record PeerVerdict(PeerRole Role, string Reason, bool IsInferred
 {
     /// <summary>Why the peer isn't a member; null if it is one.</summary>
     public string? Refusal => Role == PeerRole.Member ? null : Reason;
+
+    public static PeerVerdict OfAgent(AgentName agent) => new(PeerRole.Agent, $"'{agent.Name}' is an agent, which can't join the cluster");
 }
 
 /// <summary>What the authorities say about a certificate's chain, usage, validity and revocation.</summary>

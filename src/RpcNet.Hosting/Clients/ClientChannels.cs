@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Director;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
@@ -23,6 +24,7 @@ internal sealed class ClientChannels(
     LocalHost host,
     CanarySetting canary,
     PeerVerdicts peers,
+    AgentTargets agents,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable
@@ -145,6 +147,7 @@ internal sealed class ClientChannels(
             TargetText.Director => DirectorTarget.Create(
                 text.Directors, text.Tags, client.Parts.IsAmongWorkers, transport,
                 director => Options(director, ForDirectors(client), name, isMember: false), loggers, time, CredentialsOf(client)),
+            _ when TargetRules.IsOfAgents(text, Schemes()) => agents.Create(text.Tags),
             _ => services.GetServices<IRpcTargetProvider>()
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };

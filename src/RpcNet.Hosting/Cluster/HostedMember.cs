@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
@@ -39,6 +40,9 @@ internal sealed class HostedMember(
 
     public required MemberLinks Links { get; init; }
 
+    /// <summary>Null unless the member accepts agents.</summary>
+    public required AgentHub? Hub { get; init; }
+
     /// <summary>Starts the node, which joins in the background. The port is open.</summary>
     public async Task StartAsync(bool isStarting, CancellationToken cancellationToken)
     {
@@ -74,7 +78,8 @@ internal sealed class HostedMember(
         }
 
         var joining = WatchAsync(JoinAsync());
-        _running = Task.WhenAll(WatchAsync(node.Completion), WatchAsync(journal.RunAsync(_stop.Token)), joining);
+        var holding = WatchAsync(Hub?.RunAsync(_stop.Token) ?? Task.CompletedTask);
+        _running = Task.WhenAll(WatchAsync(node.Completion), WatchAsync(journal.RunAsync(_stop.Token)), joining, holding);
         if (options.Seeds.Count == 0)
         {
             await joining.ConfigureAwait(false);

@@ -15,6 +15,12 @@ public sealed class RpcNetAuthorizationOptions
     public bool? AllowAnonymous { get; set; }
 
     /// <summary>
+    /// Whether an agent's certificate identifies a caller, as a client's does. Set it to true if agents call this process's services.
+    /// </summary>
+    /// <value>Default false: an agent that calls is anonymous.</value>
+    public bool AllowAgents { get; set; }
+
+    /// <summary>
     /// Who may call a method. The key is a method such as "orders.v1.Orders/Delete", or the beginning of several with an asterisk, such as
     /// "orders.v1.Orders/*". The value is the name of a policy, "Authenticated", or "Anonymous". All keys that match apply, in addition to what the
     /// method needs without them. "Anonymous" cancels the shorter keys and the default, but not [Authorize]. Use it for rules that differ between

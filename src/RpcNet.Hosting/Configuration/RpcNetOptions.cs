@@ -39,6 +39,12 @@ public sealed class RpcNetOptions
     /// <summary>How this process takes part in its cluster. Only used with AddCluster.</summary>
     public ClusterOptions Cluster { get; set; } = new();
 
+    /// <summary>How this process serves as an agent. Only used with AddAgent.</summary>
+    public RpcNetAgentOptions Agent { get; set; } = new();
+
+    /// <summary>Which agents this member accepts. Only used with AcceptAgents.</summary>
+    public RpcNetAcceptedAgentsOptions AcceptedAgents { get; set; } = new();
+
     /// <summary>Sends a share of this process's calls to members with certain tags. A change needs no restart.</summary>
     public RpcNetCanaryOptions Canary { get; set; } = new();
 

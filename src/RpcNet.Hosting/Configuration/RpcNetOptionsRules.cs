@@ -23,6 +23,7 @@ internal sealed class RpcNetOptionsRules
         rules.CheckListenAddress(o.Listen.Address, "Listen:Address", WhyItListens(registration));
         rules.CheckCertificates(o.Certificates);
         rules.CheckCanary(o.Canary);
+        rules._complaints.AddRange(AgentRules.Check(o, registration, section));
         rules.CheckServers(o, registration);
         List<string> methods = [.. registration.Servers.Values.Append(registration.Server).SelectMany(static s => s.Members.Keys)];
         rules.CheckMethods(o.Authorization, methods);
@@ -69,6 +70,10 @@ internal sealed class RpcNetOptionsRules
             rules.Complain(
                 $"{key}:Target", o.Target,
                 $"needs AddCluster, because only a member knows the others. From outside the cluster, use \"director:host:port?{target.Tags}\"");
+        }
+        else if (TargetRules.IsOfAgents(target, schemes) && !registration.HasCluster)
+        {
+            rules.Complain($"{key}:Target", o.Target, "needs AddCluster, because only members can call agents");
         }
 
         rules._complaints.AddRange(o.Balancing?.Validate($"{section}:{key}:Balancing") ?? []);

@@ -17,6 +17,10 @@ internal sealed class RpcNetRegistration
 
     public bool HasCluster { get; set; }
 
+    public bool IsAgent { get; set; }
+
+    public bool AcceptsAgents { get; set; }
+
     /// <summary>Whether connections reach the process's own server without its port, so that it needs none.</summary>
     public bool HasCarriers { get; set; }
 

@@ -34,6 +34,12 @@ internal static class TargetRules
                 : target.HasAddressAsTags ? "takes tags, such as \"cluster:role=worker\". For a director's address, write \"director:host:port\""
                 : null;
         }
+        else if (IsOfAgents(target, schemes))
+        {
+            complaint = !TagExpression.TryParse(target.Tags, out _, out var malformed) ? malformed
+                : target.HasAddressAsTags ? "takes tags, such as \"agents:gpu=true\" or \"agents:name=office-1\""
+                : null;
+        }
         else if (!schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase))
         {
             complaint = target.Scheme == "service"
@@ -43,6 +49,10 @@ internal static class TargetRules
 
         return complaint is null;
     }
+
+    /// <summary>An application that has its own provider for the scheme keeps it.</summary>
+    public static bool IsOfAgents(TargetText target, IEnumerable<string> schemes) =>
+        target.Scheme == TargetText.Agents && !schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase);
 
     /// <returns>The rule and how to meet it; null if the text is a list of addresses.</returns>
     public static string? CheckDirectors(string directors, string rule) =>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Health;
 using RpcNet.Hosting.Singletons;
@@ -17,7 +18,8 @@ public static class RpcNetHealthChecksBuilderExtensions
     /// Adds what is worth checking in this process: "rpcnet-listener" (the server takes calls), for each further server
     /// "rpcnet-listener-&lt;name&gt;", and in a member "rpcnet-cluster" (a seed
     /// has answered; degraded without a quorum) and "rpcnet-workers" (the registry has a worker that takes calls). With
-    /// singletons, "rpcnet-singletons" is degraded while a job or the store of its lease fails.
+    /// singletons, "rpcnet-singletons" is degraded while a job or the store of its lease fails. An agent has "rpcnet-agent"
+    /// (it's connected to a member) instead of "rpcnet-listener".
     /// </summary>
     /// <remarks>All carry the tag "rpcnet"; for a readiness probe select by it.</remarks>
     /// <param name="builder">The builder that AddHealthChecks returned.</param>
@@ -44,7 +46,11 @@ public static class RpcNetHealthChecksBuilderExtensions
 
     private static void AddChecks(ICollection<HealthCheckRegistration> checks, RpcNetRegistration registration, bool requireWorkers)
     {
-        if (registration.HasServer)
+        if (registration.IsAgent)
+        {
+            Add("rpcnet-agent", static p => p.GetRequiredService<HostedAgent>());
+        }
+        else if (registration.HasServer)
         {
             Add("rpcnet-listener", ActivatorUtilities.GetServiceOrCreateInstance<ListenerHealthCheck>);
         }

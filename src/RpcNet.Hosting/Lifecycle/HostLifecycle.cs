@@ -2,6 +2,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Hosting.Server;
 using RpcNet.Lifetime;
+using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Hosting.Lifecycle;
 
@@ -96,6 +98,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
             await member.StartAsync(isStarting: parts.HasApplicationServices && !settings.ServeWhileStarting, cancellationToken).ConfigureAwait(false);
         }
 
+        parts.Agent?.Start();
         parts.Reload.Start();
         if (settings.ServeWhileStarting)
         {
@@ -119,14 +122,22 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
 
-    private Task DrainAsync(CancellationToken cancellationToken)
+    private async Task DrainAsync(CancellationToken cancellationToken)
     {
+        parts.Member?.Hub?.AskAllToMove(isStopping: true);
+        var leaving = parts.Agent?.Agent?.LeaveAsync() ?? Task.CompletedTask;
         var own = parts.Servers[0];
         parts.Outside.StartDrain(own.Serves ? Shorten(_drainTimeout, own) : own.DrainTimeout);
         var singletons = parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask;
         var servers = parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken));
-        return Task.WhenAll([singletons, .. servers]);
+        await Task.WhenAll([leaving, singletons, .. servers]).ConfigureAwait(false);
+
+        // The web server stops next, and would wait for its WebSockets. Other agents stay for the calls of services that stop.
+        await DrainAgentsAsync(static c => Carrier.Of(c) is { Socket: null }, _drainTimeout, cancellationToken).ConfigureAwait(false);
     }
+
+    private Task DrainAgentsAsync(Func<ITransportConnection, bool> includes, TimeSpan timeout, CancellationToken cancellationToken) =>
+        parts.Member?.Hub?.DrainAsync(includes, Shorten(timeout, parts.Servers[0]), cancellationToken) ?? Task.CompletedTask;
 
     private async Task CloseAsync(TimeSpan drainTimeout, CancellationToken cancellationToken)
     {
@@ -134,6 +145,12 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         {
             await Task.WhenAll(parts.Servers.Select(server => server.DrainAllAsync(Shorten(drainTimeout, server), cancellationToken))).ConfigureAwait(false);
             await parts.Outside.CloseAsync().ConfigureAwait(false);
+            await DrainAgentsAsync(static _ => true, drainTimeout, cancellationToken).ConfigureAwait(false);
+            if (parts.Agent?.Agent is { } agent)
+            {
+                await agent.DisposeAsync().ConfigureAwait(false);
+            }
+
             await parts.Reload.DisposeAsync().ConfigureAwait(false);
             if (parts.Member is { } member)
             {

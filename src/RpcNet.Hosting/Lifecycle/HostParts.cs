@@ -1,3 +1,4 @@
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Reload;
@@ -22,6 +23,9 @@ internal sealed class HostParts
 
     /// <summary>Null outside a cluster.</summary>
     public required HostedMember? Member { get; init; }
+
+    /// <summary>Null unless the process is an agent.</summary>
+    public required HostedAgent? Agent { get; init; }
 
     public required ReloadService Reload { get; init; }
 

@@ -3,10 +3,12 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Cluster;
@@ -53,6 +55,7 @@ internal static class LifecycleRegistration
             Servers = [CreateServer(p, name: null), .. registration.Servers.Keys.Select(name => CreateServer(p, name))],
             Outside = p.GetRequiredService<OutsideDoors>(),
             Member = registration.HasCluster ? CreateMember(p) : null,
+            Agent = p.GetService<HostedAgent>(),
             Reload = new ReloadService(registration.ResolveSection(p), registration, new ReloadTargets(p), loggers),
             Budget = budget,
             HasApplicationServices = hasApplicationServices,
@@ -91,6 +94,7 @@ internal static class LifecycleRegistration
             p.GetRequiredService<IHostApplicationLifetime>(),
             p.GetRequiredService<ILoggerFactory>())
         {
+            AgentIdentity = name is null && Get<RpcNetRegistration>().IsAgent ? () => AgentTrust.GetIdentity(certificates) : null,
             Carried = name is null && p.GetRequiredService<RpcNetRegistration>().HasCarriers ? Get<CarriedListener>() : null,
         };
 
@@ -110,6 +114,7 @@ internal static class LifecycleRegistration
     {
         Singletons = p.GetRequiredService<HostedSingletons>(),
         Topics = p.GetRequiredService<TopicServer>(),
+        Hub = p.GetService<AgentHub>(),
         Links = p.GetRequiredService<MemberLinks>(),
     };
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using RpcNet.Client.Internal;
 using RpcNet.Server;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 

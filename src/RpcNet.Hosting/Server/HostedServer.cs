@@ -34,6 +34,9 @@ internal sealed class HostedServer(
     /// <summary>Null for a server that has only its port.</summary>
     public CarriedListener? Carried { get; init; }
 
+    /// <summary>Null unless the server is an agent's.</summary>
+    public Func<TlsIdentity?>? AgentIdentity { get; init; }
+
     /// <summary>How long the settings let this server wait for its calls.</summary>
     public TimeSpan DrainTimeout => parts.Settings.Options.GetServer(parts.Name).DrainTimeout;
 
@@ -45,12 +48,18 @@ internal sealed class HostedServer(
     {
         if (Serves)
         {
-            var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
+            var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name, AgentIdentity);
             await parts.Authorization.PrepareAsync(tls.ValidateClient).ConfigureAwait(false);
 
             // Members reach each other's ports, so gossip stays away from public routes.
             List<IConnectionHandler> handlers = [.. parts.Handlers.Where(static h => h.ApplicationProtocol != ClusterProtocol.Alpn)];
-            Carried?.Open(Configure(RpcListener.CreateOptions(new IPEndPoint(IPAddress.Any, 0), tls, handlers)), handlers);
+            var carried = Configure(RpcListener.CreateOptions(new IPEndPoint(IPAddress.Any, 0), tls, handlers));
+            if (AgentIdentity is not null)
+            {
+                carried.DisableIdleTimeout();
+            }
+
+            Carried?.Open(carried, handlers);
             await (Address.Length > 0 ? BindAsync(tls, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
         else if (parts.Settings.Options.Listen.Address is { Length: > 0 } unused)

@@ -55,12 +55,14 @@ internal static class ConnectionSettings
 
     /// <param name="certificates">The certificates and their validation.</param>
     /// <param name="server">The server's name; null for the process's own.</param>
-    public static TlsServerOptions ServerTls(IRpcCertificates certificates, string? server)
+    /// <param name="ofAgent">Returns the certificate of an agent's server.</param>
+    public static TlsServerOptions ServerTls(IRpcCertificates certificates, string? server, Func<TlsIdentity?>? ofAgent = null)
     {
         var validate = server is null ? certificates.ValidateClient : certificates.GetClientValidator(server);
         return new TlsServerOptions
         {
-            SelectIdentity = name => Select(name, n => server is null ? certificates.GetServerIdentity(n) : certificates.GetServerIdentity(n, server)),
+            SelectIdentity = name => ofAgent?.Invoke()
+                ?? Select(name, n => server is null ? certificates.GetServerIdentity(n) : certificates.GetServerIdentity(n, server)),
             ClientCertificates = validate is null ? ClientCertificateMode.None : ClientCertificateMode.Requested,
             ValidateClient = validate,
         };

@@ -45,6 +45,11 @@ internal sealed class Application
         LoadBalancingStrategy[] strategies = [default, default, .. Enum.GetValues<LoadBalancingStrategy>()];
         Tiers = [.. new[] { Deployment.Role, "stock", "store" }.Take(Draw(1, 1, 2, 2, 2, 3)).Select(role => new Tier(
             role, Draw([TargetKind.Cluster, .. Enum.GetValues<TargetKind>()]), Draw(2, 2, 3), Draw(strategies), Draw(1, 1, 2), Draw(false, false, true), Draw(false, true)))];
+
+        // Only members call agents and other members by their tags, so agents end the chain.
+        Tiers = Tiers.FindIndex(static t => t.Target == TargetKind.Agents) is >= 0 and var last ? Tiers[..(last + 1)] : Tiers;
+        deployment.AgentRole = Tiers[^1].Target == TargetKind.Agents ? Tiers[^1].Role : null;
+        Hubs = deployment.AgentRole is null ? [] : [Tiers[^1] with { Role = Deployment.Hub, Workers = 2 }];
         (Singleton, Prices) = (new SingletonRuns(deployment, story), new CachedPrices(deployment, story));
         deployment.AfterJob = CallNextAsync;
         deployment.Front.After = builder => builder.Logging.AddProvider(story.LogOf(deployment.Front));
@@ -55,6 +60,9 @@ internal sealed class Application
 
     public List<Tier> Tiers { get; }
 
+    /// <summary>The members that hold the agents, if there are agents.</summary>
+    public List<Tier> Hubs { get; }
+
     public SingletonRuns Singleton { get; }
 
     public CachedPrices Prices { get; }
@@ -64,7 +72,7 @@ internal sealed class Application
     public async Task StartAsync()
     {
         await _deployment.StartAsync(_deployment.Front);
-        foreach (var tier in Enumerable.Reverse(Tiers))
+        foreach (var tier in Tiers.Concat(Hubs).Reverse())
         {
             _story.Tell(tier.ToString());
             for (var i = 0; i < (tier.IsSingle ? 1 : tier.Workers); i++)
@@ -92,8 +100,12 @@ internal sealed class Application
         var version = Draw("1", "1", "2");
         Register(builder => builder.Configuration["RpcNet:Cluster:Tags:version"] = version);
         Register(AddCanary);
-        Register(Singleton.AddTo);
-        Register(Prices.AddTo);
+        if (tier.Role != _deployment.AgentRole)
+        {
+            Register(Singleton.AddTo);
+            Register(Prices.AddTo);
+        }
+
         if (NextOf(worker) is { } next)
         {
             Register(builder => builder.Services.AddRpcClient<IJobs>(_deployment.Target(next.Target, next.Role), "next").Configure(next.Configure));

@@ -15,6 +15,8 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
     private volatile bool _isOver;
 
+    private IEnumerable<Replica> Workers => application.Tiers.Concat(application.Hubs).SelectMany(t => deployment.Of(t.Role));
+
     public async Task RunAsync(Random arrivals)
     {
         await application.StartAsync();
@@ -26,7 +28,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
             for (var events = application.Draw(2, 3, 4); events > 0; events--)
             {
                 await deployment.AdvanceAsync(application.Draw(0.1, 0.5, 1.5));
-                var tier = application.Draw([.. application.Tiers]);
+                var tier = application.Draw([.. application.Tiers, .. application.Hubs]);
                 var operation = tier.IsSingle
                     ? UpgradeAsync
                     : application.Draw<Func<Tier, Task>>(UpgradeAsync, UpgradeAsync, ReplaceAsync, ReplaceAsync, ScaleAsync, DrainAsync, KillAsync, PauseAsync, CutOffAsync);
@@ -40,7 +42,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
         await deployment.Cluster.AdvanceUntilAsync(load, TimeSpan.FromMinutes(2));
         await CheckSharesAsync(entry, channel);
-        await application.Prices.CheckAsync(application.Tiers.SelectMany(t => deployment.Of(t.Role)));
+        await application.Prices.CheckAsync(Workers.Where(w => w.Role != deployment.AgentRole));
         await application.Singleton.CheckAsync();
         await StopAsync(channel);
         story.CheckCalls();
@@ -88,7 +90,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
     private async Task DrainAsync(Tier tier)
     {
-        var worker = AnyOf(tier);
+        var worker = AnyOf(tier.Role == deployment.AgentRole ? application.Hubs[0] : tier);
         foreach (var value in new[] { "true", null })
         {
             story.Tell($"set draining={value} on {worker.Name}");
@@ -156,10 +158,11 @@ internal sealed class Day(Deployment deployment, Application application, Story 
         await deployment.AdvanceAsync(0.1);
         story.Check(channel.CallsInFlight == 0 && channel.Endpoints.All(static e => e.LocalInFlight == 0), "calls are still counted");
         await deployment.CloseChannelsAsync();
-        foreach (var replica in application.Tiers.SelectMany(t => deployment.Of(t.Role)).Append(deployment.Front))
+        foreach (var replica in Workers.Append(deployment.Front))
         {
             story.Check(replica.Running == 0 || story.WasVictim(replica), $"handlers still run at {replica.Name}");
-            story.Check(replica.Get<WorkerRegistry>().Workers.All(static w => w.LocalInFlight == 0), $"calls are still counted at {replica.Name}");
+            var known = replica.Role == deployment.AgentRole ? [] : replica.Get<WorkerRegistry>().Workers;
+            story.Check(known.All(static w => w.LocalInFlight == 0), $"calls are still counted at {replica.Name}");
             await RemoveAsync(replica);
             story.Check(replica.Transport.Connections.All(static c => c.Closed.IsCompleted), $"{replica.Name} left connections open");
         }

@@ -14,6 +14,7 @@ namespace RpcNet.Calls.Tests.Deployments;
 internal sealed class Deployment : IAsyncDisposable
 {
     public const string Role = "jobs";
+    public const string Hub = "hub";
 
     private readonly ConcurrentQueue<Replica> _replicas = new();
     private readonly ConcurrentQueue<RpcChannel> _channels = new();
@@ -22,12 +23,16 @@ internal sealed class Deployment : IAsyncDisposable
     {
         Cluster = new RpcTestCluster(new RpcTestClusterOptions { Seed = seed, Links = new LinkConditions { Latency = TimeSpan.FromMilliseconds(2) } });
         Front = Add("front");
+        AgentRole = ((Xunit.v3.IXunitTest)TestContext.Current.Test!).TestMethodArguments.Contains(TargetKind.Agents) ? Role : null;
     }
 
     public RpcTestCluster Cluster { get; }
 
     /// <summary>The member that makes the test's calls. It's the seed, and the director unless the role "director" has replicas.</summary>
     public Replica Front { get; }
+
+    /// <summary>The role whose workers are agents. Two hubs start before the first of them, unless there's one.</summary>
+    public string? AgentRole { get; set; }
 
     public IEnumerable<Replica> Replicas => _replicas;
 
@@ -61,7 +66,7 @@ internal sealed class Deployment : IAsyncDisposable
 
     public Replica Add(string role)
     {
-        var replica = new Replica($"{role}-{_replicas.Count}", role);
+        var replica = new Replica($"{role}-{_replicas.Count(r => r.Role == Hub == (role == Hub))}", role);
         var options = new RpcTestNodeOptions
         {
             Environment = "Production",
@@ -77,10 +82,20 @@ internal sealed class Deployment : IAsyncDisposable
             }
 
             replica.Before?.Invoke(builder);
-            var isWorker = role is not ("front" or "director");
+            var isWorker = role is not ("front" or "director" or Hub);
             var rpc = builder.Services.AddSingleton(this).AddSingleton(replica).AddRpcServiceDiscovery().AddRpcNet();
-            (isWorker ? rpc.AddService<IJobs, Jobs>() : rpc.AddDirector()).AddCluster(cluster =>
-                (cluster.NodeId, cluster.Tags["role"], cluster.Tags["tier"]) = (replica.Name, isWorker ? "worker" : role, role));
+            _ = role == Hub ? rpc.AcceptAgents() : isWorker ? rpc.AddService<IJobs, Jobs>() : rpc.AddDirector();
+            if (role == AgentRole)
+            {
+                rpc.AddAgent("hub.example:61000", agent => (agent.Name, agent.Tags["tier"]) = (replica.Name, role));
+                builder.Services.PostConfigure<RpcNetOptions>(static o => o.Cluster.Tags.ToList().ForEach(o.Agent.Tags.Add));
+            }
+            else
+            {
+                rpc.AddCluster(cluster =>
+                    (cluster.NodeId, cluster.Tags["role"], cluster.Tags["tier"]) = (replica.Name, isWorker ? "worker" : role, role));
+            }
+
             if (replica.IsUpgraded)
             {
                 rpc.AddService<INewer, Jobs>();
@@ -94,6 +109,12 @@ internal sealed class Deployment : IAsyncDisposable
 
     public async Task<Replica> StartAsync(Replica replica)
     {
+        if (replica.Role == AgentRole && _replicas.All(static r => r.Role != Hub))
+        {
+            await StartAsync(Add(Hub));
+            await StartAsync(Add(Hub));
+        }
+
         await Cluster.StartAsync(replica.Name);
         replica.IsListed = true;
         return replica;
@@ -119,6 +140,7 @@ internal sealed class Deployment : IAsyncDisposable
         TargetKind.Names => $"{role}.dual.example:61000",
         TargetKind.Cluster => $"cluster:tier={role}",
         TargetKind.Director => $"director:{string.Join(',', Of("director").DefaultIfEmpty(Front).Select(static d => d.Node.Address))}?tier={role}",
+        TargetKind.Agents => $"agents:tier={role}",
         _ => $"service:{role}",
     };
 

@@ -8,7 +8,8 @@ public abstract class TargetTests
     public static TheoryData<TargetKind> All { get; } = new(Enum.GetValues<TargetKind>());
 
     /// <summary>The kinds that can have several servers.</summary>
-    public static TheoryData<TargetKind> Several { get; } = new(TargetKind.Names, TargetKind.Cluster, TargetKind.Director, TargetKind.Service);
+    public static TheoryData<TargetKind> Several { get; } =
+        new(TargetKind.Names, TargetKind.Cluster, TargetKind.Director, TargetKind.Service, TargetKind.Agents);
 
     protected static JobKind[] JobKinds { get; } = Enum.GetValues<JobKind>();
 

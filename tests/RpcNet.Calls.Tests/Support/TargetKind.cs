@@ -12,4 +12,5 @@ public enum TargetKind
     Cluster,
     Director,
     Service,
+    Agents,
 }

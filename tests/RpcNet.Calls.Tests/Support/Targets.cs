@@ -26,6 +26,7 @@ internal static class Targets
             TargetKind.Cluster => (await StartRegistryAsync()).Target(),
             TargetKind.Director => await StartDirectorAsync(),
             TargetKind.Service => Discover(),
+            TargetKind.Agents => AgentTransport.CreateTarget(engine, server, options(server), own),
             _ => RpcTarget.Parse(name),
         }));
 

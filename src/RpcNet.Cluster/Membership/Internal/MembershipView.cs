@@ -231,6 +231,7 @@ internal sealed class MembershipView : ISwimEffects
         State = state,
         ServesLinks = record.KnowsVotes,
         NamesItself = record.Flags.HasFlag(RecordFlags.NamesItself),
+        AcceptsAgents = record.Flags.HasFlag(RecordFlags.AcceptsAgents),
         ClusterName = _local.ClusterName,
     };
 

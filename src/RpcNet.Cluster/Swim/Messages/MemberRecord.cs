@@ -113,4 +113,7 @@ internal enum RecordFlags : byte
 
     /// <summary>The node names itself and its cluster in its server's SETTINGS, and takes links that name both ends.</summary>
     NamesItself = 64,
+
+    /// <summary>The node holds the connections of agents.</summary>
+    AcceptsAgents = 128,
 }

@@ -33,8 +33,8 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
     /// <summary>Completes when the first attempt has succeeded or failed.</summary>
     public Task Attempted => _attempted.Task;
 
-    /// <summary>Why the last attempt failed; null when it succeeded.</summary>
-    public string? Failure => _failure;
+    /// <summary>Why the last attempt failed, or why the list would be empty; null if nothing is known.</summary>
+    public string? Failure => _failure ?? (Resolver as IExplainingResolver)?.ExplainEmptyList();
 
     /// <param name="resolver">The resolver to follow from <see cref="Start"/> on.</param>
     /// <param name="isConnected">Whether there's a working connection to the endpoint with an id.</param>

@@ -27,7 +27,11 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     public sealed override IPEndPoint RemoteEndPoint => Connection.Transport.RemoteEndPoint;
 
     /// <remarks>The certificate of a gateway says nothing about those who call through it.</remarks>
-    public sealed override X509Certificate2? PeerCertificate => IsForAnother ? null : Connection.Transport.RemoteCertificate;
+    public sealed override X509Certificate2? PeerCertificate => IgnoresCertificate ? null : Connection.Transport.RemoteCertificate;
+
+    /// <summary>An agent's certificate is for serving. It never opens RpcNet's own services, which describe the cluster.</summary>
+    private bool IgnoresCertificate =>
+        IsForAnother || (Connection.IsOfAgent && (!Connection.Server.Options.AllowsAgents || Method.IsBuiltIn));
 
     public sealed override string? CallingMember =>
         !IsForAnother && Connection.Server.Options.IsMember?.Invoke(Connection) == true ? Connection.Peer.MemberId : null;
@@ -94,7 +98,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override Task CatchUpAsync() => Connection.ClientClock!.CatchUpAsync(this);
 
-    public sealed override ClaimsPrincipal CreateUser() => IsForAnother ? base.CreateUser() : Connection.CreateUser();
+    public sealed override ClaimsPrincipal CreateUser() => IgnoresCertificate ? base.CreateUser() : Connection.CreateUser();
 
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
     protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)

@@ -15,7 +15,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 {
     // Small, since every idle connection has them.
     private readonly ConcurrentDictionary<long, ServerLane> _lanes = new(concurrencyLevel: 1, capacity: 3);
-    private readonly ConcurrentDictionary<Task, byte> _streams = new(concurrencyLevel: 1, capacity: 3);
+    private readonly BackgroundTasks _streams = new();
     private readonly CancellationTokenSource _callsEnded = new();
     private readonly ConnectionArrivals _arrivals;
     private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,6 +30,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Limits = server.Limits;
         Member = MemberHashes.Of(server.Host?.ClusterName, server.Host?.MemberId);
         Transport = transport;
+        IsOfAgent = server.Options.IsAgent?.Invoke(transport) == true;
         Time = time;
         Logger = logger;
         Dispatch = new DispatchQueue(time);
@@ -68,6 +69,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     /// <summary>The client's SETTINGS. Known once the client can make calls.</summary>
     public PeerSettings Peer => _peerSettings.Task is { IsCompletedSuccessfully: true } known ? known.Result : default;
+
+    public bool IsOfAgent { get; }
 
     public bool IsOfOwnHost => _gate.IsOwn;
 
@@ -217,18 +220,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
     }
 
-    private void Track(Task serving)
-    {
-        if (serving.IsCompleted)
-        {
-            return;
-        }
-
-        _streams[serving] = 0;
-        _ = serving.ContinueWith(
-            static (task, streams) => ((ConcurrentDictionary<Task, byte>)streams!).TryRemove(task, out _),
-            _streams, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-    }
+    private void Track(Task serving) => _streams.Add(serving);
 
     private async Task EndAsync()
     {
@@ -239,7 +231,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         {
             try
             {
-                await Task.WhenAll(_streams.Keys).WaitAsync(limit.Token).ConfigureAwait(false);
+                await _streams.WhenDoneAsync().WaitAsync(limit.Token).ConfigureAwait(false);
 
                 // Again, since a lane may have started calls that arrived right before the end.
                 CancelLanes();

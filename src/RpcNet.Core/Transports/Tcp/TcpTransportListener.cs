@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
@@ -22,7 +22,7 @@ internal sealed class TcpTransportListener : ITransportListener
     private readonly TimeProvider _time;
     private readonly LogLimiter _refusals;
     private readonly ClientLimit _handshakes = new(MaxHandshakes);
-    private readonly ConcurrentDictionary<Task, byte> _running = new();
+    private readonly BackgroundTasks _running = new();
     private readonly Channel<TcpConnection> _ready;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
@@ -85,7 +85,7 @@ internal sealed class TcpTransportListener : ITransportListener
             try
             {
                 var socket = await _socket.AcceptAsync(_stop.Token).ConfigureAwait(false);
-                Track(ServeAsync(socket));
+                _running.Add(ServeAsync(socket));
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
             {
@@ -107,17 +107,6 @@ internal sealed class TcpTransportListener : ITransportListener
                 await Task.Delay(s_pause, _time, CancellationToken.None).ConfigureAwait(false);
             }
         }
-    }
-
-    private void Track(Task task)
-    {
-        _running.TryAdd(task, 0);
-        task.ContinueWith(
-            static (done, all) => ((ConcurrentDictionary<Task, byte>)all!).TryRemove(done, out _),
-            _running,
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
     }
 
     private async Task ServeAsync(Socket socket)
@@ -157,7 +146,7 @@ internal sealed class TcpTransportListener : ITransportListener
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout.Token);
         if (Tethers.LoopbackPort != 0 || await TetherAcceptor.IsTetherAsync(socket, limit.Token).ConfigureAwait(false))
         {
-            await Tethers.AcceptAsync(socket, Track, limit.Token, _stop.Token).ConfigureAwait(false);
+            await Tethers.AcceptAsync(socket, _running.Add, limit.Token, _stop.Token).ConfigureAwait(false);
             return;
         }
 
@@ -189,7 +178,7 @@ internal sealed class TcpTransportListener : ITransportListener
         _ready.Writer.TryComplete();
         await _accepting.ConfigureAwait(false);
         _socket.Dispose();
-        await Task.WhenAll(_running.Keys).ConfigureAwait(false);
+        await _running.WhenDoneAsync().ConfigureAwait(false);
         while (_ready.Reader.TryRead(out var untaken))
         {
             await untaken.DisposeAsync().ConfigureAwait(false);

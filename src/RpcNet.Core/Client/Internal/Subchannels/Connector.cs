@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Framing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 

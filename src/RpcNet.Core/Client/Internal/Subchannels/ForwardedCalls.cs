@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Framing;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 

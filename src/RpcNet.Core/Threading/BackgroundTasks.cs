@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 
-namespace RpcNet.Client.Internal;
+namespace RpcNet.Threading;
 
 /// <summary>Background tasks that log their own failures. They're awaited at shutdown.</summary>
 internal sealed class BackgroundTasks
 {
-    private readonly ConcurrentDictionary<Task, byte> _running = new();
+    // Small, since every idle connection has one.
+    private readonly ConcurrentDictionary<Task, byte> _running = new(concurrencyLevel: 1, capacity: 3);
 
     /// <summary>Starts work that all callers share, without the current caller's user and other async-local values.</summary>
     public static Task<T> RunDetached<T>(Func<Task<T>> work)

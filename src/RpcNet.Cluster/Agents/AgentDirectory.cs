@@ -1,0 +1,187 @@
+using RpcNet.Balancing;
+using RpcNet.Cluster.Links;
+using RpcNet.Diagnostics;
+using RpcNet.Threading;
+
+namespace RpcNet.Cluster.Agents;
+
+/// <summary>The agents of all hubs, as a caller knows them. All members may be called concurrently.</summary>
+internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, AgentEndPoint> _agents = new(StringComparer.Ordinal);
+    private readonly Dictionary<HubAddress, HubState> _hubs = [];
+    private readonly BackgroundTasks _background = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly RandomSource _random = new((ulong)access.Time.GetTimestamp());
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IReadOnlyList<HubAddress>? _listed;
+    private AgentView? _view;
+
+    public TimeProvider Time => access.Time;
+
+    /// <summary>The same object until something changes.</summary>
+    public AgentView View
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _view ??= new AgentView(
+                    [.. _agents.Values],
+                    IsComplete: _listed is not null && _hubs.Values.All(static hub => hub.WasAsked),
+                    _listed is [] ? "no member accepts agents. Call AcceptAgents() on a member" : _hubs.Values.Max(static h => h.Failure),
+                    _changed.Task);
+            }
+        }
+    }
+
+    /// <summary>Follows these hubs. A working connection to another one stays, since gossip can be wrong.</summary>
+    public void SetHubs(IEnumerable<HubAddress> hubs)
+    {
+        lock (_gate)
+        {
+            var before = _listed;
+            _listed = [.. hubs];
+            foreach (var hub in _listed.Where(hub => !_hubs.ContainsKey(hub) && !_stop.IsCancellationRequested))
+            {
+                var state = new HubState();
+                _hubs[hub] = state;
+                using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
+                {
+                    _background.Add(Task.Run(() => FollowAsync(hub, state)));
+                }
+            }
+
+            if (before?.SequenceEqual(_listed) != true)
+            {
+                OnChanged();
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _background.WhenDoneAsync().ConfigureAwait(false);
+        _stop.Dispose();
+    }
+
+    private async Task FollowAsync(HubAddress hub, HubState state)
+    {
+        var log = new LogLimiter(Time, TimeSpan.FromSeconds(30));
+        while (true)
+        {
+            var watch = new HubWatch(hub, access);
+            try
+            {
+                await watch.RunAsync((notice, route) => Apply(state, notice, route), _stop.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (Link.IsFailure(e))
+            {
+                var reason = AgentProtocol.Describe(e);
+                lock (_gate)
+                {
+                    state.WasAsked = true;
+                    state.Failures++;
+                    state.Failure = $"the member {hub.Id} doesn't list its agents: {reason}";
+                    OnChanged();
+                }
+
+                // The first failures are usual when a member stops, and the membership reports that.
+                if (state.Failures > 4 && log.ShouldLog(reason))
+                {
+                    AgentLog.HubUnreachable(access.Logger, hub.Id, reason);
+                }
+            }
+
+            await watch.DisposeAsync().ConfigureAwait(false);
+            await Task.Delay(BackOff.Growing(s_firstPause, state.Failures - 1, s_longestPause, _random), Time, _stop.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (_gate)
+            {
+                if (_stop.IsCancellationRequested || !_listed!.Contains(hub))
+                {
+                    _hubs.Remove(hub);
+                    OnChanged();
+                    return;
+                }
+            }
+        }
+    }
+
+    private void Apply(HubState hub, AgentNotice notice, AgentRoute? route)
+    {
+        lock (_gate)
+        {
+            var agent = route is null ? null : _agents.GetValueOrDefault(route.Record.Id);
+            switch (notice)
+            {
+                case AgentNotice.Complete:
+                    hub.WasAsked = true;
+                    hub.Failure = null;
+                    hub.Failures = 0;
+                    break;
+                case AgentNotice.Present when !(agent?.Route?.Record.Sequence > route!.Record.Sequence):
+                    agent ??= new AgentEndPoint(route.Record, access);
+                    agent.Set(route);
+                    _agents[route.Record.Id] = agent;
+                    break;
+                case AgentNotice.Absent when agent is not null && ReferenceEquals(agent.Route, route):
+                    agent.Set(route: null);
+                    _background.Add(ExpireAsync(agent, agent.Changed));
+                    break;
+                case AgentNotice.Gone when agent is not null:
+                    Remove(agent);
+                    break;
+            }
+
+            OnChanged();
+        }
+    }
+
+    private async Task ExpireAsync(AgentEndPoint agent, Task returned)
+    {
+        await returned.WaitAsync(AgentEndPoint.ReturnTime, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (!returned.IsCompleted)
+            {
+                Remove(agent);
+                OnChanged();
+            }
+        }
+    }
+
+    private void Remove(AgentEndPoint agent)
+    {
+        _agents.Remove(agent.Resolved.Id);
+        agent.Set(route: null, isGone: true);
+    }
+
+    private void OnChanged()
+    {
+        _view = null;
+        _changed.SetResult();
+        _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class HubState
+    {
+        public bool WasAsked { get; set; }
+
+        public int Failures { get; set; }
+
+        public string? Failure { get; set; }
+    }
+}
+
+/// <summary>What a directory knows at one moment.</summary>
+/// <param name="Agents">The agents, including those that may be moving.</param>
+/// <param name="IsComplete">Whether each hub has answered or failed.</param>
+/// <param name="Problem">Why agents may be missing; null if nothing is known.</param>
+/// <param name="Outdated">Completes with the next change.</param>
+internal sealed record AgentView(IReadOnlyList<AgentEndPoint> Agents, bool IsComplete, string? Problem, Task Outdated);

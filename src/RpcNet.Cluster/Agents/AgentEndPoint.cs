@@ -1,0 +1,83 @@
+using RpcNet.Resolvers;
+using RpcNet.Transports;
+
+namespace RpcNet.Cluster.Agents;
+
+/// <summary>An agent's process as a server of a channel. It stays the same server while it moves between hubs.</summary>
+/// <remarks>Its directory changes it under a lock. Reading and connecting need none.</remarks>
+internal sealed class AgentEndPoint : CarriedEndPoint
+{
+    /// <summary>How long callers wait for an agent that has lost its hub.</summary>
+    public static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>A tunnel can fail just before the news that its agent has moved.</summary>
+    private static readonly TimeSpan s_newsDelay = TimeSpan.FromMilliseconds(250);
+
+    private readonly AgentAccess _access;
+    private volatile Phase _phase = new(Route: null, IsGone: false);
+
+    public AgentEndPoint(AgentRecord record, AgentAccess access)
+    {
+        _access = access;
+        Resolved = new ResolvedEndpoint(record.Id, record.Address) { Name = record.Name, Route = this };
+    }
+
+    public ResolvedEndpoint Resolved { get; private set; }
+
+    /// <summary>Null while no hub offers the agent.</summary>
+    public AgentRoute? Route => _phase.Route;
+
+    /// <summary>Completes with the next <see cref="Set"/>.</summary>
+    public Task Changed => _phase.Over.Task;
+
+    public override TimeSpan? ReconnectTime => ReturnTime;
+
+    public void Set(AgentRoute? route, bool isGone = false)
+    {
+        var before = _phase;
+        Resolved = route is null
+            ? Resolved with { State = ResolvedState.Suspect }
+            : Resolved with { State = ResolvedState.Ready, Tags = route.Record.FreezeTags() };
+        _phase = new Phase(route, isGone);
+        before.Over.SetResult();
+    }
+
+    public override async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
+    {
+        options = options.With(this, options.Tls.With("agent", peer => _access.ValidateAgent(peer, Resolved.Name!)));
+        options.DisableIdleTimeout();
+        while (_phase is { IsGone: false, Over.Task: var over, Route: var route })
+        {
+            try
+            {
+                if (route is not null)
+                {
+                    return await ConnectAsync(route, over, options, cancellationToken).ConfigureAwait(false);
+                }
+
+                await over.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (TransportException e) when (e.Error != TransportError.AuthenticationFailed)
+            {
+                await over.WaitAsync(s_newsDelay, _access.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!over.IsCompleted)
+                {
+                    throw;
+                }
+            }
+        }
+
+        throw new TransportException(TransportError.ConnectionRefused, "it's no longer connected to a member");
+    }
+
+    public override string ToString() => $"agent {Resolved.Name}";
+
+    private ValueTask<ITransportConnection> ConnectAsync(
+        AgentRoute route, Task outdated, TransportConnectOptions options, CancellationToken cancellationToken) =>
+        _access.Engine.ConnectAsync(token => route.OpenAsync(outdated, token), options, cancellationToken);
+
+    private sealed record Phase(AgentRoute? Route, bool IsGone)
+    {
+        public TaskCompletionSource Over { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

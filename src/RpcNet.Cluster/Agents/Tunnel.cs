@@ -1,0 +1,95 @@
+using System.Runtime.CompilerServices;
+using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
+
+namespace RpcNet.Cluster.Agents;
+
+/// <summary>One end of a stream through a hub, which carries one connection between a caller and an agent.</summary>
+/// <param name="stream">Disposed with this object.</param>
+/// <param name="connection">The stream's connection.</param>
+/// <param name="released">Called once, when the stream is disposed.</param>
+internal sealed class Tunnel(ITransportStream stream, ITransportConnection connection, Action? released = null)
+    : Carrier(new Adapter(stream, released), connection.LocalEndPoint, connection.RemoteEndPoint, s_path)
+{
+    private static readonly TransportPath s_path = new("relay");
+
+    public override void AllowInlineReads()
+    {
+        stream.AllowInlineReads();
+        stream.AllowInlineWrites();
+    }
+
+    public override ValueTask EndWritesAsync() => stream.WriteAsync(default, endStream: true);
+
+    private sealed class Adapter(ITransportStream stream, Action? released) : Stream
+    {
+        private bool _isDisposed;
+
+        public override bool CanRead => true;
+
+        public override bool CanWrite => true;
+
+        public override bool CanSeek => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            try
+            {
+                return buffer.IsEmpty ? 0 : await stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            }
+            catch (TransportException e)
+            {
+                throw Wrap(e);
+            }
+        }
+
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            try
+            {
+                await stream.WriteAsync(buffer, endStream: false, cancellationToken).ConfigureAwait(false);
+            }
+            catch (TransportException e)
+            {
+                throw Wrap(e);
+            }
+        }
+
+        public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public override void Flush()
+        {
+        }
+
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+            var wasDisposed = Interlocked.Exchange(ref _isDisposed, true);
+            if (!wasDisposed)
+            {
+                // A stream's disposal neither fails nor waits for the peer.
+                _ = stream.DisposeAsync().AsTask();
+                released?.Invoke();
+            }
+
+            base.Dispose(disposing);
+        }
+
+        /// <summary>The hub's error codes must not pass for those of the other end, which say whether a call has run.</summary>
+        private static IOException Wrap(TransportException e) => new(e.Error == TransportError.StreamAborted
+            ? "the member that relays it has lost the other side"
+            : $"the way through a member has failed ({AgentProtocol.Describe(e)})");
+    }
+}

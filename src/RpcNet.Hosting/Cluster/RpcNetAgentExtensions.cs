@@ -1,0 +1,85 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
+using RpcNet.Diagnostics;
+using RpcNet.Hosting;
+using RpcNet.Hosting.Agents;
+using RpcNet.Hosting.Authorization;
+using RpcNet.Hosting.Certificates;
+using RpcNet.Hosting.Configuration;
+using RpcNet.Server;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds agents: processes that serve a cluster's calls although they can only dial out.</summary>
+public static class RpcNetAgentExtensions
+{
+    /// <summary>
+    /// Serves this host's services through a member of a cluster, without listening. Members call them with a target such as
+    /// <c>agents:gpu=true</c>. The host starts even if no member answers, and keeps trying.
+    /// </summary>
+    /// <param name="builder">The builder that AddRpcNet returned.</param>
+    /// <param name="members">The default of <see cref="RpcNetAgentOptions.Members"/>, such as "hub.example:61000".</param>
+    /// <param name="configure">Sets the options, after the configuration.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">The builder is that of a named server.</exception>
+    public static IRpcNetBuilder AddAgent(this IRpcNetBuilder builder, string? members = null, Action<RpcNetAgentOptions>? configure = null)
+    {
+        var registration = RpcNetBuilder.ProcessOf(builder, nameof(AddAgent));
+        registration.IsAgent = true;
+        registration.HasCarriers = true;
+        builder.Services.TryAddSingleton<HostedAgent>();
+        builder.Services.Configure<RpcNetOptions>(options =>
+        {
+            if (members is not null && options.Agent.Members.All(string.IsNullOrWhiteSpace))
+            {
+                options.Agent.Members = [members];
+            }
+
+            configure?.Invoke(options.Agent);
+        });
+        return builder;
+    }
+
+    /// <summary>Lets agents connect to this member, and relays the calls that other members make to them.</summary>
+    /// <param name="builder">The builder that AddRpcNet returned. This also calls AddCluster.</param>
+    /// <param name="configure">Sets the options, after the configuration.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">The builder is that of a named server.</exception>
+    public static IRpcNetBuilder AcceptAgents(this IRpcNetBuilder builder, Action<RpcNetAcceptedAgentsOptions>? configure = null)
+    {
+        var registration = RpcNetBuilder.ProcessOf(builder, nameof(AcceptAgents));
+        builder.AddCluster().Services.Configure<RpcNetOptions>(options => configure?.Invoke(options.AcceptedAgents));
+        if (!registration.AcceptsAgents)
+        {
+            registration.AcceptsAgents = true;
+            builder.Services.AddSingleton(CreateHub);
+            builder.Services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
+                p.GetRequiredService<AgentHub>(),
+                p.GetRequiredService<AuthorizationAudit>(),
+                p.GetRequiredService<IRpcCertificates>(),
+                p.GetRequiredService<TimeProvider>()));
+        }
+
+        return builder;
+    }
+
+    private static AgentHub CreateHub(IServiceProvider p)
+    {
+        var options = p.GetRequiredService<RpcNetSettings>().Options;
+        var peers = p.GetRequiredService<PeerVerdicts>();
+        return new AgentHub(
+            p.GetRequiredService<ClusterNode>(),
+            options.AcceptedAgents.MaxAgents,
+            p.GetRequiredService<TimeProvider>(),
+            SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
+        {
+            StreamLimit = Math.Min(options.Server.MaxCallsPerConnection, ushort.MaxValue),
+            RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name)
+                ?? AgentRules.RefuseTags(options.AcceptedAgents, agent),
+            RefuseCaller = connection =>
+                peers.Identify(connection).Role >= PeerRole.Operator ? null : "only members and operators can call agents",
+        };
+    }
+}

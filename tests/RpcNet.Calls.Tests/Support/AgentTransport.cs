@@ -1,0 +1,97 @@
+using System.Net;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Client;
+using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
+using RpcNet.Cluster.Tests.Registry;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Transports;
+using RpcNet.Transports.Tcp;
+
+namespace RpcNet.Calls.Tests.Support;
+
+/// <summary>Listens as an agent. The address belongs to its hub, which starts and stops with it.</summary>
+internal sealed class AgentTransport(ITransport engine) : ITransport
+{
+    public string Name => engine.Name;
+
+    public static RpcTarget CreateTarget(ITransport engine, IPEndPoint hub, RpcChannelOptions options, Action<IAsyncDisposable> own)
+    {
+        var directory = new AgentDirectory(new AgentAccess(engine, new TcpTransport(), TimeProvider.System, NullLogger.Instance)
+        {
+            CreateOptions = found => ToHub(found.Address, options.IdleTimeout, options.ConnectTimeout),
+            ValidateAgent = static (peer, _) => TestCertificates.Shared.Trust(peer with { TargetHost = "localhost" }),
+        });
+        own(directory);
+        directory.SetHubs([new HubAddress("hub", 1, hub)]);
+        return new RpcTarget("agents:", new AgentResolver(directory, TagExpression.Any));
+    }
+
+    public ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    public async ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken)
+    {
+        var hub = new AgentHub(new FakeMembership(), maxAgents: 1, TimeProvider.System, NullLogger.Instance)
+        {
+            RefuseAgent = static (_, _) => null,
+            RefuseCaller = static _ => null,
+            StreamLimit = 2,
+        };
+        var port = await RpcListener.StartAsync(engine, options.EndPoint, options.Tls, [hub], Tolerate, null, cancellationToken);
+        var inner = options.At(port.LocalEndPoint);
+        inner.DisableIdleTimeout();
+        var listener = new Listener(engine, port, inner);
+        await Eventually.True(() => hub.Agents.Count == 1);
+        return listener;
+
+        TransportListenerOptions Tolerate(TransportListenerOptions o) =>
+            new() { EndPoint = o.EndPoint, Tls = o.Tls, ApplicationProtocols = o.ApplicationProtocols, IdleTimeout = options.IdleTimeout };
+    }
+
+    private static TransportConnectOptions ToHub(EndPoint hub, TimeSpan idleTimeout, TimeSpan handshakeTimeout) => new()
+    {
+        EndPoint = hub,
+        ApplicationProtocols = [AgentProtocol.Alpn],
+        IdleTimeout = idleTimeout,
+        KeepAliveInterval = idleTimeout / 4,
+        HandshakeTimeout = handshakeTimeout,
+        Tls = new TlsClientOptions
+        {
+            TargetHost = "localhost",
+            SelectIdentity = static () => TestCertificates.Shared.Client,
+            ValidateServer = TestCertificates.Shared.Trust,
+        },
+    };
+
+    private sealed class Listener : ITransportListener
+    {
+        private readonly Channel<ITransportConnection> _accepted = Channel.CreateUnbounded<ITransportConnection>();
+        private readonly RpcListener _hub;
+        private readonly Agent _agent;
+
+        public Listener(ITransport engine, RpcListener hub, TransportListenerOptions options)
+        {
+            var patience = TimeSpan.FromSeconds(20);
+            var dialer = new HubDialer([hub.LocalEndPoint], engine, (found, _) => ToHub(found, patience, patience), TimeProvider.System);
+            _hub = hub;
+            _agent = new Agent(dialer, carrier => _ = AcceptAsync(carrier), TimeProvider.System, NullLogger.Instance);
+            _agent.Start(new AgentRecord("worker", Random.Shared.Next(), 0, []), Task.CompletedTask);
+
+            async Task AcceptAsync(Carrier carrier) =>
+                _ = await new TcpTransport().AcceptAsync(carrier, options, default) is { } accepted && _accepted.Writer.TryWrite(accepted);
+        }
+
+        public IPEndPoint LocalEndPoint => _hub.LocalEndPoint;
+
+        public ValueTask<ITransportConnection> AcceptAsync(CancellationToken token) => _accepted.Reader.ReadAsync(token);
+
+        public async ValueTask DisposeAsync()
+        {
+            await _agent.DisposeAsync();
+            await _hub.DisposeAsync();
+        }
+    }
+}
