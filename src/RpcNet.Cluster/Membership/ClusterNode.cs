@@ -187,8 +187,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     /// <summary>The time since the start; zero before it.</summary>
     internal TimeSpan Uptime => _loop.Read((_, now) => now - _startedAt);
 
-    /// <summary>How long a running cluster may need to find a restarted seed, which is a cluster of its own until then.</summary>
-    internal TimeSpan MeetingTime => 2 * _settings.SeedRetryInterval;
+    internal TimeSpan MeetingTime => _settings.MeetingTime;
 
     /// <summary>What dials members and what reads their connections, for the streams of topics and leases.</summary>
     internal (GossipConnections Dialer, GossipReceiver Receiver) Connections => (_connections, _receiver);

@@ -25,7 +25,7 @@ internal interface ISwimEffects
     {
     }
 
-    /// <summary>Others say that a process has stopped answering or has left, and this node never knew it as a member. May be repeated.</summary>
+    /// <summary>Others tell of a process that is silent or has left, and this node never knew it as a member. May be repeated.</summary>
     void Overlooked(NodeIdentity process)
     {
     }

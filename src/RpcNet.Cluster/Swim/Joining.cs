@@ -94,8 +94,8 @@ internal sealed class Joining(
         // A process with the local node's id finds that out from the table, and gives way.
         if (message.From.Id != node.Id)
         {
+            shortLives.Watch(now, message.From);
             updates.Apply(now, message);
-            shortLives.NoteJoin(message.From);
         }
 
         rows.Send(joiner, message.From, MessageKind.JoinReply, bucketCount: 1, static _ => true, wanted: [], quorum.TableText);

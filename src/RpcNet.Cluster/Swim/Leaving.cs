@@ -8,7 +8,7 @@ namespace RpcNet.Cluster.Swim;
 /// Called by the <see cref="SwimMachine"/>. Ends with <see cref="SwimEventKind.LeaveCompleted"/>: when all who were told have
 /// confirmed or are gone; when some have and gossip has sent the news as often as any other; or after the timeout, as a failure.
 /// </remarks>
-internal sealed class Leaving(LocalNode node, Dissemination dissemination, Probing probing, Suspicions suspicions)
+internal sealed class Leaving(LocalNode node, Dissemination dissemination, Probing probing, Suspicions suspicions, ShortLives shortLives)
 {
     private const int MaxDirectNotices = 32;
 
@@ -52,6 +52,7 @@ internal sealed class Leaving(LocalNode node, Dissemination dissemination, Probi
             _unconfirmed.Add(node.NextSequence(), member);
         }
 
+        shortLives.HandOver(now);
         dissemination.SpreadLeave();
         Notify();
         node.Timers[PeriodicTask.Gossip] = now + node.Settings.GossipInterval;

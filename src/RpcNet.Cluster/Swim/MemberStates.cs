@@ -115,7 +115,7 @@ internal sealed class MemberStates(
     {
         suspicions.End(entry);
         reachability.Hear(entry.Id);
-        shortLives.NoteFailure(entry);
+        shortLives.NoteFailure(now, entry);
         if (entry.IsLive && node.Rules.RestartEndsOldLife)
         {
             heartbeats.Monitor.Forget(entry.Id);
@@ -143,7 +143,7 @@ internal sealed class MemberStates(
 
         if (state == MemberState.Failed || generation != entry.Generation)
         {
-            shortLives.NoteFailure(entry);
+            shortLives.NoteFailure(now, entry);
         }
 
         suspicions.End(entry);

@@ -70,6 +70,9 @@ internal sealed class MessageDispatcher(SwimModules modules)
                 modules.Conflict.OnAnswer(now, message);
                 modules.Probing.OnMismatch(now, message);
                 break;
+            case MessageKind.Gossip when isMeant && message is { Updates: [], Target.Id.IsEmpty: false }:
+                modules.ShortLives.Announce(now, message.Target);
+                break;
             case MessageKind.Heartbeat:
                 OnHeartbeat(now, message);
                 Answer(now, message);
@@ -114,7 +117,6 @@ internal sealed class MessageDispatcher(SwimModules modules)
         {
             modules.Heartbeats.Monitor.Hear(sender.Id, now);
             modules.Reachability.Hear(sender.Id);
-            ShortLives.NoteMessage(now, sender);
         }
         else
         {

@@ -15,7 +15,8 @@ internal sealed class ReceivedRows(
     Votes votes,
     Refutation refutation,
     Probing probing,
-    Verdicts verdicts)
+    Verdicts verdicts,
+    ShortLives shortLives)
 {
     public void Apply(TimeSpan now, SwimMessage message)
     {
@@ -63,6 +64,7 @@ internal sealed class ReceivedRows(
                     VerifyFailedMember(now, entry, row);
                     break;
                 case MemberState.Failed when row.Record is not null:
+                    shortLives.ReportIfUnknown(row.Subject);
                     AddFailedMember(now, entry, row);
                     watched.NoteDoubt(row.Subject.Id);
                     break;

@@ -61,16 +61,17 @@ internal sealed class ReceivedUpdates(
                 continue;
             }
 
-            shortLives.Receive(entry, update);
             switch (update.State)
             {
                 case MemberState.Alive:
                     ApplyAlive(now, entry, update, source);
                     break;
                 case MemberState.Suspect:
+                    shortLives.ReportIfUnknown(update.Subject);
                     ApplySuspect(now, entry, update);
                     break;
                 default:
+                    shortLives.ReportIfUnknown(update.Subject);
                     ApplyDead(now, entry, update, source);
                     break;
             }
@@ -131,6 +132,7 @@ internal sealed class ReceivedUpdates(
         }
         else if (IsNew(entry, record) && !requests.Ask(now, record, source.Id) && (entry is not null || !requests.IsNewcomer(now)))
         {
+            shortLives.Watch(now, record.Identity);
             return;
         }
 

@@ -287,6 +287,12 @@ internal sealed class SwimMachine
             case TimerKind.RecordRequest:
                 _modules.Requests.AskAgain(now, (RecordRequest)owner!);
                 break;
+            case TimerKind.WatchEnd:
+                _modules.ShortLives.EndWatch(now, (NodeIdentity)owner!);
+                break;
+            case TimerKind.NoticeEnd:
+                _modules.ShortLives.EndNotice((NodeIdentity)owner!);
+                break;
             case TimerKind.SuspicionEnd:
                 _modules.States.ExpireSuspicion(now, (Suspicion)owner!);
                 break;

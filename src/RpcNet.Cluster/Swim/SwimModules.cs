@@ -21,10 +21,10 @@ internal sealed class SwimModules
         var acceptance = new Acceptance(node);
         var watched = new WatchedNewcomers(node, acceptance);
         Votes = new Votes(node);
-        var shortLives = new ShortLives(node);
+        ShortLives = new ShortLives(node, Heartbeats);
         States = new MemberStates(
             node, Suspicions, Dissemination, Heartbeats, acceptance, watched, Probations, Reachability, Partitions, Interruptions,
-            shortLives);
+            ShortLives);
         Quarantine = new Quarantine(node, Heartbeats, States, Partitions, Interruptions);
         var rows = new TableRows(node, Suspicions, acceptance, Votes);
         Majority = new Majority(node, acceptance, Votes, Suspicions, Reachability, Interruptions);
@@ -39,12 +39,12 @@ internal sealed class SwimModules
         var verdicts = new Verdicts(node, Heartbeats, Quarantine);
         Updates = new ReceivedUpdates(
             node, States, Suspicions, Dissemination, acceptance, watched, Probations, refutation, Inquiries, verdicts, Requests, Claims,
-            shortLives);
-        var received = new ReceivedRows(node, Updates, States, acceptance, watched, Votes, refutation, Probing, verdicts);
+            ShortLives);
+        var received = new ReceivedRows(node, Updates, States, acceptance, watched, Votes, refutation, Probing, verdicts, ShortLives);
         PushPull = new PushPull(node, Dissemination, Probing, rows, received, Quorum, VoteExchange);
         Reconnection = new Reconnection(node, PushPull, Votes, Quorum, Partitions);
-        Joining = new Joining(node, rows, Updates, received, Quorum, shortLives);
-        Leaving = new Leaving(node, Dissemination, Probing, Suspicions);
+        Joining = new Joining(node, rows, Updates, received, Quorum, ShortLives);
+        Leaving = new Leaving(node, Dissemination, Probing, Suspicions, ShortLives);
         DeadMembers = new DeadMembers(node, Dissemination, States, acceptance, Votes, Probations, Quarantine, Quorum);
     }
 
@@ -69,6 +69,8 @@ internal sealed class SwimModules
     public PartitionDetector Partitions { get; }
 
     public Probations Probations { get; }
+
+    public ShortLives ShortLives { get; }
 
     public MemberStates States { get; }
 

@@ -59,6 +59,9 @@ internal sealed class SwimSettings
     /// <summary>The longest pause between two rounds over the seeds. Until a first member is found it starts at 250 ms and doubles.</summary>
     public TimeSpan SeedRetryInterval { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a running cluster may need to find a restarted seed, which is a cluster of its own until then.</summary>
+    public TimeSpan MeetingTime => 2 * SeedRetryInterval;
+
     /// <summary>
     /// How long departed members are remembered, so that old news doesn't revive them, and how long failed ones count for the quorum.
     /// </summary>

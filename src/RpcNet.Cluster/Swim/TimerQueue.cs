@@ -11,6 +11,8 @@ internal enum TimerKind : byte
     InquiryTimeout,
     InquiryEnd,
     RecordRequest,
+    WatchEnd,
+    NoticeEnd,
     ConflictCheck,
     IdClaim,
     EarlySync,

@@ -33,6 +33,8 @@ internal sealed class MachineHarness : ISwimEffects
 
     public List<string> Refusals { get; } = [];
 
+    public HashSet<NodeIdentity> Missed { get; } = [];
+
     /// <summary>When the machine asked for the seeds.</summary>
     public List<TimeSpan> SeedRequests { get; } = [];
 
@@ -51,6 +53,8 @@ internal sealed class MachineHarness : ISwimEffects
     public void Changed(MemberEntry entry)
     {
     }
+
+    public void Overlooked(NodeIdentity process) => Missed.Add(process);
 
     public void ResolveSeeds() => SeedRequests.Add(Now);
 

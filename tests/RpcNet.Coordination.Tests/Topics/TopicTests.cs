@@ -139,6 +139,54 @@ public sealed class TopicTests : IAsyncDisposable
         await _members.AdvanceUntilAsync(() => others.All(m => Seen(m).Count > 0), 30);
     }
 
+    /// <summary>The members choose at random in each run.</summary>
+    public static MatrixTheoryData<string, bool, int> LostSeeds =>
+        new(["stops", "dies", "freezes"], TestRun.IsSlowTier ? [false, true] : [false], Enumerable.Range(0, TestRun.IsSlowTier ? 5 : 1));
+
+    [Theory]
+    [MemberData(nameof(LostSeeds))]
+    public async Task Sender_ThatDiesJustAfterJoining_IsAGapWithoutItsSeed(string seedEnd, bool seedHasTopic, int run)
+    {
+        await _members.AddAsync(seedHasTopic ? Configure : static (_, _) => { });
+        await StartAsync(11);
+        await _members.AdvanceAsync(12 + (0.13 * run));
+        var others = _members.Running.Skip(1).ToList();
+        var sender = await _members.AddAsync(Configure);
+        await PublishAsync(sender, 1, 1);
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length == 13, 1);
+        await _members.Cluster.KillAsync(sender);
+        if (!seedHasTopic && seedEnd != "stops")
+        {
+            // This seed's failure is no gap, so its first gossip has to get out.
+            await _members.AdvanceAsync(0.25);
+        }
+
+        await (seedEnd switch
+        {
+            "stops" => _members.Cluster.StopAsync("a"),
+            "dies" => _members.Cluster.KillAsync("a"),
+            _ => _members.Cluster.PauseAsync("a"),
+        });
+
+        await _members.AdvanceUntilAsync(() => others.All(m => Seen(m).Count > 0), 30);
+    }
+
+    [Fact]
+    public async Task Seed_ThatStopsJustAfterAJoin_IsNoGap()
+    {
+        await StartAsync(12);
+        await _members.AdvanceAsync(12);
+        var others = _members.Running.Skip(1).ToList();
+        var sender = await _members.AddAsync(Configure);
+        await PublishAsync(sender, 1, 1);
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("a").Members.Length == 13, 1);
+
+        await _members.Cluster.StopAsync("a");
+        await _members.AdvanceAsync(20);
+
+        Assert.All(others, m => Assert.Equal([$"{sender}1"], Seen(m)));
+    }
+
     public static MatrixTheoryData<int, bool, double, bool> ShortLives =>
         new(TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]);
 

@@ -21,12 +21,6 @@ internal sealed class MemberEntry
     /// <summary>The life that the local node knew before this one.</summary>
     public ulong? PreviousGeneration { get; set; }
 
-    /// <summary>The last life that asked the local node to let it join. It may still be waiting to replace this one.</summary>
-    public ulong? Introduced { get; set; }
-
-    /// <summary>Whether this life joined through the local node, and may have ended before the other members met it.</summary>
-    public bool MayBeUnknown { get; set; }
-
     /// <summary>The incarnation that <see cref="State"/> refers to. The record may have a lower one.</summary>
     public ulong Incarnation { get; set; }
 

@@ -94,7 +94,6 @@ internal sealed partial class MemberTable
         {
             entry.Joined = now;
             entry.PreviousGeneration = entry.Generation;
-            entry.MayBeUnknown = entry.Introduced == generation;
         }
 
         entry.IsReplaced &= !isLive;

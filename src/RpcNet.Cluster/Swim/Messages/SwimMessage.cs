@@ -20,7 +20,7 @@ internal enum MessageKind : byte
     /// <summary>Another process than Target runs at this address. Has that process's record.</summary>
     Mismatch = 5,
 
-    /// <summary>Updates only.</summary>
+    /// <summary>Updates only. Without updates, a notice that each member should have met Target.</summary>
     Gossip = 6,
 
     /// <summary>
