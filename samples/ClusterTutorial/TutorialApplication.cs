@@ -15,6 +15,9 @@ public static class TutorialApplication
         builder.Services.AddSingleton(settings);
         switch (settings.Role)
         {
+            case var _ when settings.UsesAgents:
+                AgentRoles.Configure(builder, settings);
+                break;
             case TutorialRole.Director:
                 Director.Configure(builder);
                 break;

@@ -36,11 +36,15 @@ public sealed record TutorialSettings(
         WORKER_ADDR      127.0.0.1:62001    where this worker listens
         WORKER_LABEL     worker-1           this worker's name
         WORK_TIME_MS     100                how long this worker takes for a task, in milliseconds
+        AGENTS           false              true in all roles: workers listen nowhere, and dial the director
 
         All of RpcNet's settings can be set in the environment too, such as RpcNet__Transport__Engine=Ngtcp2.
         """;
 
     private const string DefaultDirector = "127.0.0.1:61000";
+
+    /// <summary>Whether workers are agents instead of members.</summary>
+    public bool UsesAgents { get; init; }
 
     /// <summary>
     /// Settles the role, maps the environment variables of the walk-through to RpcNet's keys, and fills in the defaults.
@@ -72,7 +76,12 @@ public sealed record TutorialSettings(
             configuration["RpcNet:Cluster:Tags:label"] ?? "client",
             configuration["RpcNet:Listen:Address"] ?? "",
             director,
-            ReadWorkTime(configuration["WORK_TIME_MS"]));
+            ReadWorkTime(configuration["WORK_TIME_MS"]))
+        {
+            UsesAgents = configuration["AGENTS"] is { Length: > 0 } agents && (bool.TryParse(agents, out var isOn)
+                ? isOn
+                : throw new TutorialSettingsException($"AGENTS = '{RpcText.ToPrintable(agents)}': must be true or false.")),
+        };
     }
 
     private static TimeSpan ReadWorkTime(string? text) => text switch

@@ -139,6 +139,21 @@ internal sealed class HostNetwork : IAsyncDisposable
         return SetFaultsAsync($"meta l4proto udp iifname {one} oifname {other} drop", $"meta l4proto udp iifname {other} oifname {one} drop");
     }
 
+    /// <summary>Puts a host behind address translation that lets only answers in. Others see the router's IPv4 address.</summary>
+    public Task HideAsync(NetworkHost host, bool dropsUdp) => Shell.RunAsync("nsenter", Router.Enter("nft", "-f", "-"), $$"""
+        table ip office {
+            chain forward {
+                type filter hook forward priority 0
+                oifname "{{host.Cable}}" ct state != established drop
+                {{(dropsUdp ? $"iifname \"{host.Cable}\" meta l4proto udp drop" : "")}}
+            }
+            chain out {
+                type nat hook postrouting priority 100
+                ip saddr {{host.Address}} snat to {{RouterAddresses[0]}} fully-random
+            }
+        }
+        """);
+
     /// <summary>All packets arrive again.</summary>
     public Task HealAsync() => SetFaultsAsync();
 

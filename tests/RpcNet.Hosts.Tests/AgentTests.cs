@@ -1,0 +1,72 @@
+using System.Net.Sockets;
+using RpcNet.Hosting;
+using RpcNet.Hosts.Tests.Bed;
+
+namespace RpcNet.Hosts.Tests;
+
+/// <summary>The tutorial, with its worker in an office whose router lets nothing in.</summary>
+public sealed class AgentTests
+{
+    private const string Directors = "10.42.0.1:61000,10.42.0.2:61000";
+    private const string Accepted = "Accepted the agent worker-1 from 10.42.0.254";
+
+    [Theory]
+    [InlineData("quic")]
+    [InlineData("tcp")]
+    public async Task Tasks_TheMemberOfAWorkerBehindNatIsKilled_GoOn(string protocol)
+    {
+        Assert.SkipUnless(TestRun.IsSlowTier || protocol == "quic", "The slow tier runs it.");
+        await Requirements.CheckAsync();
+        var name = $"{NetworkNamespace.OwnPrefix}nat{protocol}";
+        var folder = Path.Combine(Requirements.Folder, name);
+        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "tutorial");
+        await using var network = await HostNetwork.CreateAsync($"{name}-", IpVersions.V4);
+        var office = await network.AddAsync("worker-1", 9);
+        await network.HideAsync(office, dropsUdp: protocol == "tcp");
+        await using var first = Start(await network.AddAsync("a", 1), "director");
+        await using var second = Start(await network.AddAsync("b", 2), "director");
+        await using var client = Start(await network.AddAsync("client", 3), "client");
+        await using var worker = Start(office, "worker");
+        await AssertClosedAsync(office, first.Host);
+        await WaitForTasksAsync(client, 3);
+        var (holder, other) = Count(first, Accepted) > Count(first, "leaves this member") ? (first, second) : (second, first);
+        var failures = Count(client, "No worker");
+
+        await holder.KillAsync();
+        await WaitForTasksAsync(client, Count(client, "completed by") + 3);
+
+        Assert.True(Count(client, "No worker") == failures, client.Log);
+        Assert.Contains(Accepted, other.Log, StringComparison.Ordinal);
+        Assert.Contains("has lost its connection", worker.Log, StringComparison.Ordinal);
+        Assert.True(protocol == "quic" || Count(worker, "(quic)") == 0, worker.Log);
+
+        Pod Start(NetworkHost host, string role)
+        {
+            var home = Directory.CreateDirectory(Path.Combine(folder, host.Name, "etc")).Parent!.FullName;
+            File.WriteAllText(Path.Combine(home, "etc", "hosts"), $"127.0.0.1 localhost\n{host.Address} {host.Name}\n");
+            (role == "worker" ? authority.IssueAgent(home, host.Name) : authority.IssueMember(home, host.Name)).Dispose();
+            return Pod.Start(host, Repository.Executable("samples", "ClusterTutorial"), home, new Dictionary<string, string>
+            {
+                ["DOTNET_ENVIRONMENT"] = "Production",
+                ["ROLE"] = role,
+                ["AGENTS"] = "true",
+                ["RpcNet__Certificates__Directory"] = home,
+                ["RpcNet__Listen__Address"] = $"{host.Address}:61000",
+                [role == "director" ? "RpcNet__Cluster__Seeds" : "DIRECTOR_ADDR"] = Directors,
+            });
+        }
+    }
+
+    private static int Count(Pod pod, string text) => pod.Log.AsSpan().Count(text);
+
+    private static Task WaitForTasksAsync(Pod client, int count) =>
+        Eventually.NothingMissing(async () => Count(client, "completed by") >= count ? null : client.Log, TimeSpan.FromMinutes(2));
+
+    /// <summary>A host that could be reached would refuse the connection.</summary>
+    private static async Task AssertClosedAsync(NetworkHost office, NetworkHost outside)
+    {
+        using var socket = outside.Namespace.CreateSocket(AddressFamily.InterNetwork);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => socket.ConnectAsync(office.Address, 61000, limit.Token).AsTask());
+    }
+}
