@@ -126,9 +126,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
                     hub.Failures = 0;
                     break;
                 case AgentNotice.Present when !(agent?.Route?.Record.Sequence > route!.Record.Sequence):
-                    agent ??= new AgentEndPoint(route.Record, access);
-                    agent.Set(route);
-                    _agents[route.Record.Id] = agent;
+                    (agent ?? Add(route.Record)).Set(route);
                     break;
                 case AgentNotice.Absent when agent is not null && ReferenceEquals(agent.Route, route):
                     agent.Set(route: null);
@@ -154,6 +152,13 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
                 OnChanged();
             }
         }
+    }
+
+    /// <summary>A new process replaces absent ones of its name, so that an agent can't fill the list by restarting.</summary>
+    private AgentEndPoint Add(AgentRecord record)
+    {
+        _agents.Values.Where(known => known.Route is null && known.Resolved.Name == record.Name).ToList().ForEach(Remove);
+        return _agents[record.Id] = new AgentEndPoint(record, access);
     }
 
     private void Remove(AgentEndPoint agent)

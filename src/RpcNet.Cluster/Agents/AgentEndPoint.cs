@@ -52,10 +52,14 @@ internal sealed class AgentEndPoint : CarriedEndPoint
             {
                 if (route is not null)
                 {
-                    return await ConnectAsync(route, over, options, cancellationToken).ConfigureAwait(false);
+                    return await ShakeHandsAsync(route, over, options, cancellationToken).ConfigureAwait(false);
                 }
 
                 await over.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The agent has moved.
             }
             catch (TransportException e) when (e.Error != TransportError.AuthenticationFailed)
             {
@@ -72,9 +76,16 @@ internal sealed class AgentEndPoint : CarriedEndPoint
 
     public override string ToString() => $"agent {Resolved.Name}";
 
-    private ValueTask<ITransportConnection> ConnectAsync(
-        AgentRoute route, Task outdated, TransportConnectOptions options, CancellationToken cancellationToken) =>
-        _access.Engine.ConnectAsync(token => route.OpenAsync(outdated, token), options, cancellationToken);
+    /// <summary>Gives up when the route is outdated, so that an agent that stalls the handshake can't delay its hub's stop.</summary>
+    private async Task<ITransportConnection> ShakeHandsAsync(
+        AgentRoute route, Task outdated, TransportConnectOptions options, CancellationToken cancellationToken)
+    {
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var connecting = _access.Engine.ConnectAsync(token => route.OpenAsync(outdated, token), options, attempt.Token).AsTask();
+        await Task.WhenAny(connecting, outdated).ConfigureAwait(false);
+        await attempt.CancelAsync().ConfigureAwait(false);
+        return await connecting.ConfigureAwait(false);
+    }
 
     private sealed record Phase(AgentRoute? Route, bool IsGone)
     {

@@ -51,12 +51,13 @@ internal sealed class HostedAgent(
     private string FindName()
     {
         var certificate = AgentTrust.GetIdentity(certificates)?.Certificate;
-        if (certificate is null || MemberName.Find(certificate) is not null)
+        var names = certificate is null ? null : new CertificateNames(certificate);
+        if (names is null or { Member: not null } || names.IsOfKind("client") || names.IsOfKind("operator"))
         {
             throw new RpcNetStartupException($"{settings.Section}:Certificates: there's no agent's certificate. {AgentTrust.Remedy}.");
         }
 
-        var named = AgentName.Find(certificate)?.Name;
+        var named = names.Agent?.Name;
         if (Options.Name is not { Length: > 0 } configured)
         {
             return named ?? (AgentRecord.IsName(environment.ApplicationName ?? "") ? environment.ApplicationName! : "agent");

@@ -20,7 +20,7 @@ public static class RpcNetAgentExtensions
     /// <c>agents:gpu=true</c>. The host starts even if no member answers, and keeps trying.
     /// </summary>
     /// <param name="builder">The builder that AddRpcNet returned.</param>
-    /// <param name="members">The default of <see cref="RpcNetAgentOptions.Members"/>, such as "hub.example:61000".</param>
+    /// <param name="members">What to dial, such as "hub.example:61000". Null uses <see cref="RpcNetAgentOptions.Members"/>.</param>
     /// <param name="configure">Sets the options, after the configuration.</param>
     /// <returns>The builder.</returns>
     /// <exception cref="InvalidOperationException">The builder is that of a named server.</exception>
@@ -32,11 +32,7 @@ public static class RpcNetAgentExtensions
         builder.Services.TryAddSingleton<HostedAgent>();
         builder.Services.Configure<RpcNetOptions>(options =>
         {
-            if (members is not null && options.Agent.Members.All(string.IsNullOrWhiteSpace))
-            {
-                options.Agent.Members = [members];
-            }
-
+            options.Agent.Members = members is null ? options.Agent.Members : [members];
             configure?.Invoke(options.Agent);
         });
         return builder;

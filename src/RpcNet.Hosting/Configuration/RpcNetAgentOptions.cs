@@ -7,7 +7,7 @@ public sealed class RpcNetAgentOptions
     /// The members to dial, as "host:port" or as a URL such as "wss://hub.example/rpc". The agent uses one at a time, and moves to
     /// another when that one stops. A name stands for all of its addresses. One text can hold several, separated by commas.
     /// </summary>
-    /// <value>Default empty: the address given to AddAgent.</value>
+    /// <value>Default empty. An address given to AddAgent replaces it.</value>
     public IList<string> Members { get; set; } = [];
 
     /// <summary>The agent's name where its certificate has none, as in Development and in tests.</summary>

@@ -48,8 +48,8 @@ internal sealed class Application
 
         // Only members call agents and other members by their tags, so agents end the chain.
         Tiers = Tiers.FindIndex(static t => t.Target == TargetKind.Agents) is >= 0 and var last ? Tiers[..(last + 1)] : Tiers;
-        deployment.AgentRole = Tiers[^1].Target == TargetKind.Agents ? Tiers[^1].Role : null;
-        Hubs = deployment.AgentRole is null ? [] : [Tiers[^1] with { Role = Deployment.Hub, Workers = 2 }];
+        deployment.AgentRoles = Tiers[^1].Target == TargetKind.Agents ? [Tiers[^1].Role] : [];
+        Hubs = deployment.AgentRoles is [] ? [] : [Tiers[^1] with { Role = Deployment.Hub, Workers = 2 }];
         (Singleton, Prices) = (new SingletonRuns(deployment, story), new CachedPrices(deployment, story));
         deployment.AfterJob = CallNextAsync;
         deployment.Front.After = builder => builder.Logging.AddProvider(story.LogOf(deployment.Front));
@@ -100,7 +100,7 @@ internal sealed class Application
         var version = Draw("1", "1", "2");
         Register(builder => builder.Configuration["RpcNet:Cluster:Tags:version"] = version);
         Register(AddCanary);
-        if (tier.Role != _deployment.AgentRole)
+        if (!_deployment.AgentRoles.Contains(tier.Role))
         {
             Register(Singleton.AddTo);
             Register(Prices.AddTo);

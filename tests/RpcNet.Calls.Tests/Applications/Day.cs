@@ -42,7 +42,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
         await deployment.Cluster.AdvanceUntilAsync(load, TimeSpan.FromMinutes(2));
         await CheckSharesAsync(entry, channel);
-        await application.Prices.CheckAsync(Workers.Where(w => w.Role != deployment.AgentRole));
+        await application.Prices.CheckAsync(Workers.Where(w => !deployment.AgentRoles.Contains(w.Role)));
         await application.Singleton.CheckAsync();
         await StopAsync(channel);
         story.CheckCalls();
@@ -90,7 +90,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
 
     private async Task DrainAsync(Tier tier)
     {
-        var worker = AnyOf(tier.Role == deployment.AgentRole ? application.Hubs[0] : tier);
+        var worker = AnyOf(deployment.AgentRoles.Contains(tier.Role) ? application.Hubs[0] : tier);
         foreach (var value in new[] { "true", null })
         {
             story.Tell($"set draining={value} on {worker.Name}");
@@ -161,7 +161,7 @@ internal sealed class Day(Deployment deployment, Application application, Story 
         foreach (var replica in Workers.Append(deployment.Front))
         {
             story.Check(replica.Running == 0 || story.WasVictim(replica), $"handlers still run at {replica.Name}");
-            var known = replica.Role == deployment.AgentRole ? [] : replica.Get<WorkerRegistry>().Workers;
+            var known = deployment.AgentRoles.Contains(replica.Role) ? [] : replica.Get<WorkerRegistry>().Workers;
             story.Check(known.All(static w => w.LocalInFlight == 0), $"calls are still counted at {replica.Name}");
             await RemoveAsync(replica);
             story.Check(replica.Transport.Connections.All(static c => c.Closed.IsCompleted), $"{replica.Name} left connections open");

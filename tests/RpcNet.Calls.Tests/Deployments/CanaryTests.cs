@@ -11,7 +11,7 @@ public sealed class CanaryTests : TargetTests
 {
     private const string Canary = "jobs-1";
 
-    public static TheoryData<TargetKind> Tagged { get; } = new(TargetKind.Cluster, TargetKind.Director);
+    public static TheoryData<TargetKind> Tagged { get; } = new(TargetKind.Cluster, TargetKind.Director, TargetKind.Agents);
 
     public static MatrixTheoryData<TargetKind, int, LoadBalancingStrategy> BrokenSides { get; } =
         new([TargetKind.Cluster, TargetKind.Director], [5, 100], [default, LoadBalancingStrategy.ConsistentHash]);

@@ -5,6 +5,7 @@ using RpcNet.Balancing;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
 using RpcNet.Hosting;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Calls.Tests.Deployments;
 
@@ -39,11 +40,11 @@ public sealed class ClientOptionTests : TargetTests
     public async Task Connections_Three_ShareTheFirstBurst(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
-        var ports = new ConcurrentDictionary<int, bool>();
-        d.OnJob = async (_, _, _) => ports[Context.RemoteEndPoint!.Port] = true;
+        var connections = new ConcurrentDictionary<object, bool>();
+        d.OnJob = async (_, _, _) => connections[((ServerCall)((ServerCallContext)Context).Call).Connection] = true;
         var client = d.Client(kind, static o => o.Connections = 3);
         await d.FinishAsync(await d.BeginAsync(client, new Job(), 30));
-        Assert.Equal(3, ports.Count);
+        Assert.Equal(3, connections.Count);
     }
 
     [Theory]
@@ -51,7 +52,7 @@ public sealed class ClientOptionTests : TargetTests
     public async Task ConnectTimeout_ServerCutOff_EndsTheWait(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(1);
-        await d.Cluster.PartitionAsync([d.Front.Name], [d.Workers[0].Name]);
+        await d.Cluster.PartitionAsync(d.Of(Deployment.Hub).Append(d.Front).Select(static r => r.Name), [d.Workers[0].Name]);
         var client = d.Client(kind, static o => o.ConnectTimeout = TimeSpan.FromMilliseconds(400));
         var fault = await d.FaultAsync(() => client.WithTimeout(TimeSpan.FromMilliseconds(600)).RunAsync(new Job()));
         Assert.Equal((RpcStatusCode.Unavailable, false), (fault.Status, fault.MayHaveExecuted));
@@ -243,8 +244,13 @@ public sealed class ClientOptionTests : TargetTests
     {
         const string Partner = UncheckedCertificates.Partner;
         await using var d = await Deployment.StartAsync(1);
-        var distrusting = d.Client(kind, static o => o.TargetHost = Partner);
-        Assert.Contains("isn't valid for partner", (await d.FaultAsync(() => distrusting.RunAsync(new Job()))).Message, StringComparison.Ordinal);
+
+        // An agent is known by its own name, so TargetHost doesn't apply to it.
+        if (kind != TargetKind.Agents)
+        {
+            var distrusting = d.Client(kind, static o => o.TargetHost = Partner);
+            Assert.Contains("isn't valid for partner", (await d.FaultAsync(() => distrusting.RunAsync(new Job()))).Message, StringComparison.Ordinal);
+        }
 
         var caller = d.Add("stock");
         caller.After = builder =>

@@ -23,7 +23,7 @@ internal sealed class Deployment : IAsyncDisposable
     {
         Cluster = new RpcTestCluster(new RpcTestClusterOptions { Seed = seed, Links = new LinkConditions { Latency = TimeSpan.FromMilliseconds(2) } });
         Front = Add("front");
-        AgentRole = ((Xunit.v3.IXunitTest)TestContext.Current.Test!).TestMethodArguments.Contains(TargetKind.Agents) ? Role : null;
+        AgentRoles = ((Xunit.v3.IXunitTest)TestContext.Current.Test!).TestMethodArguments.Contains(TargetKind.Agents) ? [Role] : [];
     }
 
     public RpcTestCluster Cluster { get; }
@@ -31,8 +31,8 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>The member that makes the test's calls. It's the seed, and the director unless the role "director" has replicas.</summary>
     public Replica Front { get; }
 
-    /// <summary>The role whose workers are agents. Two hubs start before the first of them, unless there's one.</summary>
-    public string? AgentRole { get; set; }
+    /// <summary>The roles whose workers are agents. Two hubs start before the first of them, unless there's one.</summary>
+    public List<string> AgentRoles { get; set; }
 
     public IEnumerable<Replica> Replicas => _replicas;
 
@@ -85,7 +85,7 @@ internal sealed class Deployment : IAsyncDisposable
             var isWorker = role is not ("front" or "director" or Hub);
             var rpc = builder.Services.AddSingleton(this).AddSingleton(replica).AddRpcServiceDiscovery().AddRpcNet();
             _ = role == Hub ? rpc.AcceptAgents() : isWorker ? rpc.AddService<IJobs, Jobs>() : rpc.AddDirector();
-            if (role == AgentRole)
+            if (AgentRoles.Contains(role))
             {
                 rpc.AddAgent("hub.example:61000", agent => (agent.Name, agent.Tags["tier"]) = (replica.Name, role));
                 builder.Services.PostConfigure<RpcNetOptions>(static o => o.Cluster.Tags.ToList().ForEach(o.Agent.Tags.Add));
@@ -109,7 +109,7 @@ internal sealed class Deployment : IAsyncDisposable
 
     public async Task<Replica> StartAsync(Replica replica)
     {
-        if (replica.Role == AgentRole && _replicas.All(static r => r.Role != Hub))
+        if (AgentRoles.Contains(replica.Role) && _replicas.All(static r => r.Role != Hub))
         {
             await StartAsync(Add(Hub));
             await StartAsync(Add(Hub));

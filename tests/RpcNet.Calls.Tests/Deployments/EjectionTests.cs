@@ -33,6 +33,7 @@ public sealed class EjectionTests : TargetTests
     public async Task SlowRole_BesideAFastOne_IsComparedWithItself(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(4);
+        d.AgentRoles.AddRange(kind == TargetKind.Agents ? ["stock"] : []);
         for (var i = 0; i < 3; i++)
         {
             await d.StartAsync(d.Add("stock"));
@@ -45,7 +46,7 @@ public sealed class EjectionTests : TargetTests
 
         d.OnJob = (worker, _, token) => Task.Delay(TimeSpan.FromMilliseconds(worker == d.Workers[0] ? 200 : 0), d.Cluster.Time, token);
         await LoadAsync();
-        Assert.Equal(d.Workers[0].Node.Address, Assert.Single(Ejected(fast)).Address);
+        Assert.Equal(d.Workers[0].Node.Address.Address, Assert.Single(Ejected(fast)).Address.Address);
 
         async Task LoadAsync()
         {

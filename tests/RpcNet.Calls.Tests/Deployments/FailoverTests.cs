@@ -32,6 +32,10 @@ public sealed class FailoverTests : TargetTests
         await d.AdvanceAsync(1);
         await d.Cluster.KillAsync(d.Workers[0].Name);
         await d.AdvanceAsync(3);
+
+        // An agent may only have lost its member, so the two calls that can be sent again wait for it.
+        Assert.Equal(kind == TargetKind.Agents ? 2 : 0, calls.Count(static call => !call.IsCompleted));
+        await d.AdvanceAsync(5);
         Assert.All(calls, static call => Assert.True(call.Exception?.InnerException is RpcFaultException { Status: RpcStatusCode.Unavailable, MayHaveExecuted: true }));
     }
 
@@ -166,7 +170,8 @@ public sealed class FailoverTests : TargetTests
     public async Task CallAll_AMemberIsDrained_EveryServerHasAnOutcome(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(kind is TargetKind.Address or TargetKind.Name ? 1 : 2);
-        await d.Cluster.AdvanceUntilAsync(d.Workers[0].Get<IClusterMembership>().SetTagAsync("draining", "true").AsTask(), TimeSpan.FromSeconds(5));
+        var member = kind == TargetKind.Agents ? d.Of(Deployment.Hub)[0] : d.Workers[0];
+        await d.Cluster.AdvanceUntilAsync(member.Get<IClusterMembership>().SetTagAsync("draining", "true").AsTask(), TimeSpan.FromSeconds(5));
         await d.AdvanceAsync(2);
         var channel = d.Channel(kind);
         var outcomes = await d.RunAsync(() => channel.CallAllAsync<IJobs, string>(static (jobs, token) => jobs.ReadAsync(new Job(), token)).AsTask());

@@ -45,7 +45,7 @@ public sealed class OutcomeTests : TargetTests
             var worker = d.Workers.Single(w => w.Name == d.Runs.Last().Worker);
             var name = kind is TargetKind.Cluster or TargetKind.Director ? $"{worker.Name} at " : "";
             Assert.Contains("See the server's log for the reason. (RpcNet server: ", fault.Message);
-            Assert.EndsWith($"{name}{worker.Node.Address})", fault.Message);
+            Assert.Contains(kind == TargetKind.Agents ? worker.Name : $"{name}{worker.Node.Address})", fault.Message);
         }
     }
 }

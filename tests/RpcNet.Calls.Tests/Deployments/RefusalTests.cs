@@ -40,7 +40,7 @@ public sealed class RefusalTests : TargetTests
     public async Task NestedCall_NotSent_TheOuterOneHasRun(TargetKind kind)
     {
         await using var d = await Deployment.StartAsync(2);
-        var inner = d.Client(TargetKind.Address).WithMetadata(new RpcMetadata { { "large", new string('x', 20_000) } });
+        var inner = d.Client(kind).WithMetadata(new RpcMetadata { { "large", new string('x', 20_000) } });
         d.OnJob = (_, job, token) => inner.RunAsync(job, token);
         var client = d.Client(kind);
         foreach (var job in JobKinds)

@@ -73,6 +73,7 @@ public sealed class SlotTests : TargetTests
     }
 
     [Theory]
+    [InlineData(TargetKind.Agents)]
     [InlineData(TargetKind.Cluster)]
     [InlineData(TargetKind.Director)]
     [InlineData(TargetKind.Name)]
@@ -103,6 +104,7 @@ public sealed class SlotTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Address)]
+    [InlineData(TargetKind.Agents)]
     [InlineData(TargetKind.Cluster)]
     public async Task Waiter_WhoseCallerLeft_NeverStarts_AndAHandlerKeepsItsSlot(TargetKind kind)
     {

@@ -27,6 +27,7 @@ public sealed class WaitForReadyTests : TargetTests
 
     [Theory]
     [InlineData(TargetKind.Name)]
+    [InlineData(TargetKind.Agents)]
     [InlineData(TargetKind.Cluster)]
     [InlineData(TargetKind.Director)]
     public async Task Call_TheTargetGetsItsFirstServer_ReachesItWithinASecond(TargetKind kind)

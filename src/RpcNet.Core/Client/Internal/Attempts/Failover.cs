@@ -196,7 +196,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                     ReconnectUntil = earlier.ReconnectUntil,
                     ExpectedUntil = candidate.LastFailure is null ? expected : null,
                 };
-                return wait > TimeSpan.Zero
+                return wait > TimeSpan.Zero && !HasMetNamesake(candidate.Server)
                     ? new Step(StepKind.WaitForCandidate, "connecting has only just started", wait)
                     : new Step(StepKind.PassOver, "connecting is slow");
             case Link.Silent:
@@ -352,6 +352,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>A sticky call waits until connecting fails. Other calls wait for a first connection, which is often slow.</summary>
     private bool IsTooSlow(RpcEndpoint server, CallTime now) => now.Time >= _visits[server].ReconnectUntil
         || (!call.Route.IsSticky && (server.HasAnswered || !(now.Time < _visits[server].ExpectedUntil)));
+
+    /// <summary>An agent can pose as many processes, and must not make a call wait for each.</summary>
+    private bool HasMetNamesake(RpcEndpoint server) =>
+        server.Resolved.Route is not null && _visits.Keys.Any(other => other != server && other.Hash == server.Hash);
 
     private bool ExpectsConnection(CallTime now) => Connecting(now).Exists(s => now.Time < _visits[s].ExpectedUntil);
 
