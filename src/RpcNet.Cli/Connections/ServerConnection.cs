@@ -259,6 +259,11 @@ internal sealed class ServerConnection : IAsyncDisposable
     /// <summary>Whether a server or director is addressed on this machine.</summary>
     private static bool IsLocal(string target)
     {
+        if (WebSocketEndPoint.Read(target) is { IsValid: true, Value: var url })
+        {
+            return url.IsLoopback;
+        }
+
         var addresses = TargetText.Split(TypedText.Clean(target)) is { Scheme: TargetText.Director } text ? text.Directors : target;
         return ListText.Split(addresses).All(static a => HostPort.TryParse(a, out var endPoint) && endPoint switch
         {

@@ -81,7 +81,7 @@ internal sealed class Explanation(TimeProvider time)
 
     private static string Describe(RoutingDecision decision, string others, RpcChannel channel)
     {
-        var server = decision.Endpoint is { } endpoint ? $"{endpoint.Name} at {endpoint.Address}" : channel.Target.Name;
+        var server = decision.Endpoint is { HasAddress: true } endpoint ? $"{endpoint.Name} at {endpoint.Address}" : channel.Target.Name;
         return decision.Kind != RoutingDecisionKind.Selected
             ? $"{decision.Kind.ToString().ToLowerInvariant(),-8}  {server}: {decision.Reason}"
             : others.Length == 0

@@ -35,7 +35,7 @@ public class RpcEndpoint
     /// <summary>The display name: a worker's label, or the address.</summary>
     public string Name => _resolved.Name ?? _resolved.Id;
 
-    /// <summary>The address that the server listens at.</summary>
+    /// <summary>The address that the server listens at; 0.0.0.0:0 behind a URL.</summary>
     public IPEndPoint Address => _resolved.Address;
 
     /// <summary>The tags that the server reports.</summary>
@@ -99,7 +99,9 @@ public class RpcEndpoint
     internal long? ReadySince { get; set; }
 
     /// <summary>Whether changes of its state are logged. The membership logs those of members that serve no calls.</summary>
-    internal virtual bool IsLogged => true;
+    internal virtual bool IsLogged => HasAddress;
+
+    internal bool HasAddress => !Address.Equals(WebSocketResolver.NoAddress);
 
     /// <summary>Whether the server has reported its load.</summary>
     internal bool HasReported => _reportedAt != 0;

@@ -187,6 +187,11 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         {
             endpoints.Fix(address);
         }
+        else if (Target.Url is { } url)
+        {
+            var engine = options.CarrierEngine ?? transport as TcpTransport ?? new TcpTransport(time: time);
+            endpoints.Follow(new WebSocketResolver(new WebSocketEndPoint(url, engine), time), _subchannels.IsConnected);
+        }
         else
         {
             endpoints.Follow(Target.Resolver ?? new DnsResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);

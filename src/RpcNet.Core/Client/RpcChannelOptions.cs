@@ -133,6 +133,9 @@ public sealed class RpcChannelOptions
     /// <inheritdoc cref="EndpointPool.FindCanary"/>
     internal Func<CanaryRule?>? FindCanary { get; init; }
 
+    /// <summary>The engine inside a WebSocket; null uses the channel's if that is the TCP engine, or else a default one.</summary>
+    internal TcpTransport? CarrierEngine { get; init; }
+
     /// <summary>Adds what a call takes from its caller's context. Runs once for each call.</summary>
     internal Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; init; }
 

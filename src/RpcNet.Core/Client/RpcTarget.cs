@@ -3,6 +3,8 @@ using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Input;
 using RpcNet.Resolvers;
+using RpcNet.Transports;
+using RpcNet.Validation;
 
 namespace RpcNet.Client;
 
@@ -47,6 +49,9 @@ public sealed class RpcTarget
     /// <summary>The address; null for a target with a resolver.</summary>
     internal EndPoint? EndPoint { get; }
 
+    /// <summary>The URL of a WebSocket at <see cref="EndPoint"/>; null for other targets.</summary>
+    internal Uri? Url { get; private init; }
+
     internal IRpcResolver? Resolver { get; }
 
     internal Func<RpcBalancingOptions?, EndpointSelector>? CreateSelector { get; }
@@ -67,13 +72,18 @@ public sealed class RpcTarget
         return new RpcTarget(HostPort.Format(endPoint), endPoint);
     }
 
-    /// <summary>Creates a target from a string such as <c>"orders.example:61000"</c>.</summary>
-    /// <exception cref="FormatException">The string isn't of the form "host:port".</exception>
-    public static RpcTarget Parse(string address) => AddressText.Read(address ?? "") switch
+    /// <summary>Creates a target from a string such as <c>"orders.example:61000"</c> or <c>"wss://shop.example/rpc"</c>.</summary>
+    /// <exception cref="FormatException">The string is neither "host:port" nor a WebSocket's URL.</exception>
+    public static RpcTarget Parse(string address)
     {
-        { IsValid: true } read => new RpcTarget(TypedText.Clean(address!), read.Value),
-        var read => throw new FormatException($"The target '{RpcText.ToPrintable(address)}' {RpcText.ToPrintable(read.Problem)}."),
-    };
+        address ??= "";
+        var read = WebSocketEndPoint.Matches(address)
+            ? WebSocketEndPoint.Read(address).Select(
+                static url => new RpcTarget(WebSocketEndPoint.Format(url), new DnsEndPoint(url.Host, url.Port)) { Url = url })
+            : AddressText.Read(address).Select(endPoint => new RpcTarget(TypedText.Clean(address), endPoint));
+        return read.IsValid ? read.Value : throw new FormatException(
+            $"The target '{RpcText.ToPrintable(InputSecrets.HideInUrls(address))}' {RpcText.ToPrintable(read.Problem)}.");
+    }
 
     /// <inheritdoc/>
     public override string ToString() => Name;

@@ -30,7 +30,7 @@ internal sealed class ClientSpan(Activity? activity)
         if (activity is { IsAllDataRequested: true })
         {
             activity.SetTag("rpcnet.target", target);
-            RpcTelemetry.SetPeer(activity, Server);
+            RpcTelemetry.SetPeer(activity, Server is { Port: > 0 } ? Server : null);
         }
     }
 

@@ -47,7 +47,9 @@ internal static class AddressText
         {
             var bare = text[(end + 3)..].TrimEnd('/');
             var isAddress = !bare.Contains('/', StringComparison.Ordinal) && Parse(bare, allowPortZero).IsValid;
-            return Hint($"Remove \"{text[..end]}://\" and write {(isAddress ? $"\"{bare}\"" : "only a host and a port")}");
+            var isWeb = !isAddress && !allowPortZero && text[..end].ToUpperInvariant() is "HTTP" or "HTTPS";
+            var webSocket = isWeb ? $". To call through a WebSocket, start the target with \"ws{text[4..end]}://\"" : "";
+            return Hint($"Remove \"{text[..end]}://\" and write {(isAddress ? $"\"{bare}\"" : "only a host and a port")}{webSocket}");
         }
 
         if (text is ['$' or '%' or '{', ..])

@@ -16,6 +16,12 @@ internal static partial class InputSecrets
         + @"|(?<name>(?:^|')[\w.-]+:)[^\s/:?=']+(?=@)")]
     private static partial Regex OtherPassword { get; }
 
+    [GeneratedRegex(@"(?<=(?i:\bwss?):/{1,2})[^\s/]+(?=@)|(?<=(?i:\b(?:wss?|https?)):[^?#'""\n]{1,2048}[?#])(?:(?!'(?:[:\s]|$))\S)+")]
+    private static partial Regex UrlSecret { get; }
+
+    /// <summary>Replaces the query and the user of a WebSocket's URL, also of a misspelled one.</summary>
+    public static string HideInUrls(string text) => UrlSecret.Replace(text, Hidden);
+
     /// <summary>Says what kind of secret a text contains, such as "a token"; null if it has none.</summary>
     public static string? Describe(string text) =>
         Secrets.Pem.IsMatch(text) ? "a key or certificate in PEM format"
@@ -30,7 +36,7 @@ internal static partial class InputSecrets
     /// </summary>
     public static string HideSuspected(string text)
     {
-        text = OtherPassword.Replace(Secrets.Hide(text), $"${{name}}{Hidden}");
+        text = OtherPassword.Replace(Secrets.Hide(HideInUrls(text)), $"${{name}}{Hidden}");
         return Secrets.Base64.Replace(Base64Url.Replace(text, HideRandom), HideRandom);
 
         static string HideRandom(Match found) => LooksRandom(found.Value) ? Hidden : found.Value;

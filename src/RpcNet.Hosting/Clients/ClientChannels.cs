@@ -8,10 +8,12 @@ using RpcNet.Cluster.Director;
 using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Server;
 using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
 using RpcNet.Transports;
+using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Clients;
 
@@ -37,6 +39,7 @@ internal sealed class ClientChannels(
 
     // Channels to directors are created late, perhaps while the container is being disposed.
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
+    private readonly TcpTransport _carrierEngine = services.GetRequiredService<CarriedListener>().Engine;
     private bool _disposed;
 
     private bool SeparatesMembers => settings.Options.Certificates.SeparatesMembers;
@@ -69,7 +72,7 @@ internal sealed class ClientChannels(
         ArgumentNullException.ThrowIfNull(target);
         if (!TargetRules.TryParse(target, Schemes(), out _, out var complaint))
         {
-            throw new ArgumentException($"The target '{RpcText.ToPrintable(target)}' {complaint}.", nameof(target));
+            throw new ArgumentException($"The target '{RpcText.ToPrintable(InputSecrets.HideInUrls(target))}' {complaint}.", nameof(target));
         }
 
         var options = new RpcClientOptions();
@@ -207,6 +210,7 @@ internal sealed class ClientChannels(
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
         ForwardContext = client.ForwardsContext ? new ContextForwarder(client, new WebRequests(services), peers).Apply : null,
+        CarrierEngine = _carrierEngine,
         FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,

@@ -101,7 +101,7 @@ internal sealed class RpcNetOptionsRules
     private static string? WhyItListens(RpcNetRegistration registration) => registration switch
     {
         { HasCluster: true } => "this process is a member of a cluster (AddCluster)",
-        { Server.HasServices: true, HasCarriers: false } => "this process serves calls (AddService or Map)",
+        { Server.HasServices: true, MayHaveCarriers: false } => "this process serves calls (AddService or Map)",
         _ => null,
     };
 
@@ -112,12 +112,10 @@ internal sealed class RpcNetOptionsRules
             _complaints.Add($"{path}: ForwardUser needs AddCluster, because servers believe only members. Others can send a token.");
         }
 
-        if (o.ForwardsContext && Has("Hosting.Server.IServer") && !Has("Http.IHttpContextAccessor"))
+        if (o.ForwardsContext && registration.HasWebService("Hosting.Server.IServer") && !registration.HasWebService("Http.IHttpContextAccessor"))
         {
             _complaints.Add($"{path}: to forward users or headers of HTTP requests, call builder.Services.AddHttpContextAccessor().");
         }
-
-        bool Has(string type) => registration.Services.Any(d => d.ServiceType.FullName == $"Microsoft.AspNetCore.{type}");
     }
 
     private void CheckCanary(RpcNetCanaryOptions o)

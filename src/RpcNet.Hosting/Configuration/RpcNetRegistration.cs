@@ -24,6 +24,9 @@ internal sealed class RpcNetRegistration
     /// <summary>Whether connections reach the process's own server without its port, so that it needs none.</summary>
     public bool HasCarriers { get; set; }
 
+    /// <summary>A web application can map a WebSocket until it has started, as a Startup class does.</summary>
+    public bool MayHaveCarriers => HasCarriers || ((Server.HasServices || HasCluster) && HasWebService("Hosting.Server.IServer"));
+
     /// <summary>The process's own server, beside which the cluster runs.</summary>
     public ServerRegistration Server { get; } = new(name: null);
 
@@ -35,6 +38,8 @@ internal sealed class RpcNetRegistration
     /// <summary>The one of this collection, added with the first call.</summary>
     public static RpcNetRegistration? Find(IServiceCollection services) =>
         (RpcNetRegistration?)services.FirstOrDefault(static d => d.ServiceType == typeof(RpcNetRegistration))?.ImplementationInstance;
+
+    public bool HasWebService(string type) => Services.Any(d => d.ServiceType.FullName == $"Microsoft.AspNetCore.{type}");
 
     public ServerRegistration? FindServer(string? name) => name is null ? Server : Servers.GetValueOrDefault(name);
 

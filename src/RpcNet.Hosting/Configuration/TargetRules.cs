@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using RpcNet.Cluster;
 using RpcNet.Input;
 using RpcNet.Resolvers;
+using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Configuration;
 
@@ -26,6 +27,12 @@ internal static class TargetRules
         if (target.Scheme.Length == 0)
         {
             complaint = HostPort.TryParse(text, out _) ? null : WithFix(Forms, text);
+        }
+        else if (WebSocketEndPoint.Matches(text) && !schemes.Contains(target.Scheme, StringComparer.OrdinalIgnoreCase))
+        {
+            // RpcTarget reads a URL as it reads an address.
+            target = new TargetText("", text);
+            complaint = WebSocketEndPoint.Read(text).Problem;
         }
         else if (target.Scheme is TargetText.Cluster or TargetText.Director)
         {

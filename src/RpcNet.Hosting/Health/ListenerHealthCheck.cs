@@ -4,12 +4,12 @@ using RpcNet.Lifetime;
 namespace RpcNet.Hosting.Health;
 
 /// <summary>The port is open, and the server takes calls from other processes.</summary>
-internal sealed class ListenerHealthCheck(IRpcNetEndpoint endpoint, LocalHost host) : IHealthCheck
+internal sealed class ListenerHealthCheck(IRpcNetEndpoint endpoint, LocalHost host, bool hasCarriers = false) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
-            endpoint.LocalEndPoint is not { } local ? new HealthCheckResult(context.Registration.FailureStatus, "not listening")
+            endpoint.LocalEndPoint is null && !hasCarriers ? new HealthCheckResult(context.Registration.FailureStatus, "not listening")
             : host.IsStopping ? new HealthCheckResult(context.Registration.FailureStatus, "the application is stopping")
             : !host.Ready.IsCompleted ? new HealthCheckResult(context.Registration.FailureStatus, "the application is starting")
-            : HealthCheckResult.Healthy($"listening on {local}"));
+            : HealthCheckResult.Healthy(endpoint.LocalEndPoint is { } local ? $"listening on {local}" : "serving without a port"));
 }

@@ -52,7 +52,7 @@ public static class RpcNetHealthChecksBuilderExtensions
         }
         else if (registration.HasServer)
         {
-            Add("rpcnet-listener", ActivatorUtilities.GetServiceOrCreateInstance<ListenerHealthCheck>);
+            Add("rpcnet-listener", p => ActivatorUtilities.CreateInstance<ListenerHealthCheck>(p, registration.HasCarriers));
         }
 
         foreach (var name in registration.Servers.Keys.Order(StringComparer.Ordinal))

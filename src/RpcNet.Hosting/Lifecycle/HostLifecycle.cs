@@ -29,16 +29,21 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        parts.Servers[0].ThrowIfUnreachable();
+
         // Only this event comes after StartedAsync of all other services.
         lifetime.ApplicationStarted.Register(BecomeReady);
         return Task.CompletedTask;
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken)
+    public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         // IHost.StopAsync raises ApplicationStopping only after this phase, and handlers may be waiting for it to end their streams.
         lifetime.StopApplication();
-        return RunOnce(ref _draining, () => DrainAsync(cancellationToken));
+        await RunOnce(ref _draining, () => DrainAsync(cancellationToken)).ConfigureAwait(false);
+
+        // The web server stops next, and would wait for the remaining WebSockets.
+        parts.Servers[0].Carried?.StartClosing();
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -95,7 +95,7 @@ internal static class LifecycleRegistration
             p.GetRequiredService<ILoggerFactory>())
         {
             AgentIdentity = name is null && Get<RpcNetRegistration>().IsAgent ? () => AgentTrust.GetIdentity(certificates) : null,
-            Carried = name is null && p.GetRequiredService<RpcNetRegistration>().HasCarriers ? Get<CarriedListener>() : null,
+            Carried = name is null && p.GetRequiredService<RpcNetRegistration>().MayHaveCarriers ? Get<CarriedListener>() : null,
         };
 
         T Get<T>()

@@ -37,6 +37,9 @@ internal sealed class CarriedListener(TcpTransport engine, ILogger logger)
     }
 
     /// <summary>Ends all connections, and refuses new ones.</summary>
+    public void StartClosing() => _closing.Cancel();
+
+    /// <summary>Also waits until the connections have ended.</summary>
     public async Task CloseAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);

@@ -68,6 +68,16 @@ internal sealed class HostedServer(
         }
     }
 
+    /// <summary>Called when a web application has mapped all of its routes.</summary>
+    public void ThrowIfUnreachable()
+    {
+        if (Serves && Address.Length == 0 && !registration.HasCarriers)
+        {
+            throw new RpcNetStartupException($"{Setting}: must be set, such as to \"127.0.0.1:61000\", because this process serves calls "
+                + "(AddService or Map). To serve them without a port, call app.MapRpcNetWebSocket(\"/rpc\").");
+        }
+    }
+
     /// <summary>Waits for the calls of other hosts, and takes no new ones from them.</summary>
     public async Task DrainOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -93,14 +93,16 @@ public sealed class TcpTransport : ITransport
     internal async ValueTask<ITransportConnection> ConnectAsync(
         Func<CancellationToken, Task<Carrier>> open, TransportConnectOptions options, CancellationToken cancellationToken)
     {
+        options.Validate();
         ThrowIfUnsupported();
-        var targetHost = options.Tls.TargetHost!;
-        var check = new PeerCertificateCheck(options.Tls.ValidateServer, targetHost, options.EndPoint, acceptAbsent: false);
+        var targetHost = ServerNames.ToAscii(options.Tls.TargetHost!);
+        var check = CreateCheck(options.EndPoint);
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
             var carrier = await open(limit.Token).ConfigureAwait(false);
+            check = CreateCheck(carrier.RemoteEndPoint);
             return await Handshake.RunAsync(
                 carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
         }
@@ -109,6 +111,8 @@ public sealed class TcpTransport : ITransport
             cancellationToken.ThrowIfCancellationRequested();
             throw Describe(e, options.EndPoint, check);
         }
+
+        PeerCertificateCheck CreateCheck(EndPoint peer) => new(options.Tls.ValidateServer, targetHost, peer, acceptAbsent: false);
     }
 
     /// <summary>Does a server's handshake over a carrier. If that fails, it logs the reason and returns null.</summary>

@@ -53,7 +53,7 @@ internal sealed class FaultSummary(RpcMethod method)
     }
 
     private static string Describe(RpcEndpoint server) =>
-        server.Name == server.Address.ToString() ? server.Name : $"{server.Name} at {server.Address}";
+        !server.HasAddress || server.Name == server.Address.ToString() ? server.Name : $"{server.Name} at {server.Address}";
 
     /// <summary>A server that is down says more than one without the method, because the caller may try again.</summary>
     private static int RankOf(FailedAttempt? attempt) => attempt?.Fault switch
