@@ -46,7 +46,9 @@ internal sealed class HostedAgent(
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
             : HealthCheckResult.Healthy("connected to a member"));
 
-    private static EndPoint ReadAddress(string text) => AddressText.Read(text).Value;
+    private EndPoint ReadAddress(string text) => WebSocketEndPoint.Matches(text)
+        ? new WebSocketEndPoint(WebSocketEndPoint.Read(text).Value, listener.Engine)
+        : AddressText.Read(text).Value;
 
     private string FindName()
     {

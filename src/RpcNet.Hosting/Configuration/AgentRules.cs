@@ -1,5 +1,6 @@
 using RpcNet.Cluster.Agents;
 using RpcNet.Input;
+using RpcNet.Transports;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
@@ -26,6 +27,9 @@ internal static class AgentRules
             : $"'{agent.Name}' may not claim the tag {refused.Key}={refused.Value} (RpcNet:AcceptedAgents:AllowedTags on the member)";
     }
 
+    private static string? CheckAddress(string text) =>
+        WebSocketEndPoint.Matches(text) ? WebSocketEndPoint.Read(text).Problem : AddressText.Read(text).Problem;
+
     private static bool IsSame(string tag, string other) => tag.Equals(other, StringComparison.OrdinalIgnoreCase);
 
     private static IEnumerable<string[]> Split(string? list) =>
@@ -39,8 +43,8 @@ internal static class AgentRules
         [
             registration.HasCluster ? "AddAgent: an agent isn't a member of the cluster. Remove AddAgent or AddCluster." : null,
             members is [] ? $"{key}:Members is missing: set it in the configuration, or as AddAgent(\"hub.example:61000\")." : null,
-            .. members.Select(m => AddressText.Read(m).Problem is { } problem ? OptionRules.Explain($"{key}:Members", m, problem) : null),
-            o.Name is { Length: > 0 } name && !AgentRecord.IsName(name) ? OptionRules.Explain($"{key}:Name", name, AgentRecord.NameRule) : null,
+            .. members.Select(m => CheckAddress(m) is { } problem ? OptionRules.Explain($"{key}:Members", m, problem) : null),
+            o.Name is null or "" || AgentRecord.IsName(o.Name) ? null : OptionRules.Explain($"{key}:Name", o.Name, AgentRecord.NameRule),
             AgentRecord.CheckTags(o.Tags) is { } wrong ? $"{key}:Tags: {wrong}." : null,
         ];
     }
