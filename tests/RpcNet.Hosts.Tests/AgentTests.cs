@@ -28,17 +28,22 @@ public sealed class AgentTests
         await using var client = Start(await network.AddAsync("client", 3), "client");
         await using var worker = Start(office, "worker");
         await AssertClosedAsync(office, first.Host);
-        await WaitForTasksAsync(client, 3);
-        var (holder, other) = Count(first, Accepted) > Count(first, "leaves this member") ? (first, second) : (second, first);
+
+        // While the cluster forms, a member without the quorum asks the worker to move.
+        await WaitAsync(worker, () => LastStay() is var stay && !stay.Contains("asked to move") && stay.AsSpan().Count("Processing") >= 3);
+        var (holder, other) = LastStay().StartsWith($"{first.Host.Address}", StringComparison.Ordinal) ? (first, second) : (second, first);
         var failures = Count(client, "No worker");
 
         await holder.KillAsync();
-        await WaitForTasksAsync(client, Count(client, "completed by") + 3);
+        var completed = Count(client, "completed by");
+        await WaitAsync(client, () => Count(client, "completed by") >= completed + 3);
 
         Assert.True(Count(client, "No worker") == failures, client.Log);
         Assert.Contains(Accepted, other.Log, StringComparison.Ordinal);
         Assert.Contains("has lost its connection", worker.Log, StringComparison.Ordinal);
         Assert.True(protocol == "quic" || Count(worker, "(quic)") == 0, worker.Log);
+
+        string LastStay() => worker.Log.Split("through the member at ")[^1];
 
         Pod Start(NetworkHost host, string role)
         {
@@ -59,8 +64,8 @@ public sealed class AgentTests
 
     private static int Count(Pod pod, string text) => pod.Log.AsSpan().Count(text);
 
-    private static Task WaitForTasksAsync(Pod client, int count) =>
-        Eventually.NothingMissing(async () => Count(client, "completed by") >= count ? null : client.Log, TimeSpan.FromMinutes(2));
+    private static Task WaitAsync(Pod pod, Func<bool> isDone) =>
+        Eventually.NothingMissing(async () => isDone() ? null : pod.Log, TimeSpan.FromMinutes(2));
 
     /// <summary>A host that could be reached would refuse the connection.</summary>
     private static async Task AssertClosedAsync(NetworkHost office, NetworkHost outside)

@@ -46,7 +46,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
 
     /// <summary>Why agents are better off elsewhere. This hub still takes those that have no other.</summary>
     private string? Reluctance => StateTags.IsSet(cluster.Local.Tags, StateTags.Draining) || !cluster.HasQuorum
-        ? "this member would rather not take agents now"
+        ? "this member is drained or has no quorum"
         : null;
 
     /// <summary>Sends the agents away whenever this member is drained or cut off.</summary>
