@@ -37,6 +37,21 @@ public sealed class CertsTests : IDisposable
     }
 
     [Fact]
+    public async Task Identity_OfAnAgent_IsIssuedShownAndRevoked()
+    {
+        await SucceedAsync("init", "--cluster", "orders");
+        string[] issue = ["issue", "office-1", "--agent", "-o", _tool.PathOf("certs")];
+        foreach (var other in (string[])["--client", "--operator", "--host=a"])
+        {
+            await FailAsync(2, "Use --agent without", [.. issue, other]);
+        }
+
+        Assert.Contains("Issued the identity of the agent 'office-1'", await SucceedAsync(issue));
+        Assert.Contains("the agent 'office-1' of the cluster 'orders'", await SucceedAsync("show", _tool.PathOf("certs")));
+        Assert.Contains("Revoked the certificates of 'office-1'", await SucceedAsync("revoke", "office-1"));
+    }
+
+    [Fact]
     public async Task Mistakes_AreExplained()
     {
         await FailAsync("Create it with: rpcnet certs init", "issue", "a");

@@ -8,7 +8,7 @@ internal static class IssueCommand
 {
     public static Command Create(AuthoritiesOption authorities)
     {
-        var node = new Argument<string>("NODE") { Description = "The node id of the member, or the name of the client. Each process needs its own." };
+        var node = new Argument<string>("NODE") { Description = "A member's node id, or a client's or agent's name. Each process needs its own." };
         var hosts = new Option<string[]>("--host")
         {
             Description = "A name or IP address at which clients call the process. Can be repeated, or a list. Members find each other without it.",
@@ -21,6 +21,7 @@ internal static class IssueCommand
         {
             Description = "For a person or program that watches and controls the cluster, with `rpcnet members` and `rpcnet drain` for example. It can't join.",
         };
+        var agent = new Option<bool>("--agent") { Description = "For a process that serves calls through a member. It can't join." };
         var output = new Option<string>("--output", "-o")
         {
             Description = "The folder for the files.",
@@ -37,11 +38,17 @@ internal static class IssueCommand
             If several processes have the same content root, use --output and set RpcNet:Certificates:Directory to that folder.
             """)
         {
-            node, hosts, client, admin, output, days, force, cluster,
+            node, hosts, client, admin, agent, output, days, force, cluster,
         };
         command.Validators.Add(result =>
         {
-            if ((result.GetValue(client) || result.GetValue(admin)) && result.GetResult(hosts) is { Tokens.Count: > 0 })
+            var isCaller = result.GetValue(client) || result.GetValue(admin);
+            var hasHosts = result.GetResult(hosts) is { Tokens.Count: > 0 };
+            if (result.GetValue(agent) && (isCaller || hasHosts))
+            {
+                result.AddError("An agent only serves calls through a member. Use --agent without --client, --operator and --host.");
+            }
+            else if (isCaller && hasHosts)
             {
                 result.AddError("--host is for members: nobody calls a client.");
             }
@@ -56,11 +63,13 @@ internal static class IssueCommand
             var (name, folder) = (result.GetValue(node)!, result.GetValue(output)!);
             var validity = days.GetDuration(result);
             using var authority = authorities.Open(result, result.GetValue(cluster));
-            var (kind, replace) = (result.GetValue(admin) ? "operator" : result.GetValue(client) ? "client" : "node", result.GetValue(force));
+            var kind = result.GetValue(admin) ? "operator" : result.GetValue(client) ? "client" : result.GetValue(agent) ? "agent" : "node";
+            var replace = result.GetValue(force);
             using var certificate = kind switch
             {
                 "operator" => authority.IssueOperator(folder, name, validity, replace),
                 "client" => authority.IssueClient(folder, name, validity, replace),
+                "agent" => authority.IssueAgent(folder, name, validity, replace),
                 _ => authority.IssueMember(folder, name, result.GetValue(hosts), validity, replace),
             };
             console.WriteLine(

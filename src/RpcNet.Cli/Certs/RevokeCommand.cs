@@ -9,7 +9,7 @@ internal static class RevokeCommand
     {
         var node = new Argument<string>("NODE") { Description = "The name that the certificates were issued to." };
         var cluster = AuthoritiesOption.CreateClusterOption();
-        return new Command("revoke", "Revokes the certificates of a node or client, for example because a machine was stolen.") { node, cluster }.Runs((result, output) =>
+        return new Command("revoke", "Revokes the certificates of a node, client or agent, for example after a theft.") { node, cluster }.Runs((result, output) =>
         {
             var name = result.GetValue(node)!;
             using var authority = authorities.Open(result, result.GetValue(cluster));

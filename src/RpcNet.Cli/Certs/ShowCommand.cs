@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Cli.Commands;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Certificates;
 using RpcNet.Input;
 
 namespace RpcNet.Cli.Certs;
@@ -55,6 +56,8 @@ internal static class ShowCommand
             .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString())))
             .ToList();
         var names = hosts.Count > 0 ? $"{string.Join(", ", hosts)}" : "no host";
-        return MemberName.Find(certificate) is { } member ? $"the node '{member.NodeId}' of the cluster '{member.Cluster}', reached at {names}" : names;
+        return AgentName.Find(certificate) is { } agent ? $"the agent '{agent.Name}' of the cluster '{agent.Cluster}'"
+            : MemberName.Find(certificate) is { } node ? $"the node '{node.NodeId}' of the cluster '{node.Cluster}', reached at {names}"
+            : names;
     }
 }
