@@ -23,6 +23,10 @@ internal sealed record WatchRequest
     /// <summary>Whether to measure calls. The first message has none yet, so this needs <see cref="Follow"/>.</summary>
     [Key(3)]
     public bool Traffic { get; init; }
+
+    /// <summary>Whether to send the agents. There can be thousands.</summary>
+    [Key(4)]
+    public bool Agents { get; init; }
 }
 
 /// <summary>
@@ -68,6 +72,26 @@ internal sealed record ClusterUpdate
     /// <summary>The roles that have lost a member in the last hour. They may have none left.</summary>
     [Key(9)]
     public List<string>? FormerRoles { get; init; }
+
+    /// <summary>Null if there's no news about agents, and before 0.4.</summary>
+    [Key(10)]
+    public AgentUpdate? Agents { get; init; }
+}
+
+/// <summary>The agents that are new or have changed, the ids of those that have gone, and why some may be missing.</summary>
+internal sealed record AgentUpdate(
+    [property: Key(0)] List<AgentInfo> Changed, [property: Key(1)] List<string> Removed, [property: Key(2)] string? Problem);
+
+/// <summary>One process of an agent. While it moves between members, it has no member, address or time.</summary>
+internal sealed record AgentInfo(
+    [property: Key(0)] string Id,
+    [property: Key(1)] string Name,
+    [property: Key(2)] string? Member,
+    [property: Key(3)] string? Address,
+    [property: Key(4)] DateTimeOffset? Since,
+    [property: Key(5)] Dictionary<string, string> Tags)
+{
+    public string State => Member is null ? "absent" : "connected";
 }
 
 /// <summary>A member. What only the member itself can tell is missing until it has answered the observer.</summary>
@@ -164,6 +188,10 @@ internal sealed record MemberInfo
     /// <summary>How the member divides the calls that it makes.</summary>
     [Key(23)]
     public CanaryInfo? Canary { get; init; }
+
+    /// <summary>Null if the observer is older than 0.4.</summary>
+    [Key(24)]
+    public bool? AcceptsAgents { get; init; }
 
     /// <summary>The tag "zone".</summary>
     public string? Zone => TagText.Find(Tags, "zone");

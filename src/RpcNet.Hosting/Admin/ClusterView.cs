@@ -14,6 +14,10 @@ internal sealed record ClusterView
     /// <summary>All members by their ids.</summary>
     public ImmutableDictionary<string, MemberInfo> Members { get; init; } = ImmutableDictionary<string, MemberInfo>.Empty;
 
+    public ImmutableDictionary<string, AgentInfo> Agents { get; init; } = ImmutableDictionary<string, AgentInfo>.Empty;
+
+    public string? AgentProblem { get; init; }
+
     /// <summary>The calls of the last interval; null before the members have been asked twice.</summary>
     public Traffic? Traffic { get; init; }
 
@@ -28,10 +32,13 @@ internal sealed record ClusterView
     public ClusterView Apply(ClusterUpdate update)
     {
         var members = Members.RemoveRange(update.Removed).SetItems(update.Members.Select(static m => KeyValuePair.Create(m.Id, m)));
+        var agents = update.Agents ?? new([], [], AgentProblem);
         return new()
         {
             Last = update,
             Members = members,
+            Agents = Agents.RemoveRange(agents.Removed).SetItems(agents.Changed.Select(static a => KeyValuePair.Create(a.Id, a))),
+            AgentProblem = agents.Problem,
             Traffic = update.Traffic ?? Traffic,
             Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,
             Canaries = update.Traffic is { } traffic ? Canaries.Add(update.Time, members.Values, traffic.Methods) : Canaries,

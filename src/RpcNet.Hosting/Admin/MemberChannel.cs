@@ -8,6 +8,6 @@ internal sealed record MemberChannel(RpcInvoker Invoker, IAsyncDisposable Owner)
     public ValueTask DisposeAsync() => Owner.DisposeAsync();
 }
 
-/// <summary>Connects to the member at an address. The tool registers one that has its user's credentials.</summary>
+/// <summary>Connects to the member at an address, or to an "agents:" target. The tool registers one with its user's credentials.</summary>
 /// <exception cref="RpcFaultException">It can't be reached.</exception>
 internal delegate ValueTask<MemberChannel> MemberConnector(string address, CancellationToken cancellationToken);

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Topics;
 using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
@@ -40,6 +41,7 @@ internal static class AdminRegistration
             p.GetRequiredService<ClusterNode>(),
             Registry(p),
             p.GetRequiredService<ClusterObserver>(),
+            () => new AgentChanges(p.GetRequiredService<AgentTargets>().Directory, p.GetRequiredService<ClusterNode>()),
             p.GetRequiredService<MemberService>(),
             p.GetRequiredService<Journal>(),
             p.GetRequiredService<IRpcContextAccessor>(),

@@ -11,6 +11,7 @@ internal sealed class AdminService(
     ClusterNode node,
     Lazy<WorkerRegistry> registry,
     ClusterObserver observer,
+    Func<AgentChanges> watchAgents,
     MemberService local,
     Journal journal,
     IRpcContextAccessor calls,
@@ -30,10 +31,12 @@ internal sealed class AdminService(
     public async IAsyncEnumerable<ClusterUpdate> WatchAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var changes = new Changes(request);
+        var agents = request.Agents ? watchAgents() : null;
         await foreach (var round in FollowAsync(request, cancellationToken).ConfigureAwait(false))
         {
             var header = new ClusterUpdate
             {
+                Agents = agents is null ? null : await agents.NextAsync(cancellationToken).ConfigureAwait(false),
                 Time = time.GetUtcNow(),
                 Observer = node.Local.Id.Value,
                 HasQuorum = node.HasQuorum,
@@ -57,7 +60,7 @@ internal sealed class AdminService(
     public async ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken)
     {
         var by = DescribeCaller(request.OnBehalfOf);
-        var member = Find(request.Member);
+        var member = await FindAsync(request.Member, cancellationToken).ConfigureAwait(false);
         if (member.State != MemberState.Failed)
         {
             return await ApplyAsync(member.Id.Value, new MemberAction { Kind = MemberActionKind.Evict, By = by }, cancellationToken).ConfigureAwait(false);
@@ -116,11 +119,25 @@ internal sealed class AdminService(
         }
     }
 
-    private ClusterMember Find(string text) => MemberSearch.Find([.. node.Members.Concat(node.FailedMembers).DistinctBy(static m => m.Id)], text);
+    private async Task<ClusterMember> FindAsync(string text, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return MemberSearch.Find([.. node.Members.Concat(node.FailedMembers).DistinctBy(static m => m.Id)], text);
+        }
+        catch (RpcFaultException e) when (e.Status == RpcStatusCode.NotFound)
+        {
+            var agents = await watchAgents().NextAsync(cancellationToken).ConfigureAwait(false);
+            var agent = agents?.Changed.Find(a => a.Id == text || a.Name.Equals(text, StringComparison.OrdinalIgnoreCase));
+            throw new RpcFaultException(e.Status, agent is null ? e.Message
+                : $"{agent.Name} is an agent, and only members can be drained, evicted or tagged. "
+                    + $"Stop or configure its process, or lock it out with 'rpcnet certs revoke {agent.Name}'.");
+        }
+    }
 
     private async ValueTask<ActionResult> ApplyAsync(string name, MemberAction action, CancellationToken cancellationToken)
     {
-        var member = Find(name);
+        var member = await FindAsync(name, cancellationToken).ConfigureAwait(false);
         if (member.IsLocal)
         {
             return Record(await local.ApplyAsync(action, cancellationToken).ConfigureAwait(false), member, action);

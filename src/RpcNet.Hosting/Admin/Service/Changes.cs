@@ -32,7 +32,7 @@ internal sealed class Changes(WatchRequest request)
             Traffic = request.Traffic && round.Questions != _questions ? Count(round) : null,
         };
         var formerRoles = header.FormerRoles ?? [];
-        var isNew = _sent is null || !_formerRoles.SequenceEqual(formerRoles)
+        var isNew = _sent is null || !_formerRoles.SequenceEqual(formerRoles) || update.Agents is not null
             || _hadQuorum != update.HasQuorum || update.Traffic is not null || update.Members.Count + update.Removed.Count + update.Events.Count > 0;
         (_sent, _hadQuorum, _formerRoles, _questions) = (members, update.HasQuorum, formerRoles, round.Questions);
         return isNew ? update : null;

@@ -56,6 +56,7 @@ internal sealed class ObservedMember(ClusterMember member)
             Name = member.Name,
             Generation = member.Generation,
             NamesItself = member.NamesItself,
+            AcceptsAgents = member.AcceptsAgents,
             Address = member.Address.Port == 0 ? null : member.Address.ToString(),
             State = member.State,
             Since = (since - Info.Since).Duration() < ClockPrecision ? Info.Since : since,
