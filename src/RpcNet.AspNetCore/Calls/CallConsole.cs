@@ -10,7 +10,7 @@ namespace RpcNet.AspNetCore.Calls;
 
 /// <summary>Calls methods for the page: with JSON, and without their contracts.</summary>
 /// <param name="connect">Connects to a member; null if this dashboard can't call.</param>
-/// <param name="getView">Returns the members of the cluster, since the page must not choose any other address.</param>
+/// <param name="getView">Returns the members and agents, since the page must not choose any other address.</param>
 /// <param name="time">Measures the calls.</param>
 internal sealed class CallConsole(MemberConnector? connect, Func<ClusterView> getView, TimeProvider time)
 {
@@ -124,7 +124,9 @@ internal sealed class CallConsole(MemberConnector? connect, Func<ClusterView> ge
         var view = connect is null ? throw new RpcFaultException(RpcStatusCode.PermissionDenied, Advice) : getView();
         if (view.Members.GetValueOrDefault(id) is not { Address: { } address } member)
         {
-            throw new RpcFaultException(RpcStatusCode.NotFound, $"No member is called '{id}'.");
+            return view.Agents.Values.Any(a => id == $"agents:name={a.Name}")
+                ? await connect(id, cancellationToken).ConfigureAwait(false)
+                : throw new RpcFaultException(RpcStatusCode.NotFound, $"No member or agent is called '{id}'.");
         }
 
         var channel = await connect(address, cancellationToken).ConfigureAwait(false);

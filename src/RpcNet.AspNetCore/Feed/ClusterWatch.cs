@@ -98,7 +98,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         try
         {
-            var request = new WatchRequest { Follow = true, Events = true, Traffic = true };
+            var request = new WatchRequest { Follow = true, Events = true, Traffic = true, Agents = true };
             await foreach (var update in _admin.WatchAsync(request, _stop.Token).ConfigureAwait(false))
             {
                 Apply(update);
@@ -132,6 +132,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
             {
                 Members = update.Members.Select(static m => new PageMember(m)),
                 Removed = update.Removed,
+                Agents = update.Agents,
                 Events = update.Events.Select(static e => new PageEvent(e)),
             });
         }
@@ -161,6 +162,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         IsComplete = true,
         Problem = _problem,
+        Agents = new AgentUpdate([.. _view.Agents.Values], [], _view.AgentProblem),
         Members = _view.Members.Values.Select(static m => new PageMember(m)),
         Events = _events.Select(static e => new PageEvent(e)),
     };

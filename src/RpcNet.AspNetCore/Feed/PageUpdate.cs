@@ -25,6 +25,9 @@ internal sealed record PageUpdate
 
     public IEnumerable<PageEvent>? Events { get; init; }
 
+    /// <summary>Their times are in ISO 8601.</summary>
+    public AgentUpdate? Agents { get; init; }
+
     public PageTraffic? Traffic { get; init; }
 
     public PageSummary? Summary { get; init; }

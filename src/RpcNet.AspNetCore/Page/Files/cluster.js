@@ -19,6 +19,10 @@ class Series {
 
 export class Cluster {
   members = new Map();
+  /** @type {Map<string, import("./agents.js").Agent>} */
+  agents = new Map();
+  /** @type {string | null} Why agents may be missing. */
+  agentProblem = null;
   events = [];
   observer = "";
   hasQuorum = true;
@@ -48,6 +52,7 @@ export class Cluster {
 
     if (update.isComplete) {
       this.members.clear();
+      this.agents.clear();
       this.events = [];
     }
     this.observer = update.observer;
@@ -55,6 +60,11 @@ export class Cluster {
     this.summary = update.summary;
     for (const member of update.members) this.members.set(member.id, member);
     for (const id of update.removed ?? []) this.members.delete(id);
+    if (update.agents) {
+      for (const agent of update.agents.changed) this.agents.set(agent.id, agent);
+      for (const id of update.agents.removed) this.agents.delete(id);
+      this.agentProblem = update.agents.problem ?? null;
+    }
     if (update.events.length > 0) {
       // Members tell their events a moment later than they happen.
       this.events = [...this.events, ...update.events].sort((a, b) => a.time - b.time);

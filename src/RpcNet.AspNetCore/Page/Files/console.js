@@ -65,6 +65,7 @@ export class Console {
   #readInput = null;
   #running = null;
   #isVisible = false;
+  #agent = null;
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -83,14 +84,27 @@ export class Console {
     }).observe($("console"));
   }
 
+  /**
+   * Offers one agent besides the members, and selects it. A list of all agents would be too long.
+   * @param {string} name
+   */
+  chooseAgent(name) {
+    this.#agent = { id: `agents:name=${name}`, name: `${name} (agent)`, tags: {} };
+    this.show();
+    this.#member.value = this.#agent.id;
+    this.#member.focus();
+    this.#describe();
+  }
+
   // Offers the members that can answer.
   show() {
     const members = [...this.cluster.members.values()].filter(m => m.state !== "failed" && m.address);
-    const key = members.map(m => `${m.id} ${m.name}`).join("\n");
+    const key = members.map(m => `${m.id} ${m.name}`).concat(this.#agent?.id).join("\n");
     if (key === this.offered) return;
     this.offered = key;
     const chosen = this.#member.value;
     members.sort((a, b) => byName(a.name, b.name));
+    if (this.#agent) members.push(this.#agent);
     this.#member.replaceChildren(...members.map(m => el("option", { value: m.id }, m.name)));
     this.#member.value = members.some(m => m.id === chosen) ? chosen : (members.find(m => m.tags.role === "worker") ?? members[0])?.id;
     if (this.#isVisible) this.#describe();

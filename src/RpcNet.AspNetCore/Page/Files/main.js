@@ -1,6 +1,7 @@
 // Reads the stream and shows it, at most once a frame.
 
 import { Actions } from "./actions.js";
+import { AgentsTable } from "./agents.js";
 import { Cluster } from "./cluster.js";
 import { Console } from "./console.js";
 import { $, el, setText, wrappable } from "./dom.js";
@@ -15,6 +16,7 @@ const table = new MembersTable(cluster, new Actions(cluster));
 const traffic = new TrafficView(cluster);
 const timeline = new Timeline(cluster, () => showSoon());
 const calls = new Console(cluster);
+const agents = new AgentsTable(cluster, name => calls.chooseAgent(name));
 let frame = 0;
 let isConnected = false;
 
@@ -31,6 +33,7 @@ function show() {
   timeline.show();
   const at = timeline.moment;
   table.show(at === null ? cluster.members : membersAt(cluster, at), at ?? cluster.now, at !== null);
+  agents.show(at !== null);
   traffic.show();
   calls.show();
   showSummary();
@@ -99,6 +102,7 @@ stream.onmessage = message => {
 setInterval(() => {
   if (!cluster.isKnown || document.hidden) return;
   if (timeline.moment === null) table.tick(cluster.now);
+  agents.show(timeline.moment !== null);
   timeline.show();
   showNotices();
 }, 1000);
