@@ -31,10 +31,10 @@ internal sealed class ClusterClient : IAsyncDisposable
         return new ClusterClient(address, settings, console, await ServerConnection.OpenAsync(address, settings, console, cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Connects to another member in the same way.</summary>
+    /// <summary>Connects to another member, or to agents, in the same way.</summary>
     /// <exception cref="RpcFaultException">It can't be reached.</exception>
     public Task<ServerConnection> OpenAsync(string address, CancellationToken cancellationToken) =>
-        ServerConnection.OpenAsync(address, _settings, _console, cancellationToken);
+        ServerConnection.OpenAsync(address, _settings with { Cluster = Address }, _console, cancellationToken);
 
     /// <summary>Makes one call.</summary>
     /// <exception cref="RpcFaultException">The call failed. The message says what to do.</exception>

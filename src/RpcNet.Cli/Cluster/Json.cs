@@ -41,6 +41,7 @@ internal static class Json
         m.Tags,
         m.Problem,
         m.Loads,
+        AcceptsAgents = m.AcceptsAgents == true ? m.AcceptsAgents : null,
     };
 
     public static object Of(AdminEvent e) => new { e.Time, Kind = e.Kind.ToString(), e.Member, e.Observer, e.Text };
@@ -54,6 +55,8 @@ internal static class Json
             view.Last.Observer,
             view.Last.HasQuorum,
             Members = members.Select(Of),
+            Agents = view.Agents.IsEmpty ? null : AgentLines.Sort(view),
+            view.AgentProblem,
             view.Last.Cluster,
             view.Last.Environment,
             Roles = RolesOf(summary),

@@ -12,7 +12,7 @@ internal static class MembersCommand
     {
         var options = new ClusterOptions();
         var watch = new Option<bool>("--watch", "-w") { Description = "Follows the changes until Ctrl+C." };
-        var command = new Command("members", "Shows the members of a cluster: who is up or down, and since when. The exit code is 1 if one has failed.") { watch };
+        var command = new Command("members", "Shows members and agents: who is up or down, and since when. The exit code is 1 if a member has failed.") { watch };
         return options.AddTo(command).RunsAsync(async (result, console, token) =>
         {
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
@@ -23,7 +23,7 @@ internal static class MembersCommand
                 return ExitCodes.Ok;
             }
 
-            var view = await client.ReadAsync(new WatchRequest(), token).ConfigureAwait(false);
+            var view = await client.ReadAsync(new WatchRequest { Agents = true }, token).ConfigureAwait(false);
             if (options.IsJson(result))
             {
                 Json.Write(console.Output, Json.Of(view, Sort(view)));
@@ -58,7 +58,7 @@ internal static class MembersCommand
                 m.RpcNetVersion,
                 m.Zone,
                 m.Address,
-                string.Join(' ', m.Tags.Where(static t => t.Key is not (ClusterMember.LabelTag or "zone")).OrderBy(static t => t.Key, StringComparer.Ordinal).Select(static t => $"{t.Key}={t.Value}")));
+                Words.Tags(m.Tags.Where(static t => t.Key is not (ClusterMember.LabelTag or "zone"))));
         }
 
         var notes = members.Where(static m => m.Ejected is not null)
@@ -66,7 +66,7 @@ internal static class MembersCommand
             .Concat(members.Where(static m => m.Problem is not null).Select(static m => $"{m.Name} tells only a part: {m.Problem}"));
         var summary = new ClusterSummary(view);
         string?[] lines = [$"{Words.Title(view)}: {summary.Members}", summary.RoleCounts, summary.Holders, .. Words.Problems(summary), .. notes];
-        return [.. table.ToLines(width), "", .. lines.OfType<string>()];
+        return [.. table.ToLines(width), "", .. lines.OfType<string>(), .. AgentLines.Describe(view, width)];
     }
 
     /// <summary>What needs attention comes first.</summary>
@@ -77,13 +77,15 @@ internal static class MembersCommand
     {
         var before = ClusterView.Empty;
         var screen = new Screen(console);
-        await foreach (var view in client.FollowAsync(new WatchRequest(), cancellationToken).ConfigureAwait(false))
+        await foreach (var view in client.FollowAsync(new WatchRequest { Agents = true }, cancellationToken).ConfigureAwait(false))
         {
             var changed = Sort(view).Where(m => before.Members.GetValueOrDefault(m.Id) != m);
             var gone = before.Members.Values.Where(m => !view.Members.ContainsKey(m.Id));
+            var agents = AgentLines.Compare(before, view);
             if (isJson)
             {
-                foreach (var line in changed.Select(Json.Of).Concat(gone.Select(static m => new { m.Id, State = "gone" })))
+                var members = changed.Select(Json.Of).Concat(gone.Select(static m => new { m.Id, State = "gone" }));
+                foreach (var line in members.Concat(agents.Select(static a => a.Json)))
                 {
                     Json.Write(console.Output, line);
                 }
@@ -97,7 +99,8 @@ internal static class MembersCommand
                 var time = Words.Clock(view.Last.Time);
                 screen.Show(changed.Where(m => before.Members.GetValueOrDefault(m.Id) is not { } old || Words.StateOf(old) != Words.StateOf(m) || old.Generation != m.Generation)
                     .Select(m => $"{time} {m.Name}{(m.Address is null ? "" : $" at {m.Address}")} is {Words.StateOf(m)}")
-                    .Concat(gone.Select(m => $"{time} {m.Name} is gone")));
+                    .Concat(gone.Select(m => $"{time} {m.Name} is gone"))
+                    .Concat(agents.Select(a => $"{time} {a.Text}")));
             }
 
             before = view;

@@ -47,6 +47,9 @@ internal static class Words
         _ => For(time!.Value),
     };
 
+    public static string Tags(IEnumerable<KeyValuePair<string, string>> tags) =>
+        string.Join(' ', tags.OrderBy(static t => t.Key, StringComparer.Ordinal).Select(static t => $"{t.Key}={t.Value}"));
+
     public static string Clock(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 
     public static string Rate(double perSecond) => CallTotals.FormatRate(perSecond);

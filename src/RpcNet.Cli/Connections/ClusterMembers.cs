@@ -1,26 +1,38 @@
 using System.Collections.Frozen;
 using System.Net;
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
+using RpcNet.Hosting.Agents;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Cli.Connections;
 
+/// <summary>Creates a target in the host that has the command's certificates.</summary>
+internal delegate RpcTarget TargetFactory(IServiceProvider services);
+
 /// <summary>The servers of a "cluster:" target. The tool isn't a member, so it asks one, once for each command.</summary>
 internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : IRpcResolver
 {
-    /// <summary>Asks a member's admin service for the members that match.</summary>
+    /// <summary>Asks a member's admin service for the members that match, or for those that relay calls to agents.</summary>
     /// <exception cref="RpcFaultException">The member doesn't tell, or no member matches.</exception>
-    public static async Task<RpcTarget> FindAsync(RpcChannel member, string tags, CancellationToken cancellationToken)
+    public static async Task<TargetFactory> FindAsync(RpcChannel member, TargetText target, CancellationToken cancellationToken)
     {
-        var wanted = TagExpression.Parse(string.IsNullOrWhiteSpace(tags) ? "role=worker" : tags);
         var all = await member.CreateClient<IAdminService>().WatchAsync(new WatchRequest(), cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false);
-        var found = all.Members.Where(m => m.State is MemberState.Alive or MemberState.Suspect && wanted.Matches(m.Tags))
-            .Select(m => ToEndpoint(m, all.Cluster)).OfType<ResolvedEndpoint>().ToList();
+        var live = all.Members.FindAll(static m => m.State is MemberState.Alive or MemberState.Suspect);
+        if (target.Scheme == TargetText.Agents)
+        {
+            return all.Members.Exists(static m => m.AcceptsAgents is not null)
+                ? services => ToAgents(services.GetRequiredService<AgentTargets>(), live, target.Tags)
+                : throw new RpcFaultException(RpcStatusCode.Unimplemented, "Its version of RpcNet is older than 0.4.");
+        }
+
+        var wanted = TagExpression.Parse(string.IsNullOrWhiteSpace(target.Tags) ? "role=worker" : target.Tags);
+        var found = live.Where(m => wanted.Matches(m.Tags)).Select(m => ToEndpoint(m, all.Cluster)).OfType<ResolvedEndpoint>().ToList();
         return found.Count > 0
-            ? new RpcTarget($"cluster:{wanted}", new ClusterMembers(found))
+            ? _ => new RpcTarget($"cluster:{wanted}", new ClusterMembers(found))
             : throw new RpcFaultException(RpcStatusCode.Unavailable, $"No member matches '{wanted}'. 'rpcnet members' shows their tags.");
     }
 
@@ -31,6 +43,12 @@ internal sealed class ClusterMembers(IReadOnlyList<ResolvedEndpoint> members) : 
 
         // The channel would ask again if the sequence ended.
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static RpcTarget ToAgents(AgentTargets agents, List<MemberInfo> members, string tags)
+    {
+        agents.SetHubs(members.Where(static m => m.AcceptsAgents == true).Select(static m => (m.Id, IPEndPoint.Parse(m.Address!))));
+        return agents.Create(tags);
     }
 
     private static ResolvedEndpoint? ToEndpoint(MemberInfo member, string? cluster) =>

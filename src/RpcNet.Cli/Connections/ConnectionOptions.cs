@@ -43,14 +43,15 @@ internal sealed class ConnectionOptions
 
     private readonly Option<string?> _cluster = new("--cluster")
     {
-        Description = $"The address of any member, for a target 'cluster:TAGS'. Default: ${ClusterVariable}.",
+        Description = $"The address of any member, for a target 'cluster:TAGS' or 'agents:TAGS'. Default: ${ClusterVariable}.",
         HelpName = "HOST:PORT",
     };
 
     /// <summary>The target of commands that call services.</summary>
     public static Argument<string> CreateTarget() => new("TARGET")
     {
-        Description = "HOST:PORT, 'cluster:role=worker' for the members with these tags, or 'director:HOST:PORT?role=worker' for the workers that a director knows.",
+        Description = "HOST:PORT, 'cluster:role=worker' for the members with these tags, 'agents:name=office-1' for agents, "
+            + "or 'director:HOST:PORT?role=worker' for the workers that a director knows.",
     };
 
     /// <summary>For commands that print results.</summary>
@@ -124,7 +125,7 @@ internal sealed record ConnectionSettings
 
     public string? ServerName { get; init; }
 
-    /// <summary>The member that resolves a "cluster:" target.</summary>
+    /// <summary>The member that resolves a "cluster:" or "agents:" target.</summary>
     public string? Cluster { get; init; }
 
     public bool Insecure { get; init; }

@@ -26,14 +26,14 @@ internal sealed class ServerConnection : IAsyncDisposable
 
     /// <param name="host">Has the certificates and the transport.</param>
     /// <param name="target">The target.</param>
-    /// <param name="members">The servers of the target, if it's "cluster:"; otherwise null.</param>
+    /// <param name="members">The servers of the target, if it's "cluster:" or "agents:"; otherwise null.</param>
     /// <param name="settings">How to connect.</param>
-    private ServerConnection(IHost host, string target, RpcTarget? members, ConnectionSettings settings)
+    private ServerConnection(IHost host, string target, TargetFactory? members, ConnectionSettings settings)
     {
         _host = host;
         Settings = settings;
         var channels = host.Services.GetRequiredService<ClientChannels>();
-        Channel = members is null ? channels.Create(target, Configure) : channels.CreateForMembers(members, Configure);
+        Channel = members is null ? channels.Create(target, Configure) : channels.CreateForMembers(members(host.Services), Configure);
 
         void Configure(RpcClientOptions options)
         {
@@ -71,8 +71,9 @@ internal sealed class ServerConnection : IAsyncDisposable
 
         // Creating the channel says what's wrong with a malformed target.
         var text = TargetText.Split(TypedText.Clean(target));
-        return text is { Scheme: TargetText.Cluster, HasAddressAsTags: false } && TagExpression.TryParse(text.Tags, out _, out _)
-            ? await OpenClusterAsync(text.Tags, settings, cancellationToken).ConfigureAwait(false)
+        return text is { Scheme: TargetText.Cluster or TargetText.Agents, HasAddressAsTags: false }
+            && TagExpression.TryParse(text.Tags, out _, out _)
+            ? await OpenClusterAsync(text, settings, cancellationToken).ConfigureAwait(false)
             : await OpenAsync(target, members: null, settings, cancellationToken).ConfigureAwait(false);
     }
 
@@ -130,7 +131,7 @@ internal sealed class ServerConnection : IAsyncDisposable
     }
 
     /// <summary>Operators can ask any member for the others. Other callers can ask a director.</summary>
-    private static async Task<ServerConnection> OpenClusterAsync(string tags, ConnectionSettings settings, CancellationToken cancellationToken)
+    private static async Task<ServerConnection> OpenClusterAsync(TargetText text, ConnectionSettings settings, CancellationToken cancellationToken)
     {
         if (settings.Cluster is not { Length: > 0 } address)
         {
@@ -139,16 +140,22 @@ internal sealed class ServerConnection : IAsyncDisposable
 
         var member = await OpenAsync(address, members: null, settings, cancellationToken).ConfigureAwait(false);
         await using var closing = member.ConfigureAwait(false);
-        RpcTarget members;
+        TargetFactory members;
         try
         {
-            members = await ClusterMembers.FindAsync(member.Channel, tags, cancellationToken).ConfigureAwait(false);
+            members = await ClusterMembers.FindAsync(member.Channel, text, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcFaultException refusal) when (refusal.Status is RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated or RpcStatusCode.Unimplemented)
         {
+            if (text.Scheme == TargetText.Agents)
+            {
+                var remedy = refusal.Status == RpcStatusCode.Unimplemented ? "Ask another member" : "Use an operator's certificate";
+                throw new RpcFaultException(refusal.Status, $"{address} doesn't list agents: {refusal.Message} {remedy} to call them.");
+            }
+
             try
             {
-                return await OpenAsync($"{TargetText.Director}:{address}?{tags}", members: null, member.Settings, cancellationToken).ConfigureAwait(false);
+                return await OpenAsync($"{TargetText.Director}:{address}?{text.Tags}", members: null, member.Settings, cancellationToken).ConfigureAwait(false);
             }
             catch (RpcFaultException e)
             {
@@ -160,7 +167,7 @@ internal sealed class ServerConnection : IAsyncDisposable
     }
 
     /// <summary>Tries the certificates that may fit, until both sides accept them.</summary>
-    private static async Task<ServerConnection> OpenAsync(string target, RpcTarget? members, ConnectionSettings settings, CancellationToken cancellationToken)
+    private static async Task<ServerConnection> OpenAsync(string target, TargetFactory? members, ConnectionSettings settings, CancellationToken cancellationToken)
     {
         var attempts = GetEnvironments(target, settings).Select(isDevelopment => (isDevelopment ? settings with { Certificates = null } : settings, isDevelopment)).ToList();
         if (settings is { Insecure: true, IsDefaultFolder: true, IsAnonymous: false } && attempts is [({ Certificates: not null }, _) or (_, true), ..])
@@ -187,7 +194,7 @@ internal sealed class ServerConnection : IAsyncDisposable
     }
 
     private static async Task<ServerConnection> ConnectAsync(
-        string target, RpcTarget? members, ConnectionSettings settings, bool isDevelopment, CancellationToken cancellationToken)
+        string target, TargetFactory? members, ConnectionSettings settings, bool isDevelopment, CancellationToken cancellationToken)
     {
         var host = await CreateHostAsync(settings, isDevelopment, cancellationToken).ConfigureAwait(false);
         ServerConnection connection;
