@@ -67,6 +67,7 @@ if ((setup)); then
   if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests; then
     prepare stores "the tests with PostgreSQL or Kubernetes"
   fi
+  ! wanted RpcNet.AspNetCore.Tests || prepare proxies "the tests with nginx and tinyproxy"
   prepare lint "the check of new shell scripts"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
   [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"

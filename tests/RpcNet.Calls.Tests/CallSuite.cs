@@ -73,6 +73,9 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     /// <summary>Makes a path from the client to the server that can be cut without either side noticing.</summary>
     private protected virtual BreakablePath CreatePath(IPEndPoint target) => new UdpPath(target);
 
+    /// <summary>Makes a target that only this engine has; null uses the kind of target.</summary>
+    protected virtual RpcTarget? CreateTarget(IPEndPoint server) => null;
+
     private T Own<T>(T disposable)
         where T : IAsyncDisposable
     {
@@ -109,7 +112,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
         TimeSpan? connectTimeout = null,
         bool hasIdentity = true) => Own(Task.Run(() => Targets.ConnectAsync(target, ClientTransport, endPoint ?? EndPoint, found => new RpcChannelOptions
         {
-            Target = found,
+            Target = CreateTarget(endPoint ?? EndPoint) ?? found,
             Tls = new TlsClientOptions
             {
                 TargetHost = "localhost",

@@ -5,7 +5,7 @@ public sealed class RpcNetListenOptions
 {
     /// <summary>
     /// The address to listen on, for both UDP (QUIC) and TCP unless Transport:Engine names one engine. Calls and gossip share the port. Port 0
-    /// lets the system choose one. Every process that serves calls or is a member of a cluster sets it.
+    /// lets the system choose one. Every process that serves calls on a port or is a member of a cluster sets it.
     /// </summary>
     /// <value>
     /// "host:port", such as "127.0.0.1:61000", "[::1]:61000", "0.0.0.0:61000" for all IPv4 addresses, or "*:61000" for all addresses. A name,

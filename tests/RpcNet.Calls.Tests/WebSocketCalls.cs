@@ -1,0 +1,25 @@
+using System.Net;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Client;
+using RpcNet.Transports;
+using RpcNet.Transports.Tests.WebSockets;
+
+namespace RpcNet.Calls.Tests;
+
+/// <summary>A URL as the target. It behaves like a name with one address.</summary>
+public abstract class WebSocketCalls(HttpProtocols protocols) : TcpCalls(TargetKind.Name)
+{
+    protected override string Engine => "WebSocket";
+
+    /// <summary>Above the carrier, this is the TCP engine, so a sample is enough.</summary>
+    protected override bool IsAlwaysInFastTier => TestContext.Current.Test!.TestDisplayName.Sum(static c => c) % 16 == 0;
+
+    protected override ITransport CreateTransport() => new WebSocketTransport(protocols);
+
+    protected override RpcTarget? CreateTarget(IPEndPoint server) => $"ws://{server}/rpc";
+
+    public sealed class Http1() : WebSocketCalls(HttpProtocols.Http1);
+
+    public sealed class Http2() : WebSocketCalls(HttpProtocols.Http2);
+}
