@@ -21,6 +21,7 @@ namespace RpcNet.Grpc.Gateway;
 internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeProvider time, ILogger logger)
 {
     private const int MaxParallelQuestions = 32;
+    private const int MaxKeptMethods = 10_000;
 
     /// <summary>Calls to unknown methods can't make the gateway ask the same servers more often.</summary>
     private static readonly TimeSpan MinAge = TimeSpan.FromSeconds(2);
@@ -130,6 +131,12 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
             _listings.TryRemove(gone, out _);
         }
 
+        if (_methods.Count > MaxKeptMethods)
+        {
+            var listed = _listings.Values.Distinct().SelectMany(static l => l.Methods).Select(static m => (m.Service, m.Name));
+            _methods.Keys.Except(listed).ToList().ForEach(unlisted => _methods.TryRemove(unlisted, out _));
+        }
+
         _hasAnswers = answers > 0;
         if (!_hasCheckedNames && !_methods.IsEmpty)
         {
@@ -152,7 +159,7 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
             foreach (var entry in listing.Methods)
             {
                 // Connections know a method by its object, so that stays as long as it can.
-                if (!_methods.TryGetValue((entry.Service, entry.Name), out var known) || known.Kind != entry.Kind || known.Idempotent != IsIdempotentEverywhere(entry))
+                if (!_methods.TryGetValue((entry.Service, entry.Name), out var known) || Replaces(entry, known))
                 {
                     _methods[(entry.Service, entry.Name)] = GrpcMethods.CreateRaw(entry.Service, entry.Name, entry.Kind, IsIdempotentEverywhere(entry));
                 }
@@ -190,6 +197,14 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         static bool HasHttpRule(MethodDescriptor method) => MethodOptions.Parser.WithExtensionRegistry([HttpRule])
             .ParseFrom(method.GetOptions()?.ToByteArray() ?? []).HasExtension(HttpRule);
     }
+
+    /// <summary>One server can't change the kind of a method for a majority.</summary>
+    private bool Replaces(ServiceListing.Entry entry, RpcMethod known) => known.Kind == entry.Kind
+        ? known.Idempotent != IsIdempotentEverywhere(entry)
+        : CountServers(entry) >= CountServers(entry with { Kind = known.Kind });
+
+    private int CountServers(ServiceListing.Entry entry) => _listings.Where(l => channel.Endpoints.Contains(l.Key))
+        .Count(l => l.Value.Methods.Overlaps([entry, entry with { Idempotent = !entry.Idempotent }]));
 
     private bool IsIdempotentEverywhere(ServiceListing.Entry entry) => entry.Idempotent && !_listings.Values.Distinct().Any(l => l.Methods.Contains(entry with { Idempotent = false }));
 

@@ -144,6 +144,31 @@ public sealed class HostileServerTests : IAsyncDisposable
         Assert.True(_channel.IsReady);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task LargeResponses_ThatStall_AreReadOnlyOnceForEachWaitingCall(bool isCancelled)
+    {
+        using var source = new CancellationTokenSource();
+        _ = _client.AddAsync(1, 2, source.Token).AsTask();
+        await using var peer = await AcceptAsync();
+        var (_, request) = await peer.RequestAsync();
+        var preface = new byte[9];
+        preface[0] = 3;
+        var length = 1 + VarInt.Write(preface.AsSpan(1), request.CallId);
+        List<ITransportStream> streams = [];
+        for (var i = 0; i < 5; i++)
+        {
+            streams.Add(await peer.Connection.OpenStreamAsync(TransportStreamDirection.Unidirectional));
+            await streams[i].WriteAsync(preface.AsMemory(0, length), false);
+            await _network.WaitForIdleAsync();
+            await (isCancelled && i == 3 ? source.CancelAsync() : Task.CompletedTask);
+        }
+
+        await Eventually.True(() => streams.Count(static s => !s.WritesClosed.IsFaulted) == (isCancelled ? 0 : 1));
+        Assert.True(_channel.IsReady);
+    }
+
     [Fact]
     public async Task StreamEndedWithoutEnd_IsInternal()
     {

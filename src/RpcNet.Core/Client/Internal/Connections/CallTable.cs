@@ -35,6 +35,8 @@ internal sealed class CallTable
     /// <summary>The number of slots in use.</summary>
     public int Used => Volatile.Read(ref _used);
 
+    public bool HasActive => Array.Exists(_slots, static slot => (slot.State & StateMask) == Active);
+
     /// <summary>The number of slots.</summary>
     public int Capacity => _slots.Length;
 

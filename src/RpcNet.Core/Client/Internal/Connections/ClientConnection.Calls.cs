@@ -341,8 +341,8 @@ internal sealed partial class ClientConnection
             var id = await reader.ReadVarIntAsync(CancellationToken.None).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A response stream ended before its call id.");
             var callId = id <= uint.MaxValue ? (uint)id : throw new RpcProtocolException($"A response stream has the invalid call id {id}.");
-            named = callId;
-            if (IsAwaited(callId))
+            named = ClaimResponse(callId, stream) ? callId : null;
+            if (named is not null)
             {
                 var frame = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false)
                     ?? throw new RpcProtocolException("A response stream ended before its frame.");
@@ -381,6 +381,36 @@ internal sealed partial class ClientConnection
 
             OnCallEnded();
         }
+        catch (TransportException e) when (e.Error == TransportError.Disposed && named is { } callId && !IsAwaited(callId))
+        {
+            CountLateFrame();
+        }
+        finally
+        {
+            lock (_largeGate)
+            {
+                _ = named is { } callId && _responseStreams.Remove(callId);
+            }
+        }
+    }
+
+    /// <summary>Allows one stream for each waiting call, and stops the streams of ended calls. Each can hold a whole message.</summary>
+    private bool ClaimResponse(uint callId, ITransportStream stream)
+    {
+        List<ITransportStream>? abandoned = null;
+        bool isClaimed;
+        lock (_largeGate)
+        {
+            foreach (var (id, other) in _responseStreams)
+            {
+                abandoned = IsAwaited(id) ? abandoned : [.. abandoned ?? [], other];
+            }
+
+            isClaimed = IsAwaited(callId) && _responseStreams.TryAdd(callId, stream);
+        }
+
+        abandoned?.ForEach(static other => other.AbortRead(RpcErrorCode.NoError));
+        return isClaimed;
     }
 
     private bool IsAwaited(uint callId)

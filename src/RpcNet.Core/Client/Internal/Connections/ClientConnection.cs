@@ -29,6 +29,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly ConcurrentDictionary<Task, byte> _readers = new();
     private readonly Lock _largeGate = new();
     private readonly Dictionary<uint, LaneAttempt> _largeResponses = [];
+    private readonly Dictionary<uint, ITransportStream> _responseStreams = [];
     private CallTable _calls = new(1);
     private ClientLane[] _lanes = [];
     private ControlStream? _control;
@@ -195,6 +196,15 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         Interlocked.CompareExchange(ref _drained, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
         OnCallEnded();
         return _drained.Task.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Whether a caller still waits. An abandoned call keeps its slot until the server confirms its end.</summary>
+    public bool HasWaitingCalls()
+    {
+        lock (_largeGate)
+        {
+            return _largeResponses.Count > 0 || Volatile.Read(ref _streamCalls) > 0 || _calls.HasActive;
+        }
     }
 
     /// <summary>Counts a call on its own stream. Returns false when no new calls may start.</summary>

@@ -479,15 +479,16 @@ internal sealed partial class Connector(
 
     private async Task RetireAsync(ClientConnection connection)
     {
-        try
+        // Let calls in flight finish. This side closes the connection, because only it knows when all responses have arrived.
+        var drained = connection.WaitUntilDrainedAsync(_disposing.Token);
+
+        // An agent must not hold its caller and its hub with calls that were abandoned.
+        var interval = options.EndPoint is CarriedEndPoint ? MinLifetime : Timeout.InfiniteTimeSpan;
+        do
         {
-            // Let calls in flight finish. This side closes the connection, because only it knows when all responses have arrived.
-            await connection.WaitUntilDrainedAsync(_disposing.Token).ConfigureAwait(false);
+            await drained.WaitAsync(interval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        catch (OperationCanceledException)
-        {
-            // The channel is being disposed.
-        }
+        while (!drained.IsCompleted && connection.HasWaitingCalls());
 
         lock (_gate)
         {
