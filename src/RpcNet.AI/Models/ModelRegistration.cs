@@ -29,7 +29,13 @@ internal sealed partial class ModelRegistration
 
         var registration = new ModelRegistration();
         services.AddSingleton(registration);
-        services.Configure<RpcNetOptions>(options => registration.Tag(options.Cluster.Tags));
+        services.Configure<RpcNetOptions>(options =>
+        {
+            registration.Tag(options.Cluster.Tags, hasCapacity: true);
+
+            // Members refuse an agent that claims a capacity, unless they allow it.
+            registration.Tag(options.Agent.Tags, hasCapacity: false);
+        });
         return registration;
     }
 
@@ -58,11 +64,11 @@ internal sealed partial class ModelRegistration
     /// <summary>Whether the server doesn't have the contract yet.</summary>
     public bool AddService(string? server, Type contract) => _services.Add((server, contract));
 
-    private void Tag(IDictionary<string, string> tags)
+    private void Tag(IDictionary<string, string> tags, bool hasCapacity)
     {
         var configured = TagText.Find(tags, ModelTag)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         tags[ModelTag] = string.Join(',', configured.Union(_names));
-        if (_capacity > 0 && TagText.Find(tags, CapacityTag) is null)
+        if (hasCapacity && _capacity > 0 && TagText.Find(tags, CapacityTag) is null)
         {
             tags.Add(CapacityTag, _capacity.ToString(CultureInfo.InvariantCulture));
         }

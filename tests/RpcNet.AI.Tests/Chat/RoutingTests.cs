@@ -2,6 +2,7 @@ using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.AI.Tests.Support;
 using RpcNet.Cluster;
+using RpcNet.Testing;
 
 namespace RpcNet.AI.Tests.Chat;
 
@@ -45,6 +46,22 @@ public sealed class RoutingTests
         Assert.Equal("1 2 ", (await AskAsync(models, [new(ChatRole.User, "2")])).Text);
         var worker = models.Cluster["caller"].Services.GetRequiredService<IClusterMembership>().Members.Single(static m => !m.IsLocal);
         Assert.Equal(("other,count", "5"), (worker.GetTag("model"), worker.GetTag("capacity")));
+    }
+
+    [Fact]
+    public async Task Model_OnAnAgent_IsFoundByItsName()
+    {
+        await using var cluster = new RpcTestCluster();
+        var hub = cluster.Add("hub", static b => b.Services.AddRpcNet().AcceptAgents().Services.AddRpcChatClient("agents:model=small"));
+        cluster.Add("office", static b => b.Services.AddRpcNet().AddAgent("hub:61000").AddChatClient(
+            "small", static _ => new ScriptedModel(static (_, _) => [new(ChatRole.Assistant, "hi")]), static o => o.MaxConcurrency = 2));
+        await cluster.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var answer = cluster.RunAsync(() => hub.Services.GetRequiredService<IChatClient>().GetResponseAsync("hello"));
+        await cluster.AdvanceUntilAsync(answer, Soon);
+
+        Assert.Equal("hi", (await answer).Text);
     }
 
     [Fact]
