@@ -39,6 +39,11 @@ public static class RpcNetWebSocketExtensions
                 "MapRpcNetWebSocket has nothing to serve. Add a service to the server without a name: AddRpcNet().AddService<…>().");
         }
 
+        if (registration.IsAgent)
+        {
+            throw new InvalidOperationException("An agent takes calls only through its member. Call MapRpcNetWebSocket on the member.");
+        }
+
         registration.HasCarriers = true;
 
         // The listener reads the settings, and it's the host's start that should report wrong ones.

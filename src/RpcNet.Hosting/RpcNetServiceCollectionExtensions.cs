@@ -228,7 +228,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 CallerKey = options.Server.CallerKey,
                 AcceptsUsers = registration.AcceptsUsers,
                 IsMember = connection => peers.RefuseMember(connection) is null,
-                IsAgent = static connection => AgentName.Find(connection.RemoteCertificate) is not null,
+                IsAgent = connection => AgentName.IsOfAgent(connection.RemoteCertificate, options.Cluster.ClusterName),
                 AllowsAgents = options.Authorization.AllowAgents,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),

@@ -10,6 +10,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_unlistedTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, AgentEndPoint> _agents = new(StringComparer.Ordinal);
@@ -39,7 +40,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
         }
     }
 
-    /// <summary>Follows these hubs. A working connection to another one stays, since gossip can be wrong.</summary>
+    /// <summary>Follows these hubs. Others are dropped after a while: gossip can be wrong, but they may be revoked.</summary>
     public void SetHubs(IEnumerable<HubAddress> hubs)
     {
         lock (_gate)
@@ -48,7 +49,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             _listed = [.. hubs];
             foreach (var hub in _listed.Where(hub => !_hubs.ContainsKey(hub) && !_stop.IsCancellationRequested))
             {
-                var state = new HubState();
+                var state = new HubState(new CancellationTokenSource(Timeout.InfiniteTimeSpan, Time));
                 _hubs[hub] = state;
                 using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
                 {
@@ -58,6 +59,11 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
 
             if (before?.SequenceEqual(_listed) != true)
             {
+                foreach (var (hub, state) in _hubs)
+                {
+                    state.Dropped.CancelAfter(_listed.Contains(hub) ? Timeout.InfiniteTimeSpan : s_unlistedTime);
+                }
+
                 OnChanged();
             }
         }
@@ -73,12 +79,14 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
     private async Task FollowAsync(HubAddress hub, HubState state)
     {
         var log = new LogLimiter(Time, TimeSpan.FromSeconds(30));
+        using var dropped = state.Dropped;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(dropped.Token, _stop.Token);
         while (true)
         {
             var watch = new HubWatch(hub, access);
             try
             {
-                await watch.RunAsync((notice, route) => Apply(state, notice, route), _stop.Token).ConfigureAwait(false);
+                await watch.RunAsync((notice, route) => Apply(state, notice, route), ended.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (Link.IsFailure(e))
             {
@@ -99,13 +107,16 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             }
 
             await watch.DisposeAsync().ConfigureAwait(false);
-            await Task.Delay(BackOff.Growing(s_firstPause, state.Failures - 1, s_longestPause, _random), Time, _stop.Token)
+            await Task.Delay(BackOff.Growing(s_firstPause, state.Failures - 1, s_longestPause, _random), Time, ended.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (_gate)
             {
-                if (_stop.IsCancellationRequested || !_listed!.Contains(hub))
+                if (ended.IsCancellationRequested || !_listed!.Contains(hub))
                 {
                     _hubs.Remove(hub);
+
+                    // It may have been listed again just now.
+                    SetHubs(_listed!);
                     OnChanged();
                     return;
                 }
@@ -174,7 +185,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
         _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    private sealed class HubState
+    private sealed record HubState(CancellationTokenSource Dropped)
     {
         public bool WasAsked { get; set; }
 

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
@@ -13,23 +13,21 @@ using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Agents;
 
-/// <summary>A member's side of <see cref="AgentProtocol"/>: it holds agents, and relays their callers' connections.</summary>
+/// <summary>A member's side of <see cref="AgentProtocol"/>: it admits agents and their callers, and sends agents away.</summary>
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimeProvider time, ILogger logger) : IRenewingHandler
 {
-    private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(5);
-
     /// <summary>How long a stopping hub takes new calls for agents that are moving.</summary>
     private static readonly TimeSpan s_moveTime = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ITransportConnection, HeldAgent> _held = [];
     private readonly AgentLimits _limits = new(maxAgents);
-    private readonly ClientLimit _strangers = new(4096);
+    private readonly ConcurrentDictionary<ITransportConnection, HubClient> _clients = [];
     private readonly LogLimiter _refusals = new(time, TimeSpan.FromSeconds(1));
     private readonly long _created = time.GetTimestamp();
     private long _lastHandle = (long)RandomNumberGenerator.GetInt32(int.MaxValue) << 31;
-    private bool _isStopping;
+    private long? _askedAt;
+    private long? _stoppingAt;
 
     /// <summary>Returns why a client isn't the agent that it claims to be, or null.</summary>
     public required Func<ITransportConnection, AgentRecord, string?> RefuseAgent { get; init; }
@@ -43,6 +41,17 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     public AgentList Agents { get; } = new(maxAgents);
 
     public SslApplicationProtocol ApplicationProtocol => AgentProtocol.Alpn;
+
+    /// <summary>Tunnels that a drain waits for. Each has a running call, or its agent has only just been asked to move.</summary>
+    public int BusyTunnels => Held
+        .Where(agent => agent.EndsWhenIdle || (_askedAt is { } asked && time.GetElapsedTime(asked) < s_moveTime))
+        .Sum(static agent => agent.Tunnels);
+
+    public TimeSpan PauseTimeout { get; init; }
+
+    private IEnumerable<HeldAgent> Held => _clients.Select(static c => c.Value.Agent).OfType<HeldAgent>();
+
+    private bool IsStopping => _stoppingAt is not null;
 
     /// <summary>Why agents are better off elsewhere. This hub still takes those that have no other.</summary>
     private string? Reluctance => StateTags.IsSet(cluster.Local.Tags, StateTags.Draining) || !cluster.HasQuorum
@@ -58,6 +67,10 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             {
                 AskAllToMove(isStopping: false);
             }
+            else
+            {
+                _askedAt = null;
+            }
         }
     }
 
@@ -65,8 +78,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     {
         lock (_gate)
         {
-            _isStopping |= isStopping;
-            List<HeldAgent> all = [.. _held.Values];
+            _askedAt ??= time.GetTimestamp();
+            _stoppingAt ??= isStopping ? time.GetTimestamp() : null;
+            List<HeldAgent> all = [.. Held];
             all.ForEach(static agent => agent.Move.TrySetResult());
             return all;
         }
@@ -77,10 +91,14 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     {
         var agents = AskAllToMove(isStopping: true).FindAll(agent => includes(agent.Connection));
         agents.ForEach(static agent => agent.EndWhenIdle());
-        var ended = Task.WhenAll(agents.Select(static agent => agent.End.Task)).WaitAsync(timeout, time, cancellationToken);
-        if (cluster.Members.Any(static m => m is { AcceptsAgents: true, IsLocal: false }))
+
+        // The time counts from the start of the stop, as that of the server's own calls does.
+        var passed = time.GetElapsedTime(_stoppingAt!.Value);
+        var rest = TimeSpan.FromTicks(Math.Max((timeout - passed).Ticks, timeout.Ticks / 10));
+        var ended = Task.WhenAll(agents.Select(static agent => agent.End.Task)).WaitAsync(rest, time, cancellationToken);
+        if (passed < s_moveTime && cluster.Members.Any(static m => m is { AcceptsAgents: true, IsLocal: false }))
         {
-            await ended.WaitAsync(s_moveTime, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ended.WaitAsync(s_moveTime - passed, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         agents.ForEach(static agent => agent.Withdraw.TrySetResult());
@@ -90,22 +108,29 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
 
     public void AskToReconnect(ITransportConnection connection, string reason)
     {
-        lock (_gate)
+        var client = _clients.GetValueOrDefault(connection);
+        client?.Renew.TrySetResult();
+        if (client?.Agent is { } agent)
         {
-            _held.GetValueOrDefault(connection)?.Move.TrySetResult();
+            agent.MustRenew = true;
+            (RefuseAgent(connection, agent.Record) is null ? agent.Move : agent.Withdraw).TrySetResult();
         }
     }
 
     public async Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var client = new HubClient(connection);
+        var client = new HubClient(connection, PauseTimeout, time);
+        _clients[connection] = client;
         try
         {
             if (await AdmitAsync(client, cancellationToken).ConfigureAwait(false))
             {
-                await (client.Agent is { } agent ? HoldAsync(client, agent, ended.Token) : ServeCallerAsync(client, ended.Token))
-                    .ConfigureAwait(false);
+                var service = new HubService(Agents, time, logger);
+                var serving = client.Agent is { } agent
+                    ? service.HoldAsync(client, agent, ended.Token)
+                    : service.ServeCallerAsync(client, ended.Token);
+                await serving.ConfigureAwait(false);
             }
         }
         catch (Exception e) when (Link.IsFailure(e))
@@ -114,8 +139,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         }
         finally
         {
+            _clients.TryRemove(connection, out _);
             Forget(client.Agent);
-            await connection.CloseAsync(_isStopping ? RpcErrorCode.Draining : RpcErrorCode.NoError, default).ConfigureAwait(false);
+            await connection.CloseAsync(IsStopping ? RpcErrorCode.Draining : RpcErrorCode.NoError, default).ConfigureAwait(false);
             await ended.CancelAsync().ConfigureAwait(false);
             await client.DisposeAsync().ConfigureAwait(false);
         }
@@ -124,18 +150,17 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     private async Task<bool> AdmitAsync(HubClient client, CancellationToken cancellationToken)
     {
         var address = client.Connection.RemoteEndPoint;
-        var isAnonymous = client.Connection.RemoteCertificate is null;
-        if ((isAnonymous ? "it has no certificate" : _strangers.TryEnter(address.Address)) is { } unwanted)
+        var certificate = client.Connection.RemoteCertificate?.Thumbprint;
+        if (Note(address, certificate is null ? "it has no certificate" : _limits.TryGreet(certificate)) is not null)
         {
-            _refusals.Log(count => AgentLog.Refused(logger, address, unwanted, count));
-            var code = isAnonymous ? RpcErrorCode.Unauthorized : RpcErrorCode.LimitExceeded;
+            var code = certificate is null ? RpcErrorCode.Unauthorized : RpcErrorCode.LimitExceeded;
             await client.Connection.CloseAsync(code, cancellationToken).ConfigureAwait(false);
             return false;
         }
 
         try
         {
-            using var limit = new Deadline(s_answerTimeout, time, cancellationToken);
+            using var limit = new Deadline(AgentProtocol.AnswerTimeout, time, cancellationToken);
             using var fields = await client.ReadRequestAsync(limit.Token).ConfigureAwait(false);
             var refusal = client.Request switch
             {
@@ -147,7 +172,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         }
         finally
         {
-            _strangers.Leave(address.Address);
+            _limits.EndGreeting(certificate!);
         }
     }
 
@@ -170,9 +195,11 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         lock (_gate)
         {
             var reluctance = Reluctance;
-            if (refusal is null && (_isStopping || (hasOtherHub && reluctance is not null)))
+            var isOptional = hasOtherHub && reluctance is not null
+                && !Held.Any(held => held.MustRenew && held.Record.Id == record.Id && held.Record.Sequence + 1 == record.Sequence);
+            if (refusal is null && (IsStopping || isOptional))
             {
-                return _isStopping ? "this member is stopping" : reluctance;
+                return IsStopping ? "this member is stopping" : reluctance;
             }
 
             refusal ??= _limits.TryEnter(record.Name, time.GetElapsedTime(_created));
@@ -180,7 +207,6 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             {
                 _lastHandle++;
                 client.Agent = new HeldAgent(_lastHandle, record with { Address = address, Since = time.GetUtcNow() }, client.Connection);
-                _held[client.Connection] = client.Agent;
                 _ = reluctance is not null && client.Agent.Move.TrySetResult();
             }
         }
@@ -195,78 +221,8 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             lock (_gate)
             {
                 agent.End.TrySetResult();
-                _held.Remove(agent.Connection);
                 _limits.Leave(agent.Record.Name);
             }
-        }
-    }
-
-    private async Task HoldAsync(HubClient client, HeldAgent agent, CancellationToken ended)
-    {
-        AgentLog.Accepted(logger, agent.Record.Name, agent.Record.Address);
-        Agents.Announce(agent, AgentNotice.Present);
-        client.Run(NotifyAsync(client.Control, agent, ended));
-        var farewell = AgentProtocol.ReadAsync(client.Control, ended);
-        var over = Task.WhenAny(client.NextStream, agent.End.Task).WaitAsync(ended);
-        await Task.WhenAny(farewell, agent.Withdraw.Task, over).ConfigureAwait(false);
-
-        var said = farewell.IsCompleted ? await farewell.ConfigureAwait(false) : AgentNotice.Absent;
-        var isGone = said == AgentNotice.Gone || client.NextStream.IsCompletedSuccessfully;
-        Agents.Announce(agent, isGone ? AgentNotice.Gone : AgentNotice.Absent);
-        AgentLog.Left(logger, agent.Record.Name, said switch
-        {
-            _ when client.NextStream.IsCompletedSuccessfully => "it violated the protocol",
-            AgentNotice.Gone => "it stops",
-            _ when said is null || client.NextStream.IsCompleted => "its connection has ended",
-            _ => "it moves",
-        });
-        agent.EndWhenIdle();
-        await over.ConfigureAwait(false);
-    }
-
-    private static async Task NotifyAsync(Link link, HeldAgent agent, CancellationToken ended)
-    {
-        await agent.Move.Task.WaitAsync(ended).ConfigureAwait(false);
-        await AgentProtocol.WriteAsync(link, AgentNotice.Move, ended).ConfigureAwait(false);
-        await agent.Withdraw.Task.WaitAsync(ended).ConfigureAwait(false);
-        await AgentProtocol.WriteAsync(link, AgentNotice.Absent, ended).ConfigureAwait(false);
-    }
-
-    private async Task ServeCallerAsync(HubClient client, CancellationToken ended)
-    {
-        if (client.Request == HubRequest.Watch)
-        {
-            client.Run(Agents.SendAsync(client.Control, ended));
-        }
-
-        var stream = await client.NextStream.WaitAsync(ended).ConfigureAwait(false);
-        while (true)
-        {
-            client.Run(RelayAsync(stream, ended));
-            stream = await client.Connection.AcceptStreamAsync(ended).ConfigureAwait(false);
-        }
-    }
-
-    private async Task RelayAsync(ITransportStream caller, CancellationToken ended)
-    {
-        await using var closing = caller.ConfigureAwait(false);
-        using var limit = new Deadline(s_answerTimeout, time, ended);
-        var handle = new byte[sizeof(long)];
-        for (var filled = 0; filled < handle.Length;)
-        {
-            var read = await caller.ReadAsync(handle.AsMemory(filled), limit.Token).ConfigureAwait(false);
-            filled += read > 0 && caller.CanWrite ? read : throw new EndOfStreamException();
-        }
-
-        var agent = Agents.Get(BinaryPrimitives.ReadInt64LittleEndian(handle));
-        var stream = await agent.OpenAsync(limit.Token).ConfigureAwait(false);
-        try
-        {
-            await Relay.RunAsync(caller, stream).ConfigureAwait(false);
-        }
-        finally
-        {
-            agent.Release();
         }
     }
 }

@@ -1,16 +1,39 @@
 namespace RpcNet.Cluster.Agents;
 
-/// <summary>Limits a hub's agents, so that one certificate can neither fill it nor keep all callers busy. It has no lock.</summary>
+/// <summary>Limits a hub's agents, so that one certificate can neither fill it nor keep all callers busy.</summary>
+/// <remarks>The caller synchronizes, except for greetings.</remarks>
 internal sealed class AgentLimits(int maxAgents)
 {
     public const int MaxPerName = 8;
     public const int Burst = 10;
 
+    private const int MaxGreetings = 64;
+
     /// <summary>After a burst, a name can connect once in this time.</summary>
     private static readonly TimeSpan s_spacing = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, (int Open, TimeSpan PaidUntil)> _names = new(StringComparer.Ordinal);
+    private readonly List<string> _greetings = [];
     private int _open;
+
+    /// <summary>Counts a connection that hasn't been admitted yet. Returns why there can't be another, or null.</summary>
+    public string? TryGreet(string certificate)
+    {
+        lock (_greetings)
+        {
+            var isFull = _greetings.Count(other => other == certificate) >= MaxGreetings;
+            _greetings.AddRange(isFull ? [] : [certificate]);
+            return isFull ? $"{MaxGreetings} connections with its certificate wait to be admitted" : null;
+        }
+    }
+
+    public void EndGreeting(string certificate)
+    {
+        lock (_greetings)
+        {
+            _greetings.Remove(certificate);
+        }
+    }
 
     /// <summary>Counts a connection. Returns why there can't be another, or null.</summary>
     public string? TryEnter(string name, TimeSpan now)

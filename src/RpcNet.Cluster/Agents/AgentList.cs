@@ -34,8 +34,8 @@ internal sealed class AgentList(int maxAgents)
         }
     }
 
-    /// <summary>Sends all agents, and then each change.</summary>
-    public async Task SendAsync(Link link, CancellationToken cancellationToken)
+    /// <summary>Sends all agents, and then each change. The end of the stream tells the caller to start again.</summary>
+    public async Task SendAsync(Link link, Task renew, CancellationToken cancellationToken)
     {
         var changes = Channel.CreateBounded<Change>((2 * maxAgents) + 1024);
         lock (_gate)
@@ -49,6 +49,7 @@ internal sealed class AgentList(int maxAgents)
             _watchers.Add(changes);
         }
 
+        _ = renew.ContinueWith(_ => changes.Writer.TryComplete(), TaskScheduler.Default);
         try
         {
             await foreach (var change in changes.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))

@@ -42,6 +42,7 @@ internal static class AgentProtocol
     public const int MaxFrameBytes = 4096;
 
     public static readonly SslApplicationProtocol Alpn = new("rpcnet-agent/1");
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
     public static ValueTask WriteAsync(Link link, AgentNotice notice, CancellationToken cancellationToken) =>
         link.WriteFieldsAsync(writer => writer.Write((byte)notice), isLast: false, cancellationToken);

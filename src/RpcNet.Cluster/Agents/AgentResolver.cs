@@ -43,6 +43,9 @@ internal sealed class AgentResolver(AgentDirectory directory, TagExpression tags
         }
     }
 
-    private static string Describe(AgentEndPoint agent) =>
-        $"({string.Join(", ", agent.Resolved.Tags.OrderBy(static t => t.Key != AgentRecord.NameTag).Select(static t => $"{t.Key}={t.Value}"))})";
+    private static string Describe(AgentEndPoint agent)
+    {
+        var all = agent.Resolved.Tags.OrderBy(static t => t.Key != AgentRecord.NameTag).Select(static t => $"{t.Key}={t.Value}");
+        return $"({RpcText.ToPrintable(string.Join(", ", all))})";
+    }
 }

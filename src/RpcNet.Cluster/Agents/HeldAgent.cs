@@ -5,8 +5,14 @@ namespace RpcNet.Cluster.Agents;
 /// <summary>An agent's connection at a hub, and the number of its tunnels. All members may be called concurrently.</summary>
 internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConnection connection)
 {
+    private const int MaxTunnels = 1024;
+
+    /// <summary>An agent that never ends its side of a stream leaves a little state behind each time.</summary>
+    private const int TunnelsPerConnection = 50_000;
+
     private readonly Lock _gate = new();
     private int _tunnels;
+    private int _opened;
     private bool _endsWhenIdle;
 
     /// <summary>The number by which callers ask for a tunnel.</summary>
@@ -15,6 +21,14 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
     public AgentRecord Record => record;
 
     public ITransportConnection Connection => connection;
+
+    public int Tunnels => _tunnels;
+
+    /// <summary>Whether the connection only stays for running calls.</summary>
+    public bool EndsWhenIdle => _endsWhenIdle;
+
+    /// <summary>Whether the connection will be cut, so that the agent needs a new one even at this hub.</summary>
+    public bool MustRenew { get; set; }
 
     /// <summary>Asks the agent to make a new connection.</summary>
     public TaskCompletionSource Move { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,7 +44,14 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
     {
         lock (_gate)
         {
-            _tunnels += End.Task.IsCompleted ? throw new IOException("The agent has left this member.") : 1;
+            if (End.Task.IsCompleted || _tunnels >= MaxTunnels)
+            {
+                throw new TransportException(TransportError.ConnectionRefused, $"it has left its member, or has {MaxTunnels} callers");
+            }
+
+            _tunnels++;
+            _opened++;
+            _ = _opened == TunnelsPerConnection && Withdraw.TrySetResult();
         }
 
         try
@@ -39,12 +60,17 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
         }
         catch
         {
-            Release();
+            Release(stream: null);
             throw;
         }
     }
 
-    public void Release() => Update(released: 1, endsWhenIdle: false);
+    public void Release(ITransportStream? stream)
+    {
+        // After a FIN, the engine would keep the bytes for as long as the agent doesn't read them.
+        stream?.AbortWrite(0);
+        Update(released: 1, endsWhenIdle: false);
+    }
 
     public void EndWhenIdle() => Update(released: 0, endsWhenIdle: true);
 

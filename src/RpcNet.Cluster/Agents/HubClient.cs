@@ -1,13 +1,15 @@
 using RpcNet.Cluster.Links;
 using RpcNet.Threading;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
 /// <summary>A hub's end of a <see cref="HubConnection"/>. Dispose it after the connection has ended.</summary>
-internal sealed class HubClient(ITransportConnection connection) : IAsyncDisposable
+internal sealed class HubClient(ITransportConnection connection, TimeSpan pauseTimeout, TimeProvider time) : IAsyncDisposable
 {
     private readonly BackgroundTasks _work = new();
+    private PauseTolerance? _pauses;
 
     public ITransportConnection Connection => connection;
 
@@ -21,6 +23,9 @@ internal sealed class HubClient(ITransportConnection connection) : IAsyncDisposa
     /// <summary>Null unless the client is an accepted agent.</summary>
     public HeldAgent? Agent { get; set; }
 
+    /// <summary>Asks a caller to make a new connection.</summary>
+    public TaskCompletionSource Renew { get; } = new();
+
     /// <summary>Returns the fields after <see cref="Request"/>.</summary>
     public async Task<BinaryReader> ReadRequestAsync(CancellationToken cancellationToken)
     {
@@ -30,7 +35,13 @@ internal sealed class HubClient(ITransportConnection connection) : IAsyncDisposa
         NextStream = connection.AcceptStreamAsync(CancellationToken.None).AsTask();
         Run(NextStream);
         var fields = first.CanWrite ? await GuardAsync(Control.ReadFieldsAsync(cancellationToken).AsTask()).ConfigureAwait(false) : null;
-        Request = (HubRequest?)fields?.ReadByte() ?? throw new EndOfStreamException();
+        var idleMilliseconds = fields?.ReadInt32() ?? throw new EndOfStreamException();
+        Request = (HubRequest)fields.ReadByte();
+
+        // Callers can't see that an agent is paused, so it's only waited for where pauses have no limit.
+        var waits = Request != HubRequest.Register || pauseTimeout == Timeout.InfiniteTimeSpan;
+        _pauses = new PauseTolerance(connection, waits ? pauseTimeout : TimeSpan.Zero, time);
+        _pauses.Apply(new PauseSettings(idleMilliseconds < 100 ? 0 : idleMilliseconds, TetherToken: 0, TetherPort: 0));
         return fields;
     }
 
@@ -53,6 +64,9 @@ internal sealed class HubClient(ITransportConnection connection) : IAsyncDisposa
         {
             writer.Write(refusal ?? "");
             writer.Write(isCaller ? streams : 1);
+            writer.Write(_pauses!.Settings.IdleMilliseconds);
+            writer.Write(_pauses.Settings.TetherToken);
+            writer.Write(_pauses.Settings.TetherPort);
         }
     }
 
@@ -62,15 +76,13 @@ internal sealed class HubClient(ITransportConnection connection) : IAsyncDisposa
     public async ValueTask DisposeAsync()
     {
         await _work.WhenDoneAsync().ConfigureAwait(false);
-        if (Control is not null)
+        if (_pauses is not null)
         {
-            await Control.DisposeAsync().ConfigureAwait(false);
+            await _pauses.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (NextStream is { IsCompletedSuccessfully: true })
-        {
-            await NextStream.Result.DisposeAsync().ConfigureAwait(false);
-        }
+        IAsyncDisposable?[] parts = [Control, NextStream is { IsCompletedSuccessfully: true } ? NextStream.Result : null];
+        await Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
     private async Task<T> GuardAsync<T>(Task<T> step)

@@ -1,11 +1,12 @@
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
 /// <summary>A connection of an agent or a caller that a hub has accepted.</summary>
-internal sealed class HubConnection(ITransportConnection transport, Link control, int streams) : IAsyncDisposable
+internal sealed class HubConnection(ITransportConnection transport, PauseTolerance pauses, Link control, int streams) : IAsyncDisposable
 {
     public ITransportConnection Transport => transport;
 
@@ -15,31 +16,48 @@ internal sealed class HubConnection(ITransportConnection transport, Link control
     /// <summary>The tunnels that a caller can still open. The caller synchronizes.</summary>
     public int FreeStreams { get; set; } = streams - 1;
 
+    /// <summary>Whether it only stays for its open tunnels.</summary>
+    public bool IsReplaced { get; set; }
+
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public static async Task<HubConnection> OpenAsync(
         ITransport engine, TransportConnectOptions options, Action<BinaryWriter> request, TimeProvider time, CancellationToken stop)
     {
         using var limit = new Deadline(options.HandshakeTimeout, time, stop);
+        options.DefersIdleTimeout = true;
         var transport = await CarriedEndPoint.ConnectAsync(engine, options, limit.Token).ConfigureAwait(false);
+
+        // This side outlives its own pauses, but a paused hub would hold up the calls of many agents.
+        var pauses = new PauseTolerance(transport, options.PauseTimeout.Ticks > 0 ? 1.01 * options.IdleTimeout : options.PauseTimeout, time);
         try
         {
             var link = new Link(await transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, limit.Token).ConfigureAwait(false));
-            await link.WriteFieldsAsync(request, isLast: false, limit.Token).ConfigureAwait(false);
+            await link.WriteFieldsAsync(Write, isLast: false, limit.Token).ConfigureAwait(false);
             using var answer = await link.ReadFieldsAsync(limit.Token).ConfigureAwait(false) ?? throw new EndOfStreamException();
-            return answer.ReadString() is { Length: > 0 } refusal
+            var streams = answer.ReadString() is { Length: > 0 } refusal
                 ? throw new IOException($"it refuses: {RpcText.ToPrintable(refusal)}")
-                : new HubConnection(transport, link, answer.ReadInt32());
+                : answer.ReadInt32();
+            await pauses.AttachAsync(new(answer.ReadInt32(), answer.ReadInt64(), answer.ReadInt32()), limit.Token).ConfigureAwait(false);
+            return new HubConnection(transport, pauses, link, streams);
         }
         catch
         {
             await transport.DisposeAsync().ConfigureAwait(false);
+            await pauses.DisposeAsync().ConfigureAwait(false);
             throw;
+        }
+
+        void Write(BinaryWriter writer)
+        {
+            writer.Write(pauses.Settings.IdleMilliseconds);
+            request(writer);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await transport.DisposeAsync().ConfigureAwait(false);
+        await pauses.DisposeAsync().ConfigureAwait(false);
         await control.DisposeAsync().ConfigureAwait(false);
     }
 }

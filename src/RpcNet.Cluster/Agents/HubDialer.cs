@@ -63,29 +63,44 @@ internal sealed class HubDialer(
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var waiting = new Queue<EndPoint>(candidates.OrderBy(c => _last.Contains(c)).ThenBy(_ => random.Next()));
-        var running = new List<Task<Found>>();
-        var failures = new SortedSet<string>(StringComparer.Ordinal);
-        while (waiting.Count + running.Count > 0)
+        var running = new Dictionary<Task<Found>, EndPoint>();
+        var failures = new Dictionary<EndPoint, string>();
+        Task<Found>? winner = null;
+        while (winner is null && (waiting.Count > 0 || running.Values.Any(hub => !failures.ContainsKey(hub))))
         {
-            running.AddRange(waiting.Count > 0 ? [start(waiting.Dequeue(), decided.Token)] : []);
-            Task any = Task.WhenAny(running);
-            await any.WaitAsync(waiting.Count > 0 ? s_headStart : Timeout.InfiniteTimeSpan, time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (running.Find(static t => t.IsCompletedSuccessfully) is { } winner)
+            if (waiting.Count > 0)
             {
-                await decided.CancelAsync().ConfigureAwait(false);
-                running.FindAll(t => t != winner).ForEach(loser => _losers.Add(Link.IgnoreFailureAsync(DiscardAsync(loser))));
-                return winner.Result;
+                var next = waiting.Dequeue();
+                running[start(next, decided.Token)] = next;
             }
 
-            foreach (var failed in running.FindAll(static t => t.IsFaulted))
+            Task any = Task.WhenAny(running.Keys);
+            await any.WaitAsync(waiting.Count > 0 ? s_headStart : Timeout.InfiniteTimeSpan, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            winner = running.Keys.FirstOrDefault(static t => t.IsCompletedSuccessfully);
+            foreach (var (failed, hub) in running.Where(static r => r.Key.IsFaulted).ToList())
             {
-                failures.Add(failed.Exception!.InnerException!.Message);
+                failures[hub] = failed.Exception!.InnerException!.Message;
                 running.Remove(failed);
+                running[RetryAsync(hub, decided.Token)] = hub;
+            }
+
+            if (stop.IsCancellationRequested)
+            {
+                break;
             }
         }
 
-        throw new IOException(failures.Count > 0 ? string.Join(' ', failures.Take(5)) : "the name has no address");
+        await decided.CancelAsync().ConfigureAwait(false);
+        running.Keys.Where(t => t != winner).ToList().ForEach(loser => _losers.Add(Link.IgnoreFailureAsync(DiscardAsync(loser))));
+        return winner?.Result ?? throw new IOException(string.Join(' ', failures.Values.Order(StringComparer.Ordinal).Take(5)));
+
+        // A silent address must not keep the agent from one that has refused once.
+        async Task<Found> RetryAsync(EndPoint hub, CancellationToken token)
+        {
+            await Task.Delay(BackOff.Jittered(2 * s_headStart, random), time, token).ConfigureAwait(false);
+            return await start(hub, token).ConfigureAwait(false);
+        }
     }
 
     private sealed record Found(HubConnection Connection, EndPoint[] Way);

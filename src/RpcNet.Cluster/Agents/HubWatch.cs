@@ -21,11 +21,21 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
     {
         var first = await AddAsync(HubRequest.Watch, stop).ConfigureAwait(false);
         var routes = new Dictionary<long, AgentRoute>();
+        var former = new List<AgentRoute>();
         try
         {
             while (true)
             {
-                using var fields = await first.Control.ReadFieldsAsync(stop).ConfigureAwait(false) ?? throw new EndOfStreamException();
+                using var fields = await first.Control.ReadFieldsAsync(stop).ConfigureAwait(false);
+                if (fields is null)
+                {
+                    // The hub wants a new connection, for example before a certificate expires. Its list replaces the routes.
+                    first = await AddAsync(HubRequest.Watch, stop).ConfigureAwait(false);
+                    former.AddRange(routes.Values);
+                    routes.Clear();
+                    continue;
+                }
+
                 var notice = (AgentNotice)fields.ReadByte();
                 var handle = fields.ReadInt64();
                 routes.Remove(handle, out var route);
@@ -39,13 +49,18 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
                     route = new AgentRoute(hub.Id, record, (outdated, token) => OpenAsync(handle, outdated, token));
                     routes[handle] = route;
                 }
+                else if (notice == AgentNotice.Complete)
+                {
+                    former.ForEach(old => report(AgentNotice.Absent, old));
+                    former.Clear();
+                }
 
                 report(notice, route);
             }
         }
         finally
         {
-            routes.Values.ToList().ForEach(route => report(AgentNotice.Absent, route));
+            routes.Values.Concat(former).ToList().ForEach(route => report(AgentNotice.Absent, route));
         }
     }
 
@@ -53,19 +68,26 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         await _adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(_connections.ConvertAll(static c => c.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await DisposeAsync(_connections).ConfigureAwait(false);
         _closing.Dispose();
     }
+
+    private static Task DisposeAsync(List<HubConnection> all) => Task.WhenAll(all.ConvertAll(static c => c.DisposeAsync().AsTask()));
 
     private async Task<HubConnection> AddAsync(HubRequest request, CancellationToken stop)
     {
         var added = await HubConnection.OpenAsync(
             access.Transport, access.CreateOptions(hub), writer => writer.Write((byte)request), access.Time, stop).ConfigureAwait(false);
+        List<HubConnection> closed;
         lock (_gate)
         {
+            closed = _connections.FindAll(static c => c.Transport.Closed.IsCompleted);
+            _connections.RemoveAll(closed.Contains);
+            _connections.ForEach(c => c.IsReplaced |= request == HubRequest.Watch);
             _connections.Add(added);
         }
 
+        await DisposeAsync(closed).ConfigureAwait(false);
         return added.FreeStreams > 0 ? added : throw new IOException("its limit of calls for a connection leaves no room for agents");
     }
 
@@ -74,7 +96,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
         if (hub.Local?.Get(handle) is { } agent)
         {
             var own = await agent.OpenAsync(cancellationToken).ConfigureAwait(false);
-            return new Tunnel(own, agent.Connection, agent.Release) { Outdated = outdated };
+            return new Tunnel(own, agent.Connection, () => agent.Release(own)) { Outdated = outdated };
         }
 
         var connection = await ReserveAsync(cancellationToken).ConfigureAwait(false);
@@ -114,12 +136,12 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
         {
             lock (_gate)
             {
-                if (_connections[0].Transport.Closed.IsCompleted || _closing.IsCancellationRequested)
+                if (_closing.IsCancellationRequested)
                 {
                     throw new TransportException(TransportError.ConnectionAborted, $"the connection to its member {hub.Id} was lost");
                 }
 
-                if (_connections.Find(static c => c.FreeStreams > 0 && !c.Transport.Closed.IsCompleted) is { } free)
+                if (_connections.Find(static c => c is { FreeStreams: > 0, IsReplaced: false, Transport.Closed.IsCompleted: false }) is { } free)
                 {
                     free.FreeStreams--;
                     return free;

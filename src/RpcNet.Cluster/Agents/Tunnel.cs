@@ -21,19 +21,9 @@ internal sealed class Tunnel(ITransportStream stream, ITransportConnection conne
 
     public override ValueTask EndWritesAsync() => stream.WriteAsync(default, endStream: true);
 
-    private sealed class Adapter(ITransportStream stream, Action? released) : Stream
+    private sealed class Adapter(ITransportStream stream, Action? released) : CarrierStream
     {
         private bool _isDisposed;
-
-        public override bool CanRead => true;
-
-        public override bool CanWrite => true;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -59,20 +49,6 @@ internal sealed class Tunnel(ITransportStream stream, ITransportConnection conne
                 throw Wrap(e);
             }
         }
-
-        public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public override void Flush()
-        {
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
 
         protected override void Dispose(bool disposing)
         {

@@ -184,6 +184,9 @@ public sealed class TransportConnectOptions : TransportConnectionOptions
     /// </summary>
     public bool RequireQuic { get; init; }
 
+    /// <summary>For the layer above: how long it waits for a paused peer.</summary>
+    internal TimeSpan PauseTimeout { get; init; }
+
     /// <summary>These options with another address and other TLS options.</summary>
     internal TransportConnectOptions With(EndPoint endPoint, TlsClientOptions tls)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Cluster;
@@ -22,6 +23,7 @@ internal sealed class AgentTargets : IAsyncDisposable
     public AgentTargets(IServiceProvider services, RpcNetSettings settings, RpcNetRegistration registration, IRpcCertificates certificates)
     {
         var isReported = !registration.HasCluster;
+        var environment = services.GetService<IHostEnvironment>();
         _following = new(() => isReported ? Task.CompletedTask : FollowAsync(services));
         _directory = new AgentDirectory(new AgentAccess(
             services.GetRequiredService<ITransport>(),
@@ -29,7 +31,8 @@ internal sealed class AgentTargets : IAsyncDisposable
             services.GetRequiredService<TimeProvider>(),
             SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
         {
-            CreateOptions = hub => AgentTrust.CreateOptions(hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport),
+            CreateOptions = hub =>
+                AgentTrust.CreateOptions(hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport, environment),
             ValidateAgent = (peer, name) => AgentTrust.Refuse(
                 ConnectedPeers.Identify(certificates, peer with { TargetHost = null }, isReported), peer.Certificate, name),
         });

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
 using RpcNet.Hosting.Certificates;
@@ -10,7 +11,8 @@ namespace RpcNet.Hosting.Agents;
 /// <summary>How agents, their members and their callers know each other.</summary>
 internal static class AgentTrust
 {
-    public const string Remedy = "Issue an agent's certificate with `rpcnet certs issue NAME --agent`";
+    public const string Remedy = "Issue an agent's certificate with `rpcnet certs issue NAME --agent`. "
+        + "One of your own authority must be for client authentication only";
 
     /// <summary>The certificate that an agent shows to members and to callers.</summary>
     public static TlsIdentity? GetIdentity(IRpcCertificates certificates) =>
@@ -22,10 +24,14 @@ internal static class AgentTrust
     {
         PeerRole.Agent when AgentName.Find(certificate)!.Name is var own =>
             own == name ? null : $"the certificate is that of the agent '{own}', not '{name}'",
-        PeerRole.Member when MemberName.Find(certificate) is null => null,
+        PeerRole.Member when !StatesOtherRole(certificate) => null,
         PeerRole.Nobody => verdict.Reason,
         _ => $"the certificate '{certificate.Subject}' isn't that of one of this cluster's agents. {Remedy}",
     };
+
+    /// <summary>Whether a certificate names its owner in a way that doesn't make it an agent.</summary>
+    public static bool StatesOtherRole(X509Certificate2 certificate) => new CertificateNames(certificate) is { Agent: null } names
+        && (names.Member is not null || names.IsOfKind("client") || names.IsOfKind("operator") || names.IsOfKind("agent"));
 
     /// <summary>A member's certificate seldom has the public name that agents dial, so one that names a node needs none.</summary>
     public static string? ValidateHub(IRpcCertificates certificates, PeerCertificateContext peer) =>
@@ -33,16 +39,18 @@ internal static class AgentTrust
             ? certificates.ValidateMember(peer with { TargetId = member.NodeId.Value })
             : certificates.ValidateServer(peer);
 
-    public static TransportConnectOptions CreateOptions(EndPoint hub, TlsClientOptions tls, RpcNetTransportOptions transport) => new()
-    {
-        EndPoint = hub,
-        Tls = tls,
-        ApplicationProtocols = [AgentProtocol.Alpn],
-        HandshakeTimeout = TimeSpan.FromSeconds(5),
-        IdleTimeout = transport.IdleTimeout,
-        KeepAliveInterval = transport.KeepAliveInterval,
-        StreamReceiveWindow = transport.StreamReceiveWindow,
-        ConnectionReceiveWindow = transport.ConnectionReceiveWindow,
-        MaxInboundUnidirectionalStreams = 0,
-    };
+    public static TransportConnectOptions CreateOptions(
+        EndPoint hub, TlsClientOptions tls, RpcNetTransportOptions transport, IHostEnvironment? environment) => new()
+        {
+            EndPoint = hub,
+            Tls = tls,
+            ApplicationProtocols = [AgentProtocol.Alpn],
+            HandshakeTimeout = AgentProtocol.AnswerTimeout,
+            PauseTimeout = transport.GetPauseTimeout(environment),
+            IdleTimeout = transport.IdleTimeout,
+            KeepAliveInterval = transport.KeepAliveInterval,
+            StreamReceiveWindow = transport.StreamReceiveWindow,
+            ConnectionReceiveWindow = transport.ConnectionReceiveWindow,
+            MaxInboundUnidirectionalStreams = 0,
+        };
 }

@@ -53,13 +53,12 @@ internal sealed class HostedAgent(
     private string FindName()
     {
         var certificate = AgentTrust.GetIdentity(certificates)?.Certificate;
-        var names = certificate is null ? null : new CertificateNames(certificate);
-        if (names is null or { Member: not null } || names.IsOfKind("client") || names.IsOfKind("operator"))
+        if (certificate is null || AgentTrust.StatesOtherRole(certificate))
         {
             throw new RpcNetStartupException($"{settings.Section}:Certificates: there's no agent's certificate. {AgentTrust.Remedy}.");
         }
 
-        var named = names.Agent?.Name;
+        var named = AgentName.Find(certificate)?.Name;
         if (Options.Name is not { Length: > 0 } configured)
         {
             return named ?? (AgentRecord.IsName(environment.ApplicationName ?? "") ? environment.ApplicationName! : "agent");
@@ -77,5 +76,6 @@ internal sealed class HostedAgent(
             SelectIdentity = () => AgentTrust.GetIdentity(certificates),
             ValidateServer = peer => AgentTrust.ValidateHub(certificates, peer),
         },
-        settings.Options.Transport);
+        settings.Options.Transport,
+        environment);
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Cluster;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Certificates;
@@ -14,6 +15,11 @@ internal sealed record AgentName(string Cluster, string Name)
         certificate is null || CertificateFiles.Allows(certificate, CertificateIssuer.ServerAuthentication)
             ? null
             : CertificateUris.Read(certificate).Select(Parse).FirstOrDefault(static name => name is not null);
+
+    /// <summary>Whether a caller is an agent. A company may have had such URIs in its own trust domain before.</summary>
+    public static bool IsOfAgent(X509Certificate2? certificate, string? cluster) => Find(certificate) is { } agent
+        && (agent.Cluster.Equals(cluster ?? ClusterOptions.DefaultClusterName, StringComparison.OrdinalIgnoreCase)
+            || certificate!.Issuer == $"CN={agent.Cluster}, O={ClusterAuthority.Organization}");
 
     private static AgentName? Parse(string uri) =>
         uri.Split('/') is [var scheme, "", var cluster, "agent", var name] && scheme.Equals("spiffe:", StringComparison.OrdinalIgnoreCase)

@@ -16,7 +16,7 @@ namespace RpcNet.Hosting;
 /// </remarks>
 public sealed class ClusterAuthority : IDisposable
 {
-    private const string Organization = "RpcNet cluster authority";
+    internal const string Organization = "RpcNet cluster authority";
     private const string Issued = "issued";
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
 using RpcNet.Cluster.Topics;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Agents;
@@ -28,6 +29,7 @@ internal static class AdminRegistration
         {
             Singletons = p.GetRequiredService<HostedSingletons>().All,
             FindCanary = p.GetRequiredService<CanarySetting>().Find,
+            Hub = p.GetService<AgentHub>(),
             Topics = p.GetRequiredService<TopicServer>(),
         });
         services.AddSingleton(static p => new ClusterObserver(

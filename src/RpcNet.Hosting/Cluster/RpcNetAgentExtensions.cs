@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
@@ -71,6 +72,7 @@ public static class RpcNetAgentExtensions
             p.GetRequiredService<TimeProvider>(),
             SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
         {
+            PauseTimeout = options.Transport.GetPauseTimeout(p.GetService<IHostEnvironment>()),
             StreamLimit = Math.Min(options.Server.MaxCallsPerConnection, ushort.MaxValue),
             RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name)
                 ?? AgentRules.RefuseTags(options.AcceptedAgents, agent),

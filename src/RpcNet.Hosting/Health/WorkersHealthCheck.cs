@@ -1,23 +1,27 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
+using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Hosting.Health;
 
-/// <summary>There is a worker that takes calls. The members that this process's clients call count as workers.</summary>
-internal sealed class WorkersHealthCheck(WorkerRegistry registry, RpcNetSettings settings) : IHealthCheck
+/// <summary>There is a worker that takes calls. The members and agents that this process's clients call count as workers.</summary>
+internal sealed class WorkersHealthCheck(WorkerRegistry registry, RpcNetSettings settings, AgentTargets agents) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var workers = registry.Workers.Union(settings.Clients.Values.SelectMany(FindMembers)).ToArray();
-        var ready = workers.Count(static w => w.State == RpcEndpointState.Ready);
+        var members = registry.Workers.Union(FindTags(TargetText.Cluster).SelectMany(tags => registry.WorkersWithTags(tags)));
+        var called = FindTags(TargetText.Agents).Select(TagExpression.Parse)
+            .SelectMany(tags => agents.Directory.View.Agents.Where(agent => tags.Matches(agent.Resolved.Tags))).Distinct();
+        bool[] workers = [.. members.Select(static m => m.State == RpcEndpointState.Ready), .. called.Select(static a => a.Route is not null)];
+        var ready = workers.Count(static isReady => isReady);
         return Task.FromResult(ready > 0
             ? HealthCheckResult.Healthy($"{ready} of {workers.Length} workers take calls")
             : new HealthCheckResult(context.Registration.FailureStatus, $"none of {workers.Length} workers takes calls"));
     }
 
-    private IEnumerable<Worker> FindMembers(RpcClientOptions client) =>
-        TargetRules.TryParse(client.Target!, [], out var text, out _) && text.Scheme == TargetText.Cluster ? registry.WorkersWithTags(text.Tags) : [];
+    private IEnumerable<string> FindTags(string scheme) => settings.Clients.Values
+        .Select(c => TargetRules.TryParse(c.Target!, [], out var text, out _) && text.Scheme == scheme ? text.Tags : null).OfType<string>();
 }

@@ -59,7 +59,7 @@ public sealed class FriendTests
     {
         var uses = Grants.Value.Single(static g => g is { Friend: "rpcnet", Owner: "RpcNet.Hosting" }).Uses;
         Assert.Equal(
-            ["RpcNet.Hosting.Clients.ClientChannels"],
+            ["RpcNet.Hosting.Agents.AgentTargets", "RpcNet.Hosting.Certificates.AgentName", "RpcNet.Hosting.Clients.ClientChannels"],
             uses.Where(static use => !use.StartsWith(AdminNamespace, StringComparison.Ordinal)));
     }
 

@@ -35,6 +35,8 @@ public sealed class AgentTrustTests : IAsyncDisposable
         Assert.Null(agent.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint);
         Assert.Equal(["hub", "web"], _company.Hub.GetRequiredService<IClusterMembership>().Members.Select(static m => m.Name));
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(agent)).Status);
+        var health = await caller.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.Equal("1 of 1 workers take calls", health.Entries["rpcnet-workers"].Description);
     }
 
     [Fact]
@@ -117,6 +119,44 @@ public sealed class AgentTrustTests : IAsyncDisposable
 
         await Eventually.True(() => _company.Agents == 0);
         await Eventually.True(async () => (await CheckAsync(agent)).Description!.Contains("certificate"), static () => "a refusal");
+    }
+
+    [Fact]
+    public async Task Agent_WhoseAuthorityIsRemoved_GetsNoMoreCalls()
+    {
+        var roots = Path.Combine(_company.Issue("member hub"), "ca.crt");
+        var own = await File.ReadAllTextAsync(roots);
+        await File.AppendAllTextAsync(roots, $"\n{await File.ReadAllTextAsync(Path.Combine(_company.Issue("stranger old"), "ca.crt"))}");
+        await _company.StartHubAsync();
+        await using var agent = await _company.Connect("stranger old").RegisterAsync("old");
+        await Eventually.True(() => _company.Agents == 1);
+
+        await File.WriteAllTextAsync(roots, own);
+
+        await Eventually.True(() => _company.Agents == 0);
+    }
+
+    [Fact]
+    public async Task Certificate_WithAnAgentsNameAndBothUsages_IsRefusedWithTheReason()
+    {
+        await _company.StartHubAsync($"Certificates:Cluster:TrustedCaPath={_company.Issue(Office)}/ca.crt");
+        _company.IssueByHand("wide a", "spiffe://shop/agent/a", canServe: true);
+
+        var failure = await Assert.ThrowsAsync<RpcNetStartupException>(
+            () => _company.StartAsync("wide a", rpc => rpc.AddAgent($"{_company.Address}")));
+
+        Assert.Contains("client authentication only", failure.Message, StringComparison.Ordinal);
+        Assert.NotEqual("accepted", await RawAgent.TryAsync(_company.Connect("wide a").RegisterAsync("b")));
+    }
+
+    [Fact]
+    public async Task Certificate_ThatNamesAnAgentOfAnotherDomain_StaysACaller()
+    {
+        await _company.StartHubAsync();
+        _company.IssueByHand("old bot", "spiffe://example.org/agent/bot", canServe: false);
+        var caller = await _company.StartAsync("old bot", rpc => rpc.Services.AddRpcClient<IMirror>($"{_company.Address}"));
+
+        Assert.Equal("bot/", await CallAsync(caller.Services));
     }
 
     [Fact]

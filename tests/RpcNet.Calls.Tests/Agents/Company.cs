@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -12,11 +13,15 @@ namespace RpcNet.Calls.Tests.Agents;
 public interface IMirror
 {
     ValueTask<string> DescribeCallerAsync();
+
+    Task WaitAsync(int milliseconds);
 }
 
 internal sealed class Mirror(IRpcContextAccessor calls) : IMirror
 {
     public ValueTask<string> DescribeCallerAsync() => new($"{calls.Context!.User.Identity?.Name}/{calls.Context.CallingMember}");
+
+    public Task WaitAsync(int milliseconds) => Task.Delay(milliseconds);
 }
 
 /// <summary>Hosts in Production on real connections, with the certificates of <c>rpcnet certs</c>.</summary>
@@ -39,7 +44,8 @@ internal sealed class Company : IAsyncDisposable
     public string Issue(string who)
     {
         var (folder, name) = (Path.Combine(_folder, who), who.Split(' ')[1]);
-        using var other = who.StartsWith("stranger", StringComparison.Ordinal) ? ClusterAuthority.Create($"{folder}-ca", "shop") : null;
+        var isStranger = who.StartsWith("stranger", StringComparison.Ordinal) && !Directory.Exists(folder);
+        using var other = isStranger ? ClusterAuthority.Create($"{folder}-ca", "shop") : null;
         using var certificate = Directory.Exists(folder) ? null : who.Split(' ')[0] switch
         {
             "member" => Authority.IssueMember(folder, name),
@@ -48,6 +54,21 @@ internal sealed class Company : IAsyncDisposable
             _ => (other ?? Authority).IssueAgent(folder, name),
         };
         return folder;
+    }
+
+    /// <summary>Issues a certificate as another tool could.</summary>
+    public void IssueByHand(string who, string uri, bool canServe)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={who.Split(' ')[1]}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddUri(new Uri(uri));
+        request.CertificateExtensions.Add(names.Build());
+        OidCollection usages = canServe ? [new("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")] : [new Oid("1.3.6.1.5.5.7.3.2")];
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        using var issued = request.Create(Authority.Certificate, Authority.Certificate.NotBefore, Authority.Certificate.NotAfter, [1]);
+        File.WriteAllText(Path.Combine(Issue(who), "tls.crt"), issued.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(Issue(who), "tls.key"), key.ExportPkcs8PrivateKeyPem());
     }
 
     public void Revoke(string name, string at)

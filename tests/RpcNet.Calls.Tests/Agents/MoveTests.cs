@@ -62,6 +62,53 @@ public sealed class MoveTests : TargetTests
             : call.Value.Exception?.InnerException is RpcFaultException { Status: RpcStatusCode.Unavailable, MayHaveExecuted: true }));
     }
 
+    [Theory]
+    [InlineData("caller", "Production")]
+    [InlineData("hub", "Development")]
+    [InlineData("agent", "Development")]
+    public async Task Call_AProcessIsPaused_GoesOn(string who, string environment)
+    {
+        await using var d = await StartAsync(agents: 1, hubs: 1, environment: environment);
+        var paused = (who == "caller" ? d.Front : who == "hub" ? HolderOf(d) : d.Workers[0]).Name;
+        var calls = await d.BeginAsync(d.Client(TargetKind.Agents), new Job(Milliseconds: 12_000));
+
+        await d.Cluster.PauseAsync(paused);
+        await d.AdvanceAsync(10);
+        await d.Cluster.ResumeAsync(paused);
+
+        Assert.Equal([d.Workers[0].Name], await d.FinishAsync(calls));
+    }
+
+    [Fact]
+    public async Task Stop_AHandlerIgnoresItsCancellation_DoesNotWaitForIt()
+    {
+        await using var d = await StartAsync(agents: 1, hubs: 1);
+        d.OnJob = (_, _, _) => Task.Delay(TimeSpan.FromSeconds(20), d.Cluster.Time, CancellationToken.None);
+        using var source = new CancellationTokenSource(TimeSpan.FromSeconds(1), d.Cluster.Time);
+        await d.RunAsync(() => Task.WhenAny(d.Client(TargetKind.Agents).RunAsync(new Job(), source.Token)));
+        var started = d.Cluster.Time.GetTimestamp();
+
+        await d.RemoveAsync(HolderOf(d));
+
+        Assert.InRange(d.Cluster.Time.GetElapsedTime(started).TotalSeconds, 0, 2);
+    }
+
+    [Fact]
+    public async Task Agent_OneAddressIsSilentAndTheOtherRefusesAtFirst_DoesNotWaitForTheSilentOne()
+    {
+        await using var d = await StartAsync(agents: 1, hubs: 1, "AcceptedAgents:MaxAgents=1");
+        var full = HolderOf(d);
+        var silent = await d.StartAsync(d.Add(Deployment.Hub));
+        await d.Cluster.PauseAsync(silent.Name);
+        await d.StartAsync(d.Add(Deployment.Role));
+        await d.AdvanceAsync(0.7);
+
+        await d.RemoveAsync(d.Workers[0]);
+        await d.AdvanceAsync(2);
+
+        Assert.Equal(1, CountAt(full));
+    }
+
     [Fact]
     public async Task Member_CutOffFromTheCluster_SendsItsAgentsAway()
     {
@@ -89,6 +136,25 @@ public sealed class MoveTests : TargetTests
         await d.RemoveAsync(d.Of(Deployment.Hub).MaxBy(CountAt)!);
 
         Assert.InRange(d.Cluster.Time.GetElapsedTime(started).TotalSeconds, 0, 1);
+    }
+
+    [Theory]
+    [InlineData(1, 0, 0)]
+    [InlineData(2, 0, 0)]
+    [InlineData(2, 8000, 1)]
+    public async Task Drain_WaitsForRelayedCallsOnly(int hubs, int milliseconds, int busy)
+    {
+        await using var d = await StartAsync(agents: 1, hubs);
+        var hub = HolderOf(d);
+        var calls = await d.BeginAsync(d.Client(TargetKind.Agents), new Job(Milliseconds: milliseconds));
+
+        await DrainAsync(d, hub);
+        await d.AdvanceAsync(3);
+
+        Assert.Equal(busy, hub.Get<AgentHub>().BusyTunnels);
+        await d.FinishAsync(calls);
+        await d.AdvanceAsync(0.1);
+        Assert.Equal(0, hub.Get<AgentHub>().BusyTunnels);
     }
 
     [Fact]
@@ -162,13 +228,16 @@ public sealed class MoveTests : TargetTests
         Assert.Contains(reason, fault.Message, StringComparison.Ordinal);
     }
 
-    internal static async Task<Deployment> StartAsync(int agents, int hubs = 2, string setting = "Compression=None")
+    internal static async Task<Deployment> StartAsync(
+        int agents, int hubs = 2, string setting = "Compression=None", string environment = "Production")
     {
-        var d = await Deployment.StartAsync(0);
-        d.AgentRoles = [Deployment.Role];
+        var d = new Deployment { AgentRoles = [Deployment.Role] };
+        d.Front.Before = builder => builder.Configuration[$"RpcNet:{setting.Split('=')[0]}"] = setting.Split('=')[1];
+        d.Front.Before += builder => builder.Environment.EnvironmentName = environment;
+        await d.StartAsync(d.Front);
         foreach (var hub in Enumerable.Range(0, hubs).Select(_ => d.Add(Deployment.Hub)))
         {
-            hub.Before = builder => builder.Configuration[$"RpcNet:{setting.Split('=')[0]}"] = setting.Split('=')[1];
+            hub.Before = d.Front.Before;
             hub.After = static builder => builder.Services.AddRpcClient<IJobs>("agents:name=jobs-1");
             await d.StartAsync(hub);
         }
@@ -176,7 +245,9 @@ public sealed class MoveTests : TargetTests
         await d.AdvanceAsync(1);
         for (var i = 0; i < agents; i++)
         {
-            await d.StartAsync(d.Add(Deployment.Role));
+            var agent = d.Add(Deployment.Role);
+            agent.Before = d.Front.Before;
+            await d.StartAsync(agent);
         }
 
         await d.AdvanceAsync(3);

@@ -335,7 +335,8 @@ internal sealed class EndpointPool : IAsyncDisposable
 
     private void Upsert(ResolvedEndpoint resolved, bool isFirstList, EndpointNotices notices)
     {
-        if (_endpoints.TryGetValue(resolved.Id, out var endpoint) && !endpoint.Address.Equals(resolved.Address))
+        if (_endpoints.TryGetValue(resolved.Id, out var endpoint)
+            && !(endpoint.Address.Equals(resolved.Address) && endpoint.Resolved.Route == resolved.Route))
         {
             Remove(resolved.Id, "it has another address", failed: false, notices);
         }

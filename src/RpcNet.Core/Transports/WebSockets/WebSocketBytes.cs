@@ -1,25 +1,16 @@
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
+using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports;
 
 /// <summary>A WebSocket's binary messages as one stream. Unlike .NET's WebSocketStream, it fails and ends as a carrier must.</summary>
 /// <param name="abort">Ends reads and writes that disposing the WebSocket leaves pending, as on a server.</param>
-internal sealed class WebSocketBytes(WebSocket socket, Action? abort) : Stream
+internal sealed class WebSocketBytes(WebSocket socket, Action? abort) : CarrierStream
 {
     private readonly Lock _gate = new();
     private Action? _abort = abort;
     private int _pending;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -58,20 +49,6 @@ internal sealed class WebSocketBytes(WebSocket socket, Action? abort) : Stream
         SendAsync(buffer, isEnd: false, cancellationToken);
 
     public ValueTask EndWritesAsync() => SendAsync(default, isEnd: true, CancellationToken.None);
-
-    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
 using RpcNet.Cluster.Leases;
 using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
@@ -26,6 +27,8 @@ internal sealed class MemberService(
 
     public TopicServer? Topics { get; init; }
 
+    public AgentHub? Hub { get; init; }
+
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
     {
         if (request.Traffic)
@@ -39,7 +42,7 @@ internal sealed class MemberService(
         return new(new MemberReport
         {
             StartedAt = _startedAt,
-            InFlight = meter.InFlight,
+            InFlight = meter.InFlight + (Hub?.BusyTunnels ?? 0),
             Version = ApplicationVersion,
             RpcNetVersion = OwnVersion,
             Events = journal.ReadAfter(ref events).FindAll(e => request.History || !Journal.IsSeenByAll(e.Kind)),

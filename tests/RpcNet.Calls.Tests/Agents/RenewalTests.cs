@@ -1,0 +1,89 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
+
+namespace RpcNet.Calls.Tests.Agents;
+
+/// <summary>Real connections that end as planned, under calls that can't be sent again.</summary>
+public sealed class RenewalTests : IAsyncDisposable
+{
+    private readonly Company _company = new();
+
+    public ValueTask DisposeAsync() => _company.DisposeAsync();
+
+    [Fact]
+    public async Task Agent_ThroughWebSockets_RenewsAtADrainedMemberAndMovesWhenItStops()
+    {
+        var first = await StartWebAsync("member hub");
+        var second = Ports.FindLow();
+        await first.Services.GetRequiredService<IClusterMembership>().SetTagAsync("draining", "true");
+        var urls = $"{first.Urls.Single().Replace("http", "ws")}/rpc, ws://127.0.0.1:{second}/rpc";
+        await _company.StartAsync("agent a", rpc => rpc.AddAgent(urls));
+        var caller = await StartCallerAsync();
+
+        await CallDuringAsync(caller, async () =>
+        {
+            // The old connection and the new one overlap.
+            await Eventually.True(() => _company.Agents == 2);
+            var other = await StartWebAsync("member other", second, $"Cluster:Seeds={_company.Address}");
+            await Eventually.Soon(first.StopAsync());
+            await Eventually.True(() => other.Services.GetRequiredService<AgentHub>().Agents.Count > 0);
+        });
+    }
+
+    [Fact]
+    public async Task Certificates_OfAgentAndCallerExpireAfterARenewal_NoCallFails()
+    {
+        TestRun.RequireSlowTier();
+        await _company.StartHubAsync();
+        var expired = Task.Delay(TimeSpan.FromSeconds(33));
+        Issue(TimeSpan.FromSeconds(30));
+        await _company.StartAsync("agent a", rpc => rpc.AddAgent($"{_company.Address}"));
+        var caller = await StartCallerAsync();
+
+        Issue(validity: null);
+        await CallDuringAsync(caller, () => expired);
+
+        void Issue(TimeSpan? validity)
+        {
+            _company.Authority.IssueAgent(_company.Issue("agent a"), "a", validity, overwrite: true).Dispose();
+            _company.Authority.IssueMember(_company.Issue("member web"), "web", null, validity, overwrite: true).Dispose();
+        }
+    }
+
+    private static async Task CallDuringAsync(IMirror client, Func<Task> act)
+    {
+        var acting = act();
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(async lane =>
+        {
+            while (!acting.IsCompleted)
+            {
+                await client.WaitAsync(20 * lane);
+            }
+        }).Append(acting));
+        Assert.Equal("web/web", await client.DescribeCallerAsync());
+    }
+
+    private async Task<IMirror> StartCallerAsync()
+    {
+        var host = await _company.StartAsync(
+            "member web", static rpc => rpc.AddCluster().Services.AddRpcClient<IMirror>("agents:"), $"Cluster:Seeds={_company.Address}");
+        await AgentTrustTests.CallAsync(host.Services);
+        return host.Services.GetRequiredService<IMirror>();
+    }
+
+    private async Task<WebApplication> StartWebAsync(string who, int port = 0, params string[] settings)
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Production });
+        builder.Logging.ClearProviders();
+        _company.Configure(builder, who, settings).AcceptAgents();
+        var app = builder.Build();
+        app.Urls.Add($"http://127.0.0.1:{port}");
+        app.MapRpcNetWebSocket("/rpc", maxConnectionAge: TimeSpan.FromSeconds(2));
+        await _company.StartAsync(app);
+        return app;
+    }
+}
