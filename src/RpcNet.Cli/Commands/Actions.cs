@@ -54,7 +54,7 @@ internal static class Actions
     private static (int Code, string Message)? Explain(Exception e) => e switch
     {
         UsageException => (ExitCodes.Usage, e.Message),
-        RpcFaultException fault => (ExitCodes.Of(fault.Status), $"{fault.Status}: {FaultText.Of(fault)}{Advice.For(fault.Status)}"),
+        RpcFaultException fault => (ExitCodes.Of(fault.Status), $"{fault.Status}: {FaultText.Of(fault)}{Advice.For(fault)}"),
         ArgumentException argument => (ExitCodes.Failed, UsageException.MessageOf(argument)),
         IOException or UnauthorizedAccessException or CryptographicException or RpcNetStartupException => (ExitCodes.Failed, e.Message),
         _ => null,

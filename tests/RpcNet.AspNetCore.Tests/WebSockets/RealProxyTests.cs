@@ -98,7 +98,7 @@ public sealed class RealProxyTests : WebSocketTest
             variables.Replace("@PROXY", $"@127.0.0.1:{proxy}").Replace("/PROXY", $"/127.0.0.1:{proxy}").Split(' '));
 
         Assert.Matches(expected, output);
-        Assert.DoesNotContain("hunter", output);
+        Assert.DoesNotMatch("hunter|doctor", output);
     }
 
     [Theory]

@@ -32,6 +32,8 @@ public sealed class RouteTests : WebSocketTest
         var client = await ConnectAsync(UrlOf(server, "/api/rpc"));
 
         Assert.Equal("certificate: True, admin: False, request: False", await client.CallerAsync());
+        var misled = await ConnectAsync(UrlOf(server));
+        Assert.Contains("status 404", (await Assert.ThrowsAsync<RpcFaultException>(() => misled.CallerAsync().AsTask())).Message);
     }
 
     [Fact]

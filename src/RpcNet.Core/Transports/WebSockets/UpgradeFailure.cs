@@ -6,6 +6,8 @@ namespace RpcNet.Transports;
 /// <param name="status">The web server's HTTP status; 0 if it sent none.</param>
 internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
 {
+    public bool HasStatus => status != 0;
+
     public bool MayNeedHttp2 => status == 400 || cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
 
     /// <summary>It has no inner exception, because .NET's messages can contain the proxy's password.</summary>
@@ -17,8 +19,9 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
         HttpRequestException { InnerException: AuthenticationException tls } => Create(
             TransportError.AuthenticationFailed,
             $"TLS with the web server failed: {tls.Message.TrimEnd('.')}. For wss://, the system must trust the web server's certificate"),
-        HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } => Create(TransportError.HostNotFound, cause.Message),
-        _ when status == 0 => Create(TransportError.ConnectionRefused, cause.GetBaseException().Message),
+        HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
+            Create(TransportError.HostNotFound, cause.Message),
+        _ when !HasStatus => Create(TransportError.ConnectionRefused, cause.GetBaseException().Message),
         _ => Create(TransportError.ConnectionRefused, $"the web server answered with status {status}. {Advice}"),
     };
 

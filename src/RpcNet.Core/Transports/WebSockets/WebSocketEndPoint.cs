@@ -40,9 +40,14 @@ internal sealed class WebSocketEndPoint(Uri url, TcpTransport engine) : CarriedE
     {
         // Every proxy has WebSockets over HTTP/1.1. A port that is set up for gRPC has only HTTP/2.
         var (carrier, failure) = await TryOpenAsync(HttpVersion.Version11, cancellationToken).ConfigureAwait(false);
-        return carrier
-            ?? (failure!.MayNeedHttp2 ? (await TryOpenAsync(HttpVersion.Version20, cancellationToken).ConfigureAwait(false)).Carrier : null)
-            ?? throw failure.ToException();
+        if (failure is { MayNeedHttp2: true })
+        {
+            var second = await TryOpenAsync(HttpVersion.Version20, cancellationToken).ConfigureAwait(false);
+            carrier = second.Carrier;
+            failure = second.Failure is { HasStatus: true } ? second.Failure : failure;
+        }
+
+        return carrier ?? throw failure!.ToException();
     }
 
     private async Task<(Carrier? Carrier, UpgradeFailure? Failure)> TryOpenAsync(Version version, CancellationToken cancellationToken)
