@@ -72,7 +72,8 @@ internal sealed class ClientChannels(
         ArgumentNullException.ThrowIfNull(target);
         if (!TargetRules.TryParse(target, Schemes(), out _, out var complaint))
         {
-            throw new ArgumentException($"The target '{RpcText.ToPrintable(InputSecrets.HideInUrls(target))}' {complaint}.", nameof(target));
+            throw new ArgumentException(
+                $"The target '{RpcText.ToPrintable(InputSecrets.HideInUrls(target))}' {complaint}.", nameof(target));
         }
 
         var options = new RpcClientOptions();

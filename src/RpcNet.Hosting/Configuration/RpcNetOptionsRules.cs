@@ -112,7 +112,8 @@ internal sealed class RpcNetOptionsRules
             _complaints.Add($"{path}: ForwardUser needs AddCluster, because servers believe only members. Others can send a token.");
         }
 
-        if (o.ForwardsContext && registration.HasWebService("Hosting.Server.IServer") && !registration.HasWebService("Http.IHttpContextAccessor"))
+        if (o.ForwardsContext && registration.HasWebService("Hosting.Server.IServer")
+            && !registration.HasWebService("Http.IHttpContextAccessor"))
         {
             _complaints.Add($"{path}: to forward users or headers of HTTP requests, call builder.Services.AddHttpContextAccessor().");
         }
