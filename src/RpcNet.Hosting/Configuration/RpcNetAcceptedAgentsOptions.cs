@@ -6,7 +6,7 @@ namespace RpcNet.Hosting;
 public sealed class RpcNetAcceptedAgentsOptions
 {
     /// <summary>The number of agents that this member holds. Further ones are refused, and try other members.</summary>
-    /// <value>Default 4,096; 1 … 100,000.</value>
+    /// <value>1 … 100,000; default 4,096.</value>
     [AllowedRange(1, 100_000)]
     public int MaxAgents { get; set; } = 4096;
 

@@ -60,7 +60,7 @@ public sealed class FriendTests
         var uses = Grants.Value.Single(static g => g is { Friend: "rpcnet", Owner: "RpcNet.Hosting" }).Uses;
         Assert.Equal(
             ["RpcNet.Hosting.Agents.AgentTargets", "RpcNet.Hosting.Certificates.AgentName", "RpcNet.Hosting.Clients.ClientChannels"],
-            uses.Where(static use => !use.StartsWith(AdminNamespace, StringComparison.Ordinal)));
+            uses.Where(static use => !use.StartsWith(AdminNamespace, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
     }
 
     /// <summary>The dashboard shares its assembly with the HTTP door, so only the sources tell the two apart.</summary>

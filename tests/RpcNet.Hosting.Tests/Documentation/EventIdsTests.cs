@@ -24,6 +24,7 @@ public sealed class EventIdsTests
         | 2000 – 2999 | hosting |
         | 3000 – 3199 | cluster membership, topics and singletons |
         | 3200 – 3299 | the engine ngtcp2 |
+        | 3300 – 3399 | agents |
         | 4000 – 4999 | routing: balancing, retries, the registry of workers, directors |
         | 5000 – 5099 | models |
         | 6000 – 6099 | ASP.NET Core |
@@ -58,7 +59,7 @@ public sealed class EventIdsTests
         {
             "RpcNet.Core" => e.Id is (>= 1000 and < 1400) or (>= 4000 and < 5000),
             "RpcNet.Hosting" => e.Id is >= 2000 and < 3000,
-            "RpcNet.Cluster" => e.Id is (>= 3000 and < 3200) or (>= 4000 and < 5000),
+            "RpcNet.Cluster" => e.Id is (>= 3000 and < 3200) or (>= 3300 and < 3400) or (>= 4000 and < 5000),
             "RpcNet.Transports.Ngtcp2" => e.Id is >= 3200 and < 3300,
             "RpcNet.AI" => e.Id is >= 5000 and < 5100,
             "RpcNet.AspNetCore" => e.Id is >= 6000 and < 6100,
