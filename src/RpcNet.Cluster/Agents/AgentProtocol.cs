@@ -1,5 +1,6 @@
 using System.Net.Security;
 using RpcNet.Cluster.Links;
+using RpcNet.Framing;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Agents;
@@ -63,8 +64,11 @@ internal static class AgentProtocol
     public static string Describe(Exception e) => e switch
     {
         OperationCanceledException => "it doesn't answer",
-        TransportException { Error: TransportError.ApplicationProtocolMismatch } => "it doesn't accept agents. Call AcceptAgents() there",
-        TransportException transport => Framing.Faults.Describe(transport),
+        TransportException { Error: TransportError.ApplicationProtocolMismatch } =>
+            "this port doesn't accept agents. Call AcceptAgents() there. For a web server, use a URL such as wss://hub.example/rpc",
+        TransportException { ApplicationErrorCode: RpcErrorCode.Unauthorized } =>
+            "it says that this process's certificate is missing, revoked or expired",
+        TransportException transport => Faults.Describe(transport),
         _ => e.Message.TrimEnd('.'),
     };
 }

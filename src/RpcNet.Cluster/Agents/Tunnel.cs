@@ -65,7 +65,7 @@ internal sealed class Tunnel(ITransportStream stream, ITransportConnection conne
 
         /// <summary>The hub's error codes must not pass for those of the other end, which say whether a call has run.</summary>
         private static IOException Wrap(TransportException e) => new(e.Error == TransportError.StreamAborted
-            ? "the member that relays it has lost the other side"
+            ? "the member that relays it has lost the other side, or is stopping"
             : $"the way through a member has failed ({AgentProtocol.Describe(e)})");
     }
 }

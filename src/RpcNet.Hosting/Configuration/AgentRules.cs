@@ -12,7 +12,7 @@ internal static class AgentRules
     {
         var ofAgent = registration.IsAgent ? CheckAgent(o.Agent, registration, $"{section}:Agent") : [];
         var ofHub = registration.AcceptsAgents ? CheckHub(o, section) : [];
-        return ofAgent.Concat(ofHub).OfType<string>();
+        return ofAgent.Concat(ofHub).OfType<string>().Concat(OptionRules.Check(o.AcceptedAgents, $"{section}:AcceptedAgents"));
     }
 
     /// <returns>Why the agent may not have its tags; null if it may.</returns>
@@ -51,7 +51,6 @@ internal static class AgentRules
 
     private static IEnumerable<string?> CheckHub(RpcNetOptions o, string section) =>
     [
-        .. OptionRules.Check(o.AcceptedAgents, $"{section}:AcceptedAgents"),
         .. o.AcceptedAgents.AllowedTags.Where(static rule => !IsRule(rule.Key, rule.Value)).Select(rule => OptionRules.Explain(
             $"{section}:AcceptedAgents:AllowedTags:{rule.Key}",
             rule.Value,

@@ -40,7 +40,7 @@ internal sealed class Proxies : IAsyncDisposable
                     ssl_certificate {{Write("tls.crt", certificate.ExportCertificatePem())}};
                     ssl_certificate_key {{Write("tls.key", key.ExportPkcs8PrivateKeyPem())}};
                     {{settings}}
-                    {{Regex.Match(guide, "```nginx([^`]+)```").Groups[1].Value}}
+                    {{Regex.Match(guide, @"```nginx\s+(location[^`]+)```").Groups[1].Value}}
                 }
             }
             """);
