@@ -22,7 +22,9 @@ public abstract partial class CallSuite
             }
         };
         var call = channel.CreateClient<IExchange>(new RpcCallOptions { WaitForReady = true }).CallAsync(kind, new Message([]));
-        await tried.Task;
+
+        // An agent that is away isn't listed, so the channel has nothing to try.
+        await (target == TargetKind.Agents ? channel.ResolveAsync(default) : tried.Task);
         await ServeAsync(port: EndPoint.Port);
         Assert.Single(await call);
     }

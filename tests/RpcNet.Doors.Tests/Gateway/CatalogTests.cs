@@ -28,6 +28,22 @@ public sealed class CatalogTests
     }
 
     [Fact(Timeout = Limit)]
+    public async Task Method_OneServerListsAnotherKind_KeepsThatOfTheMajority()
+    {
+        await using var deployment = await new Deployment().StartAsync();
+        await deployment.AddWorkerAsync();
+        await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<OtherProbe>());
+        List<bool> outcomes = [];
+
+        for (var i = 0; i < 30; i++)
+        {
+            outcomes.Add((await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary).As("ann"))).Text == "hello");
+        }
+
+        Assert.InRange(outcomes.Count(static isRight => isRight), 15, 30);
+    }
+
+    [Fact(Timeout = Limit)]
     public async Task Question_ThatARequestStarts_DoesNotHaveItsToken()
     {
         var requests = new ConcurrentQueue<HttpContext?>();
@@ -64,4 +80,17 @@ public sealed class CatalogTests
     }
 
     public sealed class GrpcShelf : Shelf.ShelfBase;
+
+    [BindServiceMethod(typeof(OtherProbe), nameof(Bind))]
+    public class OtherProbe
+    {
+        public static void Bind(ServiceBinderBase binder, OtherProbe? service)
+        {
+            var bytes = Marshallers.Create<byte[]>(static b => b, static b => b);
+            var method = new Method<byte[], byte[]>(MethodType.ServerStreaming, "doors.v1.Probe", "Ask", bytes, bytes);
+            binder.AddMethod(method, service is null ? null : new ServerStreamingServerMethod<byte[], byte[]>(service.Ask));
+        }
+
+        public virtual Task Ask(byte[] request, IServerStreamWriter<byte[]> responses, ServerCallContext context) => Task.CompletedTask;
+    }
 }
