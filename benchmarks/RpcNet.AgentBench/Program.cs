@@ -122,5 +122,6 @@ async Task ReportAsync(string state)
     var before = member.TotalProcessorTime;
     await Task.Delay(TimeSpan.FromSeconds(10));
     member.Refresh();
-    Console.WriteLine($"{state}: {member.WorkingSet64 >> 20} MiB, {(member.TotalProcessorTime - before).TotalSeconds * 10:0.0} % of a core");
+    Console.WriteLine(
+        $"{state}: {member.WorkingSet64 >> 20} MiB, {(member.TotalProcessorTime - before).TotalSeconds * 10:0.0} % of a core");
 }

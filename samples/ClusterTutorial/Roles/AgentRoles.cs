@@ -49,7 +49,8 @@ internal sealed class AgentTaskLoop(ICompute workers, TimeProvider time, ILogger
             {
                 var result = await workers.WithTimeout(TimeSpan.FromSeconds(30))
                     .ProcessTaskAsync($"task-{number}", Encoding.UTF8.GetBytes($"data-{number}"), stoppingToken);
-                logger.LogInformation("✅ Task task-{Number} completed by worker: {Label}", number, RpcText.ToPrintable(result.WorkerLabel));
+                logger.LogInformation(
+                    "✅ Task task-{Number} completed by worker: {Label}", number, RpcText.ToPrintable(result.WorkerLabel));
                 number++;
             }
             catch (RpcFaultException e)

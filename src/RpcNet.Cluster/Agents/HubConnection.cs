@@ -28,7 +28,8 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
         var transport = await CarriedEndPoint.ConnectAsync(engine, options, limit.Token).ConfigureAwait(false);
 
         // This side outlives its own pauses, but a paused hub would hold up the calls of many agents.
-        var pauses = new PauseTolerance(transport, options.PauseTimeout.Ticks > 0 ? 1.01 * options.IdleTimeout : options.PauseTimeout, time);
+        var patience = options.PauseTimeout > TimeSpan.Zero ? 1.01 * options.IdleTimeout : options.PauseTimeout;
+        var pauses = new PauseTolerance(transport, patience, time);
         try
         {
             var link = new Link(await transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, limit.Token).ConfigureAwait(false));

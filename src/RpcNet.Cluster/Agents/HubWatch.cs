@@ -141,7 +141,8 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
                     throw new TransportException(TransportError.ConnectionAborted, $"the connection to its member {hub.Id} was lost");
                 }
 
-                if (_connections.Find(static c => c is { FreeStreams: > 0, IsReplaced: false, Transport.Closed.IsCompleted: false }) is { } free)
+                var free = _connections.Find(static c => c is { FreeStreams: > 0, IsReplaced: false, Transport.Closed.IsCompleted: false });
+                if (free is not null)
                 {
                     free.FreeStreams--;
                     return free;

@@ -24,7 +24,8 @@ internal sealed class HostedAgent(
     LocalHost host,
     IHostEnvironment environment,
     TimeProvider time,
-    ILoggerFactory loggers) : IHealthCheck
+    ILoggerFactory loggers,
+    TestHostMarker? test = null) : IHealthCheck
 {
     /// <summary>Null before the start.</summary>
     public Agent? Agent { get; private set; }
@@ -46,8 +47,8 @@ internal sealed class HostedAgent(
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
             : HealthCheckResult.Healthy("connected to a member"));
 
-    private EndPoint ReadAddress(string text) => WebSocketEndPoint.Matches(text)
-        ? new WebSocketEndPoint(WebSocketEndPoint.Read(text).Value, listener.Engine)
+    private EndPoint ReadAddress(string text) => WebSocketEndPoint.Read(text).Value is { } url
+        ? test?.Replace(url) ?? new WebSocketEndPoint(url, listener.Engine)
         : AddressText.Read(text).Value;
 
     private string FindName()

@@ -146,6 +146,8 @@ internal sealed class ClientChannels(
         var isMember = text.Scheme is TargetText.Cluster or TargetText.Director;
         var target = text.Scheme switch
         {
+            "" when services.GetService<TestHostMarker>() is { } test && WebSocketEndPoint.Read(text.Value).Value is { } url =>
+                test.Replace(url),
             "" => RpcTarget.Parse(text.Value),
             TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
             TargetText.Director => DirectorTarget.Create(

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Configuration;
 
@@ -18,6 +19,8 @@ internal sealed class RpcNetRegistration
     public bool HasCluster { get; set; }
 
     public bool IsAgent { get; set; }
+
+    public bool MayListen => HasServer && (!IsAgent || Services.Any(static d => d.ServiceType == typeof(TestHostMarker)));
 
     public bool AcceptsAgents { get; set; }
 

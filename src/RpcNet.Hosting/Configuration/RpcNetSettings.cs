@@ -54,7 +54,7 @@ internal sealed class RpcNetSettings
     /// Where the process's own server listens; empty where it only calls. A client may share the configuration of its server, which says
     /// where that listens.
     /// </summary>
-    public string ListenAddress => _registration is { HasServer: true, IsAgent: false } ? Options.Listen.Address : "";
+    public string ListenAddress => _registration.MayListen ? Options.Listen.Address : "";
 
     private static T? Read<T>(Func<T> read, List<string> problems)
         where T : class

@@ -60,7 +60,7 @@ internal sealed class HostedServer(
             }
 
             Carried?.Open(carried, handlers);
-            await (Address.Length > 0 ? BindAsync(tls, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            await (Address.Length > 0 ? BindAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
         else if (parts.Settings.Options.Listen.Address is { Length: > 0 } unused)
         {
@@ -123,8 +123,9 @@ internal sealed class HostedServer(
     private TransportListenerOptions Configure(TransportListenerOptions defaults) =>
         ConnectionSettings.Listener(defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport);
 
-    private async Task BindAsync(TlsServerOptions tls, CancellationToken cancellationToken)
+    private async Task BindAsync(CancellationToken cancellationToken)
     {
+        var tls = ConnectionSettings.ServerTls(parts.Certificates, parts.Name);
         var address = AddressText.ReadListener(Address).Value;
         var ports = new ListenAddress(endPoint =>
             RpcListener.StartAsync(parts.Transport, endPoint, tls, parts.Handlers, Configure, loggers, cancellationToken));

@@ -160,6 +160,10 @@ public sealed class RpcTestHost : IAsyncDisposable
             {
                 (options.Cluster.Seeds, options.Cluster.ClusterName) = ([seed.ToString()], name);
             }
+            else
+            {
+                options.Agent.Members = [seed.ToString()];
+            }
         });
         services.AddSingleton(p => _joined.CreateIntroduction(p.GetService<IClusterMembership>()));
     }

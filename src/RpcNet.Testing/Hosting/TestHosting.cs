@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Client;
 using RpcNet.Hosting;
+using RpcNet.Lifetime;
 using RpcNet.Testing.InMemory;
 using RpcNet.Transports;
 
@@ -42,6 +43,7 @@ internal static class TestHosting
         services.Replace(ServiceDescriptor.Singleton<ITransport>(transport));
         services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
         services.Replace(ServiceDescriptor.Singleton(time));
+        services.AddSingleton(new TestHostMarker(Port));
     }
 
     /// <summary>Creates a channel with a certificate that test hosts trust.</summary>

@@ -28,7 +28,8 @@ public sealed class AgentTrustTests : IAsyncDisposable
         var agent = await _company.StartAsync(
             Office, rpc => rpc.AcceptForwardedUsers().AddAgent($"localhost:{_company.Address.Port}"), $"Transport:Engine={engine}");
         var caller = await _company.StartAsync(
-            "member web", static rpc => rpc.AddCluster().Services.AddRpcClient<IMirror>("agents:name=office-1"), $"Cluster:Seeds={_company.Address}");
+            "member web", static rpc => rpc.AddCluster().Services.AddRpcClient<IMirror>("agents:name=office-1"),
+            $"Cluster:Seeds={_company.Address}");
 
         Assert.Equal("web/web", await CallAsync(caller.Services));
         Assert.Equal("hub/hub", await CallAsync(_company.Hub));
@@ -86,7 +87,8 @@ public sealed class AgentTrustTests : IAsyncDisposable
         var call = await Record.ExceptionAsync(() => hub.CreateClient<IMirror>().DescribeCallerAsync().AsTask());
 
         Assert.Equal(isAllowed ? null : RpcStatusCode.Unauthenticated, ((RpcFaultException?)call)?.Status);
-        foreach (var ask in new Func<Task>[] { async () => await RpcServerDescription.GetAsync(hub), () => director.ConnectAsync().AsTask() })
+        Func<Task>[] questions = [async () => await RpcServerDescription.GetAsync(hub), () => director.ConnectAsync().AsTask()];
+        foreach (var ask in questions)
         {
             Assert.Contains("isn't authenticated", (await Assert.ThrowsAsync<RpcFaultException>(ask)).Message, StringComparison.Ordinal);
         }

@@ -58,7 +58,8 @@ public sealed class BadAgentTests
     {
         await using var d = await MoveTests.StartAsync(agents: 0, hubs: 1, "AcceptedAgents:MaxAgents=9");
         var raw = Connect(d);
-        var held = await d.RunAsync(() => Task.WhenAll(Enumerable.Range(0, limit).Select(i => raw.RegisterAsync(shareName ? "a" : $"{i}"))));
+        var held = await d.RunAsync(() =>
+            Task.WhenAll(Enumerable.Range(0, limit).Select(i => raw.RegisterAsync(shareName ? "a" : $"{i}"))));
 
         Assert.Contains(reason, await d.RunAsync(() => RawAgent.TryAsync(raw.RegisterAsync("a"))), StringComparison.Ordinal);
         await d.RunAsync(() => RawAgent.TryAsync(Task.FromResult(held[0])));

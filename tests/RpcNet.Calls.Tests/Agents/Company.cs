@@ -83,7 +83,8 @@ internal sealed class Company : IAsyncDisposable
         return new(X509Certificate2.CreateFromPemFile(Path.Combine(folder, "tls.crt"), Path.Combine(folder, "tls.key")));
     }
 
-    public RawAgent Connect(string? who) => new(Hub.GetRequiredService<ITransport>(), Address, who is null ? null : Load(who), TimeProvider.System);
+    public RawAgent Connect(string? who) =>
+        new(Hub.GetRequiredService<ITransport>(), Address, who is null ? null : Load(who), TimeProvider.System);
 
     public Task<IHost> StartHubAsync(params string[] settings) =>
         StartAsync("member hub", static rpc => rpc.AcceptAgents().AddDirector().Services.AddRpcClient<IMirror>("agents:"), settings);

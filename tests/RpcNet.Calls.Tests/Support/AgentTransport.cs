@@ -22,7 +22,8 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
         var directory = new AgentDirectory(new AgentAccess(engine, new TcpTransport(), TimeProvider.System, NullLogger.Instance)
         {
             CreateOptions = found => ToHub(found.Address, options.IdleTimeout, options.ConnectTimeout),
-            ValidateAgent = static (peer, name) => TestCertificates.Shared.Trust(peer with { TargetHost = name == "worker" ? "localhost" : null }),
+            ValidateAgent = static (peer, name) =>
+                TestCertificates.Shared.Trust(peer with { TargetHost = name == "worker" ? "localhost" : null }),
         });
         own(directory);
         directory.SetHubs([new HubAddress("hub", 1, hub)]);
