@@ -121,7 +121,10 @@ public abstract partial class CallSuite
     public async Task Soak_AChannelForEachCall_LeavesNothingOpen()
     {
         await ServeAsync();
-        for (var i = 0; i < (TestRun.IsSlowTier ? 3000 : 10); i++)
+
+        // Each channel to agents has a directory of its own here, whose connection to the hub stays open.
+        var many = target == TargetKind.Agents ? 300 : 3000;
+        for (var i = 0; i < (TestRun.IsSlowTier ? many : 10); i++)
         {
             await using var channel = Connect();
             Assert.Equal(1000, (await channel.CreateClient<IExchange>().AskAsync(OfSize(1000))).Body.Length);
