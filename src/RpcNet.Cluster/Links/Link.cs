@@ -33,7 +33,7 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
         }
         catch (Exception e) when (IsFailure(e))
         {
-            // Whoever owns the connection sees it too.
+            // The connection's owner handles the failure.
         }
     }
 
