@@ -23,7 +23,8 @@ internal sealed record AgentAccess(ITransport Transport, TcpTransport Engine, Ti
 /// <param name="Generation">Differs after a restart.</param>
 /// <param name="Address">Where it listens.</param>
 /// <param name="Local">Its agents, if it's this process. Their calls need no relay.</param>
-internal sealed record HubAddress(string Id, ulong Generation, IPEndPoint Address, AgentList? Local = null);
+/// <param name="Cluster">The name of its cluster; null if that's unknown.</param>
+internal sealed record HubAddress(string Id, ulong Generation, IPEndPoint Address, AgentList? Local = null, string? Cluster = null);
 
 /// <summary>A way to an agent.</summary>
 /// <param name="Hub">The node id of its hub.</param>

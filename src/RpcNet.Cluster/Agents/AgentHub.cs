@@ -165,7 +165,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             var refusal = client.Request switch
             {
                 HubRequest.Register => Register(client, AgentRecord.Read(fields), hasOtherHub: fields.ReadBoolean()),
-                HubRequest.Watch or HubRequest.Call => Note(address, RefuseCaller(client.Connection)),
+                HubRequest.Watch or HubRequest.Call => Note(address, RefuseCaller(client.Connection) ?? RefuseOtherCluster(fields)),
                 _ => "the request is unknown",
             };
             return await client.AnswerAsync(refusal, StreamLimit, limit.Token).ConfigureAwait(false);
@@ -174,6 +174,13 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         {
             _limits.EndGreeting(certificate!);
         }
+    }
+
+    /// <summary>Clusters can share a certificate, and this process may have the address that another cluster's hub had.</summary>
+    private string? RefuseOtherCluster(BinaryReader request)
+    {
+        var expected = Link.HasMore(request) ? request.ReadString() : "";
+        return expected == "" || expected == cluster.Local.ClusterName ? null : "this member belongs to another cluster";
     }
 
     private string? Note(IPEndPoint client, string? refusal)

@@ -77,7 +77,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
     private async Task<HubConnection> AddAsync(HubRequest request, CancellationToken stop)
     {
         var added = await HubConnection.OpenAsync(
-            access.Transport, access.CreateOptions(hub), writer => writer.Write((byte)request), access.Time, stop).ConfigureAwait(false);
+            access.Transport, access.CreateOptions(hub), Write, access.Time, stop).ConfigureAwait(false);
         List<HubConnection> closed;
         lock (_gate)
         {
@@ -89,6 +89,12 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
 
         await DisposeAsync(closed).ConfigureAwait(false);
         return added.FreeStreams > 0 ? added : throw new IOException("its limit of calls for a connection leaves no room for agents");
+
+        void Write(BinaryWriter writer)
+        {
+            writer.Write((byte)request);
+            writer.Write(hub.Cluster ?? "");
+        }
     }
 
     private async Task<Carrier> OpenAsync(long handle, Task outdated, CancellationToken cancellationToken)

@@ -80,7 +80,8 @@ internal sealed class AgentTargets : IAsyncDisposable
         {
             foreach (var member in registry.Members.Select(static w => w.Member).Where(static m => m.AcceptsAgents))
             {
-                yield return new HubAddress(member.Id.Value, member.Generation, member.Address, member.IsLocal ? local : null);
+                yield return new HubAddress(
+                    member.Id.Value, member.Generation, member.Address, member.IsLocal ? local : null, member.ClusterName);
             }
         }
     }

@@ -171,6 +171,40 @@ public sealed class MoveTests : TargetTests
     }
 
     [Fact]
+    public async Task Address_TakenByAHubOfAnotherCluster_GetsNoCalls()
+    {
+        await using var d = await StartAsync(agents: 1, hubs: 1);
+        var hub = HolderOf(d);
+        var client = d.Client(TargetKind.Agents);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        await d.Cluster.KillAsync(hub.Name);
+        hub.Before += static builder => builder.Configuration["RpcNet:Cluster:ClusterName"] = "other";
+        await d.StartAsync(hub);
+        await d.AdvanceAsync(4);
+
+        Assert.Equal(1, CountAt(hub));
+        await d.FaultAsync(() => client.RunAsync(new Job()));
+        Assert.Single(d.Runs);
+    }
+
+    [Fact]
+    public async Task Stop_CallsOutlastTheDrain_SafeOnesMoveAndTheOthersFail()
+    {
+        await using var d = await StartAsync(agents: 1);
+        var client = d.Client(TargetKind.Agents);
+        var calls = JobKinds.Select(k => new Job(k, 15_000)).ToDictionary(static j => j, j => d.Cluster.RunAsync(() => client.RunAsync(j)));
+        await d.AdvanceAsync(1);
+
+        await d.RemoveAsync(HolderOf(d));
+        await d.AdvanceAsync(17);
+
+        Assert.All(calls, static call => Assert.True(call.Key.IsIdempotent
+            ? call.Value.IsCompletedSuccessfully
+            : call.Value.Exception?.InnerException is RpcFaultException { Status: RpcStatusCode.Unavailable, MayHaveExecuted: true }));
+    }
+
+    [Fact]
     public async Task OnlyMember_Restarts_CallsWaitForTheAgent()
     {
         await using var d = await StartAsync(agents: 1, hubs: 1);
