@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RpcNet.Grpc.Server;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Configuration;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -24,6 +25,7 @@ public static class RpcNetGrpcServiceExtensions
         var service = new ServiceBinder<TService>();
         builder.Services.AddGrpc();
         builder.Services.TryAddSingleton<EndpointMiddleware>();
+        KeptClasses.Add(typeof(TService));
         var served = new ServedObject(
             service.BaseClass,
             typeof(TService),

@@ -32,6 +32,7 @@ public static class RpcNetBuilderExtensions
             builder.Services.TryAddTransient<TImplementation>();
         }
 
+        KeptClasses.Add(typeof(TImplementation));
         var served = new ServedObject(
             typeof(TService),
             typeof(TImplementation),

@@ -5,6 +5,7 @@ try
 {
     await Settings.CheckAsync();
     await Registrations.CheckAsync();
+    await LibraryClasses.CheckAsync();
     await Members.CheckAsync();
 
     // The compiler can't remove a branch that awaits.

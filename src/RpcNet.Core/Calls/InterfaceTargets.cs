@@ -7,7 +7,7 @@ namespace RpcNet;
 /// <summary>Finds the method of a class that implements the method of an interface.</summary>
 /// <remarks>
 /// Native AOT fills its interface maps by the addresses of the code, and methods with the same code can share an address. There the
-/// map only shows that the class was kept, and decides between methods of the same name.
+/// map only decides between methods of the same name.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = ContractMethods.Kept)]
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = ContractMethods.Kept)]
@@ -27,7 +27,7 @@ internal static class InterfaceTargets
         catch (Exception e) when (e is InvalidCastException or NullReferenceException)
         {
             // Native AOT fails so if the interface has a static or sealed method, or if generic code shares its address.
-            return type.GetConstructors(Own).Length > 0 ? FindByName(type, declared, mapped: null) : null;
+            return FindByName(type, declared, mapped: null);
         }
         catch (Exception e) when (e is NotSupportedException or ArgumentException)
         {

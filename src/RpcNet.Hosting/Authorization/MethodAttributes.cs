@@ -28,6 +28,12 @@ internal static class MethodAttributes
     /// <exception cref="InvalidOperationException">The attributes are unknown.</exception>
     public static List<PlacedAttribute> Read(Type contract, RpcMethod method, Type implementation)
     {
+        var isReadable = implementation.IsInterface || KeptClasses.Contains(implementation) || ContractMethods.IsClient(implementation);
+        if (!isReadable)
+        {
+            throw CreateUnknownException(implementation);
+        }
+
         if (!contract.IsInterface)
         {
             return [.. Read([implementation, FindOverride(contract, method.Name, implementation)], canOpen: true)];
