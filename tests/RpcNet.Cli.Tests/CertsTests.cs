@@ -27,6 +27,47 @@ public sealed class CertsTests : IDisposable
         await FailAsync("ca.key already exists. To replace it, use --force", "init", "--cluster", "orders");
     }
 
+    [Theory]
+    [InlineData("--client", "web", "client 'web'")]
+    [InlineData("--operator", "web", "operator 'web'")]
+    [InlineData("--agent", "WEB", "agent 'WEB'")]
+    [InlineData("--operator", "web --client", "client 'web'")]
+    [InlineData("--client", "web --host=web.example", "node 'web'")]
+    [InlineData("--operator", "other", "node 'other'")]
+    public async Task Renewal_KeepsTheRole_UnlessItNamesAnother(string first, string renewal, string expected)
+    {
+        await SucceedAsync("init");
+        await SucceedAsync("issue", "web", first, "-o", _tool.PathOf("certs"));
+
+        Assert.Contains(expected, await SucceedAsync(["issue", .. renewal.Split(' '), "--force", "-o", _tool.PathOf("certs")]));
+
+        var mayJoin = (await SucceedAsync("show", _tool.PathOf("certs"))).Contains("the node", StringComparison.Ordinal);
+        Assert.Equal(expected.StartsWith("node", StringComparison.Ordinal), mayJoin);
+    }
+
+    [Fact]
+    public async Task Renewal_OfANode_KeepsItsHosts()
+    {
+        await SucceedAsync("init");
+        await SucceedAsync("issue", "a", "--host", "a.example,10.0.0.5", "-o", _tool.PathOf("certs"));
+
+        await SucceedAsync("issue", "a", "--force", "-o", _tool.PathOf("certs"));
+
+        Assert.Contains("at a, localhost, a.example, 127.0.0.1, ::1, 10.0.0.5", await SucceedAsync("show", _tool.PathOf("certs")));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----")]
+    public async Task Renewal_OfADamagedCertificate_DoesNotGuessTheRole(string content)
+    {
+        await SucceedAsync("init");
+        await SucceedAsync("issue", "web", "--client", "-o", _tool.PathOf("certs"));
+        await File.WriteAllTextAsync(_tool.PathOf("certs/tls.crt"), content, TestContext.Current.CancellationToken);
+
+        await FailAsync("is damaged", "issue", "web", "--force", "-o", _tool.PathOf("certs"));
+    }
+
     [Fact]
     public async Task Certificates_OfANode_AreRevokedOnce()
     {

@@ -29,7 +29,11 @@ internal static class IssueCommand
             DefaultValueFactory = static _ => "certs",
         };
         var days = DurationOption.InDays("--days", "How long the certificate is valid.", ClusterAuthority.DefaultValidity.TotalDays, min: 1, max: 3650);
-        var force = new Option<bool>("--force") { Description = "Replaces the identity in the folder, for example to renew it. Running processes use it at once." };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Replaces the identity in the folder. Running processes use it at once. "
+                + "With the same name, it keeps its role and hosts unless you give others.",
+        };
         var cluster = AuthoritiesOption.CreateClusterOption();
         var command = new Command(
             "issue",
@@ -65,15 +69,22 @@ internal static class IssueCommand
             using var authority = authorities.Open(result, result.GetValue(cluster));
             var kind = result.GetValue(admin) ? "operator" : result.GetValue(client) ? "client" : result.GetValue(agent) ? "agent" : "node";
             var replace = result.GetValue(force);
-            using var certificate = kind switch
+            var role = new IssuedRole(kind, result.GetValue(hosts) ?? []);
+            if (replace && role is ("node", []))
+            {
+                // A renewal must not let a client join the cluster.
+                role = IssuedRole.Find(folder, name) ?? role;
+            }
+
+            using var certificate = role.Kind switch
             {
                 "operator" => authority.IssueOperator(folder, name, validity, replace),
                 "client" => authority.IssueClient(folder, name, validity, replace),
                 "agent" => authority.IssueAgent(folder, name, validity, replace),
-                _ => authority.IssueMember(folder, name, result.GetValue(hosts), validity, replace),
+                _ => authority.IssueMember(folder, name, role.Hosts, validity, replace),
             };
             console.WriteLine(
-                $"Issued the identity of the {kind} '{name}' in the cluster '{authority.Cluster}' to {folder}, "
+                $"Issued the identity of the {role.Kind} '{name}' in the cluster '{authority.Cluster}' to {folder}, "
                 + $"valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}.");
             return 0;
         });

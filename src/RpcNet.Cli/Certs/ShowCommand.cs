@@ -52,10 +52,8 @@ internal static class ShowCommand
             return "an authority";
         }
 
-        var hosts = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-            .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString())))
-            .ToList();
-        var names = hosts.Count > 0 ? $"{string.Join(", ", hosts)}" : "no host";
+        var hosts = IssuedRole.ReadHosts(certificate);
+        var names = hosts.Length > 0 ? $"{string.Join(", ", hosts)}" : "no host";
         return AgentName.Find(certificate) is { } agent ? $"the agent '{agent.Name}' of the cluster '{agent.Cluster}'"
             : MemberName.Find(certificate) is { } node ? $"the node '{node.NodeId}' of the cluster '{node.Cluster}', reached at {names}"
             : names;

@@ -91,7 +91,8 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
         var here = $"and this is '{cluster}' ({RpcNetOptions.SectionName}:Cluster:ClusterName)";
         return peer.Member is { } other ? Caller(peer, $"is for the cluster '{other.Cluster}', {here}")
             : peer.IsOfKind("operator") ? Caller(peer, $"is that of another cluster's operator, {here}")
-            : peer.IsOfKind("client") ? Caller(peer, "is that of a client and names no node. Issue a member's with `rpcnet certs issue NAME`, without --client")
+            : peer.IsOfKind("client")
+                ? Caller(peer, "is that of a client and names no node. Delete it, and run `rpcnet certs issue NAME` without --client")
             : null;
     }
 

@@ -1,0 +1,50 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using RpcNet.Input;
+using RpcNet.Transports;
+
+namespace RpcNet.Cli.Certs;
+
+/// <summary>What an identity is issued for.</summary>
+/// <param name="Kind">"node", "client", "operator" or "agent".</param>
+/// <param name="Hosts">The names and addresses at which clients call a node.</param>
+internal sealed record IssuedRole(string Kind, string[] Hosts)
+{
+    /// <summary>Returns the role of the identity in a folder; null if the folder has no identity with that name.</summary>
+    /// <exception cref="IOException">The certificate can't be read, so its role is unknown.</exception>
+    public static IssuedRole? Find(string folder, string name)
+    {
+        var path = Path.Combine(folder, "tls.crt");
+        if (!File.Exists(path))
+        {
+            return null;
+        }
+
+        using var certificate = Load(path);
+        var parts = CertificateUris.Read(certificate).FirstOrDefault()?.Split('/');
+        if (parts is not ["spiffe:", "", _, var kind, var owner] || !owner.Equals(name, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        return kind is "client" or "operator" or "agent" ? new(kind, []) : new("node", ReadHosts(certificate));
+    }
+
+    public static string[] ReadHosts(X509Certificate2 certificate) =>
+    [
+        .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString()))),
+    ];
+
+    private static X509Certificate2 Load(string path)
+    {
+        try
+        {
+            return new CertificateFile(File.ReadAllBytes(path)).LoadCertificates().FirstOrDefault() ?? throw new CryptographicException();
+        }
+        catch (CryptographicException e)
+        {
+            throw new IOException($"{path} is damaged, so it can't be renewed. Delete the file to issue a new identity.", e);
+        }
+    }
+}
