@@ -30,6 +30,9 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
         }
     }
 
+    /// <summary>Null for the process's own server.</summary>
+    public string? ServerName { get; init; }
+
     public SslApplicationProtocol ApplicationProtocol => _server.ApplicationProtocol;
 
     public async Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken)
@@ -76,7 +79,7 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
 
     private async Task CheckAsync(ITransportConnection connection)
     {
-        switch (_certificates?.FindLapse(connection))
+        switch (_certificates?.FindLapseOfCaller(connection, ServerName))
         {
             // It's the last step of a change of the authority, which must not lose calls.
             case { Kind: LapseKind.AuthorityRemoved } lapse:

@@ -37,9 +37,9 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         var further = names.Values.Concat(unnamed.Values).ToList();
         var identities = further.Select(static n => n.Identity).Append(own).OfType<TlsIdentity>();
         var trusted = further.Select(static n => n.Roots).Append(roots).Append(clusterRoots).SelectMany(static r => r ?? []).ToList();
-        var authorities = trusted.Concat(identities.SelectMany(static i => i.Intermediates));
+        var authorities = trusted.Concat(identities.SelectMany(static i => i.Intermediates)).ToList();
         var forMembers = names.GetValueOrDefault(options.Cluster.TargetHost ?? "")?.Identity ?? own;
-        var (revoked, revocationProblem) = ReadRevocations(options.RevocationListPath, [.. authorities], last?.Revoked, problems);
+        var (revoked, revocationProblem) = ReadRevocations(options.RevocationListPath, authorities, last?.Revoked, problems);
         var set = new CertificateSet(sources, accepted, time)
         {
             Names = names,
@@ -55,6 +55,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                 options.Cluster,
                 [.. new[] { forMembers, asMember }.OfType<TlsIdentity>().Select(static i => i.Certificate).Distinct()],
                 Dns.GetHostName()),
+            Issuers = authorities,
             Revoked = revoked,
             RevocationProblem = revocationProblem,
         };
@@ -71,6 +72,14 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         }
 
         return problems.Count == before ? set : null;
+    }
+
+    /// <summary>Returns the same certificates with the current revocation lists, if those can be used.</summary>
+    public CertificateSet UpdateRevocations(CertificateSources sources, CertificateSet set, List<string> problems)
+    {
+        var (revoked, problem) = ReadRevocations(sources.Process.RevocationListPath, set.Issuers, set.Revoked, problems);
+        problems.AddRange(problem is null ? [] : [problem]);
+        return set.With(revoked);
     }
 
     /// <summary>Checks that this process accepts its own certificates, since the other members have the same rules.</summary>
@@ -106,7 +115,8 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
             {
                 problems.Add(
                     $"{Key}:Path = '{options.Path}': the certificate '{identity.Certificate.Subject}' lacks the server authentication usage, as those of clients "
-                    + "and operators do. A member needs both usages. With `rpcnet certs issue`, leave out --agent, --client and --operator.");
+                    + "and operators do. A member needs both usages. "
+                    + "Delete the certificate, and run `rpcnet certs issue` without --agent, --client and --operator.");
                 return;
             }
 
@@ -180,8 +190,10 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
             return await callback(cancellationToken).ConfigureAwait(false)
                 ?? throw new RpcNetStartupException($"{key}: the callback given to UseCallback returned no certificate; it must return one or throw.");
         }
-        catch (Exception e) when (e is not (OperationCanceledException or RpcNetStartupException))
+        catch (Exception e) when (e is not RpcNetStartupException)
         {
+            // Any other cancellation is a failure of the source, such as a timeout of HttpClient.
+            cancellationToken.ThrowIfCancellationRequested();
             throw new RpcNetStartupException($"{key}: the callback given to UseCallback failed ({CertificateFiles.Sentence(e)}); check the source that it reads.", e);
         }
     }

@@ -9,6 +9,8 @@ namespace RpcNet.Hosting.Certificates;
 /// <param name="time">The clock.</param>
 internal sealed class CertificateSet(CertificateSources sources, AcceptedChains accepted, TimeProvider time)
 {
+    private RevocationLists? _revoked;
+
     /// <summary>The process's own certificate; null when a process that only calls has none.</summary>
     public TlsIdentity? Own { get; init; }
 
@@ -34,8 +36,11 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     /// <summary>Who is a member.</summary>
     public required MemberRules Members { get; init; }
 
+    /// <summary>The authorities that may sign revocation lists.</summary>
+    public required IReadOnlyCollection<X509Certificate2> Issuers { get; init; }
+
     /// <summary>Null when revocation isn't checked.</summary>
-    public RevocationLists? Revoked { get; init; }
+    public RevocationLists? Revoked { get => _revoked; init => _revoked = value; }
 
     /// <summary>Why <see cref="Revoked"/> is still that of the last time; null when it isn't.</summary>
     public string? RevocationProblem { get; init; }
@@ -52,6 +57,14 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     };
 
     public IEnumerable<TlsIdentity> Identities => Names.Values.Concat(Unnamed.Values).Select(static n => n.Identity).Append(Own).OfType<TlsIdentity>().Distinct();
+
+    /// <summary>Returns a copy with other revocation lists.</summary>
+    public CertificateSet With(RevocationLists? revoked)
+    {
+        var copy = (CertificateSet)MemberwiseClone();
+        copy._revoked = revoked;
+        return copy;
+    }
 
     /// <summary>The certificate for clients that ask for a name.</summary>
     /// <param name="serverName">The name in the client's SNI; null when it sent none.</param>

@@ -15,7 +15,11 @@ internal sealed record ChainLapse(LapseKind Kind, string Reason)
     public static ChainLapse? Find(AcceptedChain chain, CertificateSet set, DateTimeOffset now) =>
         set.Revoked is { } lists && chain.Links.Select(lists.Judge).OfType<string>().FirstOrDefault() is { } revoked ? new(LapseKind.Revoked, revoked)
         : chain.FirstToExpire.NotAfter < now ? new(LapseKind.Expired, chain.FirstToExpire.Expiry)
-        : chain.HasConfiguredAuthority && !chain.Links.Any(l => set.Authorities.Contains(l.Thumbprint))
+        : FindDistrust(chain, set.Authorities);
+
+    /// <returns>Null while the chain has one of the authorities, which are given by their thumbprints.</returns>
+    public static ChainLapse? FindDistrust(AcceptedChain chain, IEnumerable<string> authorities) =>
+        chain.HasConfiguredAuthority && !chain.Links.Any(l => authorities.Contains(l.Thumbprint))
             ? new(LapseKind.AuthorityRemoved, $"the authority '{chain.Links[^1].Subject}' is no longer trusted")
-        : null;
+            : null;
 }

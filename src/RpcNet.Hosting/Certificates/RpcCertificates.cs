@@ -17,6 +17,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
     private readonly RpcNetCertificateOptions _configured;
     private readonly string[] _clients;
+    private readonly string?[] _servers;
     private readonly IHostEnvironment _environment;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -42,6 +43,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         _configured = settings.Options.Certificates;
         _sources = CertificateSources.From(settings.Options, settings.Clients);
         _clients = [.. settings.Clients.Keys];
+        _servers = [null, .. settings.Options.Servers.Keys];
         _environment = environment;
         _time = time;
         _logger = SafeLogger.Create(loggers, HostingLog.Category);
@@ -114,15 +116,22 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     public ChainLapse? FindLapse(ITransportConnection connection) =>
         Chains.Find(connection) is { } chain ? ChainLapse.Find(chain, Current, _time.GetUtcNow()) : null;
 
+    /// <summary>Also finds an authority that is still trusted for other purposes, but no longer for members.</summary>
+    public ChainLapse? FindLapseOfMember(ITransportConnection connection) =>
+        FindLapse(connection) ?? (AllowAnonymousCluster ? null : FindDistrust(connection, Current.ClusterRoots));
+
+    /// <summary>Also finds an authority that is still trusted for other purposes, but no longer for the callers of this server.</summary>
+    public ChainLapse? FindLapseOfCaller(ITransportConnection connection, string? server) =>
+        FindLapse(connection) ?? FindDistrust(connection, RootsOfClients(server));
+
     public async ValueTask LoadAsync(bool serves, bool member, CancellationToken cancellationToken)
     {
         (_serves, _member) = (serves, member);
         _sources = _sources with { Process = await WithDevelopmentAsync(_sources.Process, cancellationToken).ConfigureAwait(false) };
         _reader = new CertificateReader(_environment.ContentRootPath, StoreNames, member, Chains, _time);
         var problems = Missing(_sources);
-        var stamps = await _reader.StampAsync(_sources, revoked: null, cancellationToken).ConfigureAwait(false);
-        var set = await _reader.ReadAsync(_sources, last: null, problems, cancellationToken).ConfigureAwait(false);
-        RefuseDevelopmentCertificates(set, problems);
+        var stamps = await StampAsync(_sources, cancellationToken).ConfigureAwait(false);
+        var set = await ReadAsync(_sources, problems, cancellationToken).ConfigureAwait(false);
         if (problems.Count > 0)
         {
             throw new RpcNetStartupException(problems);
@@ -169,7 +178,8 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         ? $"no authority for clients' certificates is configured ({setting})"
         : Judge(roots, context);
 
-    private X509Certificate2Collection? RootsOfClients(string server) => Current.OfServer(server)?.Roots ?? Current.Roots;
+    private X509Certificate2Collection? RootsOfClients(string? server) =>
+        server is null ? Current.ClientRoots : Current.OfServer(server)?.Roots ?? Current.Roots;
 
     private async Task StopAsync()
     {
@@ -179,6 +189,9 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         _stop.Dispose();
         _reading.Dispose();
     }
+
+    private ChainLapse? FindDistrust(ITransportConnection connection, X509Certificate2Collection? roots) =>
+        Chains.Find(connection) is { } chain ? ChainLapse.FindDistrust(chain, (roots ?? []).Select(static r => r.Thumbprint)) : null;
 
     /// <summary>Adds development certificates where nothing is configured.</summary>
     private async Task<RpcNetCertificateOptions> WithDevelopmentAsync(RpcNetCertificateOptions options, CancellationToken cancellationToken)
@@ -274,14 +287,19 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         return problems;
     }
 
-    private void RefuseDevelopmentCertificates(CertificateSet? set, List<string> problems)
+    /// <summary>Returns null if the certificates can't be used.</summary>
+    private async Task<CertificateSet?> ReadAsync(CertificateSources sources, List<string> problems, CancellationToken cancellationToken)
     {
+        var set = await _reader!.ReadAsync(sources, _set, problems, cancellationToken).ConfigureAwait(false);
         if (!_environment.IsDevelopment() && set?.Identities.Any(static i => i.Certificate.Issuer == DevelopmentCertificates.AuthorityName) == true)
         {
             problems.Add(
-                $"{Key}:Path = '{_sources.Process.Path}': this is a development certificate, and its authority's private key "
+                $"{Key}:Path = '{sources.Process.Path}': this is a development certificate, and its authority's private key "
                 + $"is in the same folder. The environment is '{_environment.EnvironmentName}' and needs a certificate of your own authority.");
+            return null;
         }
+
+        return set;
     }
 
     /// <summary>Servers refuse such a certificate, or the call goes without it.</summary>

@@ -115,7 +115,7 @@ internal sealed class MemberConnectionHandler : IConnectionHandler
     /// <summary>This isn't a refusal: the member has probably renewed its certificate since it connected.</summary>
     private bool IsOutdated(RpcCertificates certificates, ITransportConnection connection)
     {
-        if (certificates.FindLapse(connection) is not { Kind: not LapseKind.Revoked } lapse)
+        if (certificates.FindLapseOfMember(connection) is not { Kind: not LapseKind.Revoked } lapse)
         {
             return false;
         }

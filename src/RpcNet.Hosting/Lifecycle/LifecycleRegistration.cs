@@ -87,9 +87,10 @@ internal static class LifecycleRegistration
     {
         var server = Get<RpcServer>();
         var certificates = p.GetRequiredService<IRpcCertificates>();
+        var audit = p.GetRequiredService<AuthorizationAudit>();
         IConnectionHandler[] handlers = name is null
             ? [.. p.GetServices<IConnectionHandler>()]
-            : [new AuditedConnectionHandler(server, p.GetRequiredService<AuthorizationAudit>(), certificates, p.GetClock())];
+            : [new AuditedConnectionHandler(server, audit, certificates, p.GetClock()) { ServerName = name }];
         return new HostedServer(
             new ListenerParts(p.GetRequiredService<RpcNetSettings>(), certificates, p.GetRequiredService<ITransport>(), server, Get<ServerAuthorization>(), handlers)
             {

@@ -23,6 +23,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<IDisposable> _subscriptions = [];
     private Dictionary<string, string?> _inForce = [];
+    private ClusterOptions? _published;
     private Task _following = Task.CompletedTask;
 
     public void Start()
@@ -120,9 +121,9 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         }
 
         _inForce = now;
-        foreach (var key in changed[ReloadKind.Tag])
+        if (changed[ReloadKind.Tag].Any())
         {
-            await PublishAsync(TypedText.Clean(key[Tags.Length..]), now.GetValueOrDefault(key) is { } value ? TypedText.Clean(value) : null).ConfigureAwait(false);
+            await PublishAsync(settings.Options.Cluster).ConfigureAwait(false);
         }
 
         if (changed[ReloadKind.Canary].Any())
@@ -169,6 +170,21 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         foreach (var problem in await certificates.ReplaceAsync(settings.Options, settings.Clients, _stop.Token).ConfigureAwait(false))
         {
             HostingLog.CertificatesNotReloaded(_logger, problem);
+        }
+    }
+
+    /// <summary>Gives each changed tag of the configuration the value that a restart would give it.</summary>
+    private async Task PublishAsync(ClusterOptions now)
+    {
+        var before = _published ?? targets.Initial.Options.Cluster;
+        _published = now;
+        foreach (var name in now.ConfiguredTags.Union(before.ConfiguredTags, StringComparer.OrdinalIgnoreCase))
+        {
+            var value = TagText.Find(now.ListTags(), name);
+            if (value != TagText.Find(before.ListTags(), name))
+            {
+                await PublishAsync(name, value).ConfigureAwait(false);
+            }
         }
     }
 

@@ -11,6 +11,9 @@ internal sealed class ReloadTargets(IServiceProvider services)
 {
     public IRpcCertificates Certificates => services.GetRequiredService<IRpcCertificates>();
 
+    /// <summary>The settings with which the host started.</summary>
+    public RpcNetSettings Initial => services.GetRequiredService<RpcNetSettings>();
+
     public CanarySetting Canary => services.GetRequiredService<CanarySetting>();
 
     /// <summary>Null outside a cluster.</summary>

@@ -189,6 +189,44 @@ public sealed class AdmissionTests : IAsyncDisposable
         Assert.Contains("has been revoked", certificates.ValidateMember(Context(stolen, isServer: false)));
     }
 
+    [Theory]
+    [InlineData("tls.key")]
+    [InlineData("tls.crt")]
+    [InlineData("ca.crt")]
+    public async Task RevocationList_ReplacedWhileAnotherFileIsUnusable_IsUsed(string file)
+    {
+        var stolen = _identities.Issue(Node);
+        _identities.Write(_folder.File("certs"), _identities.Issue("spiffe://rpcnet/member/local"));
+        _identities.Revoke(_folder.File("certs/ca.crl"));
+        var certificates = await LoadAsync();
+
+        await File.WriteAllTextAsync(_folder.File($"certs/{file}"), "half a fi", Token);
+        _identities.Revoke(_folder.File("certs/ca.crl"), validDays: 10, stolen.Certificate);
+        await AdvanceUntilAsync(() => _log.Has(2012), "the unusable file is reported");
+
+        Assert.Contains("has been revoked", certificates.ValidateMember(Context(stolen, isServer: false)));
+    }
+
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, "shared.example")]
+    public async Task Reload_OfSettingsThatNeedARestart_MakesNoCallerAMember(bool allowsAnonymous, string? targetHost)
+    {
+        var caller = _identities.Issue(uri: null, ["shared.example"]);
+        _identities.Write(_folder.File("certs"), _identities.Issue(uri: null, ["members.example", "shared.example"]));
+        var certificates = await LoadAsync(static o => o.Certificates.Cluster.TargetHost = "members.example");
+        var changed = new RpcNetOptions();
+        changed.Certificates.Path = "certs/tls.crt";
+        changed.Certificates.KeyPath = "certs/tls.key";
+        changed.Certificates.TrustedCaPath = "certs/ca.crt";
+        changed.Certificates.Cluster.AllowAnonymous = allowsAnonymous;
+        changed.Certificates.Cluster.TargetHost = targetHost;
+
+        Assert.Empty(await certificates.ReplaceAsync(changed, new Dictionary<string, RpcClientOptions>(), Token));
+
+        Assert.NotNull(certificates.ValidateMember(Context(caller, isServer: false)));
+    }
+
     [Fact]
     public async Task RevocationList_ThatExpiresWhileInUse_StaysInUseAndIsReported()
     {

@@ -68,6 +68,21 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Production_FilesReplacedWithDevelopmentCertificates_AreRefused()
+    {
+        UsePem(PemFiles.Both);
+        var certificates = await LoadAsync();
+        var made = new DevelopmentCertificates(_folder.File("development"), _time, _log);
+        await made.EnsureAsync(Token);
+        File.Copy(made.CertificatePath, _folder.File("cert.pem"), overwrite: true);
+        File.Copy(made.KeyPath, _folder.File("key.pem"), overwrite: true);
+
+        await AdvanceUntilAsync(() => _log.Has(2011) || _log.Has(2012), TimeSpan.FromSeconds(5));
+
+        Assert.Equal("CN=both", certificates.GetServerIdentity(null)!.Certificate.Subject);
+    }
+
+    [Fact]
     public async Task Pem_Good_IsUsedForServersClientsAndMembers()
     {
         UsePem(PemFiles.Both);
@@ -263,6 +278,34 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
         _options.Certificates.UseCallback(_ => throw new InvalidOperationException("the vault is sealed"));
         await AdvanceUntilAsync(() => _log.Has(2012), TimeSpan.FromSeconds(5));
         Assert.Equal("CN=localhost", certificates.GetServerIdentity(null)!.Certificate.Subject);
+    }
+
+    [Fact]
+    public async Task Callback_ThatTimesOut_IsAskedAgain()
+    {
+        _options.Certificates.UseCallback(_ => new(PemFiles.Both));
+        var certificates = await LoadAsync();
+
+        _options.Certificates.UseCallback(_ => throw new TaskCanceledException("the vault is slow"));
+        await AdvanceUntilAsync(() => _log.Has(2012), TimeSpan.FromSeconds(5));
+
+        _options.Certificates.UseCallback(_ => new(TestCertificates.Shared.Server));
+        await AdvanceUntilAsync(() => certificates.GetServerIdentity(null)!.Certificate.Subject == "CN=localhost", TimeSpan.FromSeconds(5));
+    }
+
+    [Fact]
+    public async Task FirstAuthority_AddedToARunningServer_AsksForARestart()
+    {
+        UsePem(PemFiles.Both);
+        var certificates = await LoadAsync();
+        PemFiles.WriteAuthority(_folder.File("ca.pem"));
+        Assert.Empty(await certificates.ReplaceAsync(_options, _clients, Token));
+        Assert.False(_log.Has(2026));
+
+        _options.Certificates.TrustedCaPath = "ca.pem";
+        Assert.Empty(await certificates.ReplaceAsync(_options, _clients, Token));
+
+        Assert.True(_log.Has(2026));
     }
 
     [Fact]

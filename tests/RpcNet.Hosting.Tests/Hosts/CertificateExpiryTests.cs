@@ -92,13 +92,16 @@ public sealed class CertificateExpiryTests : IAsyncDisposable
         int CountAdmissions() => _cluster.Log.Entries.Count(static e => e.Id.Id == 2030);
     }
 
-    [Fact]
-    public async Task Authority_Removed_EndsControlAndGossipAndLetsRunningCallsFinish()
+    [Theory]
+    [InlineData("")]
+    [InlineData("Names:partner:TrustedCaPath=old.crt")]
+    public async Task Authority_Removed_EndsControlAndGossipAndLetsRunningCallsFinish(string otherUse)
     {
         var old = Issue("CN=old +ca", issuer: null);
         var alice = Issue(Operator, old);
         _cluster.Trust(_cluster.Root, old);
-        await _cluster.StartAsync("a", Issue(Member, _cluster.Root));
+        _cluster.Write("old", old);
+        await _cluster.StartAsync("a", Issue(Member, _cluster.Root), otherUse);
         var gossip = await _cluster.JoinAsync(Issue(Member, old));
         var channel = _cluster.Call(() => alice);
         var call = channel.CreateClient<IGreeter>().GreetAsync("you", Token).AsTask();

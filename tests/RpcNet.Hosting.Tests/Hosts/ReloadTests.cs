@@ -39,6 +39,26 @@ public sealed class ReloadTests : IDisposable
         Assert.Contains("Server:DrainTimeout", refusal.Text);
     }
 
+    [Theory]
+    [InlineData("0", "zone=a", "zone=b", "role=worker zone=b")]
+    [InlineData("0", "zone=a", "rack=1", "rack=1 role=worker")]
+    [InlineData("0", "zone=a", "", "role=worker")]
+    [InlineData("zone", "a", " 'b' ", "role=worker zone=b")]
+    [InlineData("role", "worker", null, "role=worker")]
+    [InlineData("ROLE", "worker", "other", "role=worker")]
+    public async Task Tag_Changed_IsAsAfterARestart(string key, string before, string? after, string expected)
+    {
+        await using var host = await StartAsync(
+            builder => builder.Services.AddRpcNet().AddCluster(static o => o.Tags["role"] = "worker"),
+            ($"RpcNet:Cluster:Tags:{key}", before));
+
+        Change(($"RpcNet:Cluster:Tags:{key}", after), ("RpcNet:Server:MaxConcurrentCalls", "9"));
+        await Eventually.True(() => _log.Has(2025), "the limit, which comes after the tags, is applied");
+
+        var tags = host.Services.GetRequiredService<IClusterMembership>().Local.Tags;
+        Assert.Equal(expected, string.Join(' ', tags.Select(static t => $"{t.Key}={t.Value}").Order()));
+    }
+
     [Fact]
     public async Task Limits_Changed_HoldForNewConnectionsAndNewCalls()
     {
@@ -141,6 +161,10 @@ public sealed class ReloadTests : IDisposable
         Change(("RpcNet:Certificates:Path", _folder.File("none.pem")));
         await Eventually.True(() => _log.Has(2012), "the missing file is logged");
         Assert.Equal("CN=localhost", certificates.GetServerIdentity(null)!.Certificate.Subject);
+
+        PemFiles.WriteKey(_folder.File("b.key"), PemFiles.Both);
+        PemFiles.WriteCertificate(_folder.File("none.pem"), PemFiles.Both);
+        await Eventually.True(() => certificates.GetServerIdentity(null)!.Certificate.Subject == "CN=both", "the late file is used");
     }
 
     [Fact(Timeout = 60_000)]
