@@ -4,12 +4,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using RpcNet.Messages;
 
 namespace RpcNet.ArgumentValidation;
 
 /// <summary>A property or field that has rules, or whose value may have some.</summary>
 /// <param name="HasNestedRules">False also for computed values, which aren't the caller's and may never end.</param>
-internal sealed record MemberRules(ValueRules Rules, Func<object, object?> GetValue, bool HasNestedRules);
+/// <param name="IsOnlyInJson">Whether a caller can set the member only within a type that travels as JSON.</param>
+internal sealed record MemberRules(ValueRules Rules, Func<object, object?> GetValue, bool HasNestedRules, bool IsOnlyInJson);
 
 /// <summary>The rules of one type, read by reflection. Immutable.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = RuleCatalog.Kept)]
@@ -24,6 +26,7 @@ internal sealed class TypeRules
         Own = new(type.Name, IsOfTheFramework(type) ? [] : [.. InterfacesOf(type).Prepend(type).SelectMany(static t => t.GetCustomAttributes())]);
         Members = [.. FindMembers(type)];
         GetItems = FindItems(type);
+        IsJson = TravelsAsJson(type) || InterfacesOf(type).Any(TravelsAsJson);
         if (Is(type, typeof(KeyValuePair<,>)))
         {
             var (key, value) = (type.GetProperty("Key") ?? throw RuleCatalog.Trimmed(type), type.GetProperty("Value") ?? throw RuleCatalog.Trimmed(type));
@@ -35,6 +38,9 @@ internal sealed class TypeRules
     public ValueRules Own { get; }
 
     public MemberRules[] Members { get; }
+
+    /// <summary>Whether [RpcJson] applies to the type, and so to everything in it.</summary>
+    public bool IsJson { get; }
 
     /// <summary>Null unless the type is a collection whose items may have rules.</summary>
     public Func<object, IEnumerable>? GetItems { get; }
@@ -53,6 +59,9 @@ internal sealed class TypeRules
         : !IsOfTheFramework(type) ? !type.IsEnum
         : type.IsGenericType ? type.GenericTypeArguments.Any(MayHaveRules)
         : type == typeof(object) || type.IsInterface || type.Namespace == "System.Collections";
+
+    private static bool TravelsAsJson(Type? type) =>
+        type is not null && (MessageRegistry.FindAs<IJsonTextCodec>(type) is not null || TravelsAsJson(type.BaseType));
 
     private static Func<object, IEnumerable>? FindItems(Type type)
     {
@@ -105,9 +114,12 @@ internal sealed class TypeRules
             var rules = new ValueRules(member.Name, attributes);
             var isSent = IsPublic(member) || attributes.Any(static a => a is DataMemberAttribute or PolyType.PropertyShapeAttribute || a.GetType().Name is "KeyAttribute" or "JsonIncludeAttribute");
             var hasNestedRules = isSent && IsStored(member) && MayHaveRules(TypeOf(member));
-            if (!rules.IsSkipped && (hasNestedRules || rules.Attributes.Length > 0))
+            var isIgnored = IgnoredMembers.IsIgnored(member, attributes);
+            var isInJson = isSent && IsStored(member) && !IgnoredMembers.IsIgnoredInJson(attributes);
+            if (!rules.IsSkipped && (!isIgnored || isInJson) && (hasNestedRules || rules.Attributes.Length > 0))
             {
-                yield return new(rules, member is FieldInfo field ? field.GetValue : ((PropertyInfo)member).GetValue, hasNestedRules);
+                Func<object, object?> getValue = member is FieldInfo field ? field.GetValue : ((PropertyInfo)member).GetValue;
+                yield return new(rules, getValue, hasNestedRules, IsOnlyInJson: isIgnored);
             }
         }
 

@@ -19,6 +19,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
     private readonly List<ValidationResult> _results = [];
     private readonly List<(string Path, string Message)> _errors = [];
+    private bool _isInJson;
 
     /// <summary>Whether values may lack required members. The application's own rules don't run then: no filter has seen the call.</summary>
     public bool IsPartial { get; set; }
@@ -74,6 +75,8 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
         var before = _errors.Count;
+        var wasInJson = _isInJson;
+        _isInJson |= rules.IsJson;
         VisitMembers(value, rules);
         if (rules.GetItems?.Invoke(value) is { } items)
         {
@@ -89,6 +92,8 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         {
             Visit(tuple[i], new($"Item{i + 1}"));
         }
+
+        _isInJson = wasInJson;
 
         // As in Validator, the rules of a whole object can rely on valid members.
         if (_errors.Count == before && rules.Own.Attributes.Length > 0)
@@ -106,6 +111,11 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     {
         foreach (var member in rules.Members)
         {
+            if (member.IsOnlyInJson && !_isInJson)
+            {
+                continue;
+            }
+
             object? value;
             try
             {

@@ -16,7 +16,6 @@ internal sealed class ValueRules(string name, IReadOnlyCollection<Attribute> att
 
     public ValidationAttribute[] Attributes { get; } = [.. attributes.OfType<ValidationAttribute>()];
 
-    /// <summary>Whether the author has excluded the value from validation, or from the message.</summary>
-    public bool IsSkipped { get; } = attributes.Any(static a => a is PolyType.PropertyShapeAttribute { Ignore: true }
-        || a.GetType().Name is "SkipValidationAttribute" or "ValidateNeverAttribute" or "IgnoreDataMemberAttribute" or "IgnoreMemberAttribute");
+    /// <summary>Whether the author has excluded the value from validation.</summary>
+    public bool IsSkipped { get; } = attributes.Any(static a => a.GetType().Name is "SkipValidationAttribute" or "ValidateNeverAttribute");
 }
