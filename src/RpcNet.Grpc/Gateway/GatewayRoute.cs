@@ -1,3 +1,5 @@
+using System.Security.Claims;
+using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
@@ -26,8 +28,7 @@ internal sealed record GatewayRoute(TargetCatalog Catalog, Forwarder Forwarder, 
             return false;
         }
 
-        if (Metadata.OfType<IAllowAnonymous>().Any() || http.RequestServices.GetService<IAuthorizationPolicyProvider>() is not { } policies
-            || await MethodRules.CombineAsync(policies, Metadata).ConfigureAwait(false) is not { } policy)
+        if (Metadata.OfType<IAllowAnonymous>().Any() || await FindPolicyAsync(http).ConfigureAwait(false) is not { } policy)
         {
             return true;
         }
@@ -36,6 +37,11 @@ internal sealed record GatewayRoute(TargetCatalog Catalog, Forwarder Forwarder, 
         var authentication = await evaluator.AuthenticateAsync(policy, http).ConfigureAwait(false);
         return (await evaluator.AuthorizeAsync(policy, authentication, http, http).ConfigureAwait(false)).Succeeded;
     }
+
+    public async Task<AuthorizationPolicy?> FindPolicyAsync(HttpContext http) =>
+        http.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
+            ? await MethodRules.CombineAsync(policies, Metadata).ConfigureAwait(false)
+            : null;
 }
 
 /// <summary>The gateways of an application. They're added before it starts.</summary>
@@ -58,7 +64,36 @@ internal sealed class GatewayRoutes
         : _routes.Find(r => r.Services.Contains(service)) ?? _routes.Find(static r => r.Services.Length == 0);
 
     /// <summary>Returns the gateways whose services a request may see. The first one's endpoint has admitted it already.</summary>
-    public async Task<List<GatewayRoute>> FindVisibleAsync(HttpContext http) =>
-        await _routes.ToAsyncEnumerable().Where(async (route, _) => ReferenceEquals(route, _routes[0]) || await route.AdmitsAsync(http).ConfigureAwait(false))
-            .ToListAsync(http.RequestAborted).ConfigureAwait(false);
+    public async Task<List<GatewayRoute>> FindVisibleAsync(HttpContext http)
+    {
+        var admitted = http.User;
+        List<GatewayRoute> visible = [_routes[0]];
+        foreach (var route in _routes.Skip(1))
+        {
+            // A policy with schemes replaces the request's user, who must not count at another gateway.
+            http.User = await FindDefaultUserAsync(http).ConfigureAwait(false);
+            if (await route.AdmitsAsync(http).ConfigureAwait(false))
+            {
+                visible.Add(route);
+            }
+
+            http.User = admitted;
+        }
+
+        return visible;
+    }
+
+    /// <summary>Returns the user that the request had before the first gateway's policy applied.</summary>
+    private async Task<ClaimsPrincipal> FindDefaultUserAsync(HttpContext http)
+    {
+        if (await _routes[0].FindPolicyAsync(http).ConfigureAwait(false) is not { AuthenticationSchemes.Count: > 0 })
+        {
+            return http.User;
+        }
+
+        var schemes = http.RequestServices.GetRequiredService<IAuthenticationSchemeProvider>();
+        var scheme = await schemes.GetDefaultAuthenticateSchemeAsync().ConfigureAwait(false);
+        var result = scheme is null ? null : await http.AuthenticateAsync(scheme.Name).ConfigureAwait(false);
+        return result?.Principal ?? new ClaimsPrincipal(new ClaimsIdentity());
+    }
 }

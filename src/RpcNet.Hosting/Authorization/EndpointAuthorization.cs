@@ -38,8 +38,12 @@ internal sealed class EndpointAuthorization(
 
     private async ValueTask CheckAsync(RpcCallContext context)
     {
-        await method.AuthorizeAsync(context).ConfigureAwait(false);
-        if ((_isKnown ? _rule : await ReadRuleAsync().ConfigureAwait(false)) is { } rule)
+        var rule = _isKnown ? _rule : await ReadRuleAsync().ConfigureAwait(false);
+
+        // A caller must meet both rules, so the schemes of either rule include all that can succeed.
+        var schemes = rule is null || method.Rule.Schemes.Count > 0 ? method.Rule.Schemes : rule.Schemes;
+        await method.AuthorizeAsync(context, schemes).ConfigureAwait(false);
+        if (rule is not null)
         {
             await method.CheckAsync(rule, (ServerCallContext)context).ConfigureAwait(false);
         }

@@ -16,17 +16,20 @@ internal sealed class MethodAuthorization(
 
     /// <summary>Runs before the arguments of a call are read.</summary>
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied; the reason is only in the log.</exception>
-    public ValueTask AuthorizeAsync(RpcCallContext context)
+    public ValueTask AuthorizeAsync(RpcCallContext context) => AuthorizeAsync(context, Rule.Schemes);
+
+    /// <summary>Applies the method's rule to the user of one of these schemes, or else of the default scheme.</summary>
+    public ValueTask AuthorizeAsync(RpcCallContext context, IReadOnlyList<string> schemes)
     {
         if (Rule is not { Policies: [], Problem: null } || authentication.MayHaveUser((ServerCallContext)context) || TransformsClaims)
         {
-            return AuthenticateAsync((ServerCallContext)context);
+            return AuthenticateAsync((ServerCallContext)context, schemes);
         }
 
         return !Rule.NeedsUser || context.PeerCertificate is not null ? ValueTask.CompletedTask : throw Unauthenticated(Rule, context, reason: null);
     }
 
-    /// <summary>Applies a rule to the caller that <see cref="AuthorizeAsync"/> has found, even if a filter has set another user since.</summary>
+    /// <summary>Applies a rule to the caller that AuthorizeAsync has found, even if a filter has set another user since.</summary>
     /// <exception cref="RpcFaultException">Unauthenticated or PermissionDenied.</exception>
     public async ValueTask CheckAsync(MethodRule rule, ServerCallContext context)
     {
@@ -62,9 +65,9 @@ internal sealed class MethodAuthorization(
         }
     }
 
-    private async ValueTask AuthenticateAsync(ServerCallContext context)
+    private async ValueTask AuthenticateAsync(ServerCallContext context, IReadOnlyList<string> schemes)
     {
-        var caller = await authentication.AuthenticateAsync(context, Rule.Schemes).ConfigureAwait(false);
+        var caller = await authentication.AuthenticateAsync(context, schemes).ConfigureAwait(false);
         if (Rule.Exempt is { } exempt && exempt.Judge(context) is null)
         {
             return;
