@@ -34,7 +34,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             .FirstOrDefault(code => code.Contract == contract.ServiceType);
         if (client is null && served is not null)
         {
-            var implementation = served.FindDescriptor()?.ImplementationType ?? served.Declared;
+            var implementation = served.FindClass() ?? served.Declared;
             return new ServiceBackend(client: null, services) { Implementation = implementation };
         }
 

@@ -23,8 +23,7 @@ internal sealed class ObjectAuthorization(
     private readonly InnerServices _inner = new(served.Contract);
 
     /// <summary>The class that the registration names; null for a factory.</summary>
-    private Type? Known =>
-        served.Declared.IsSealed ? served.Declared : _descriptor?.ImplementationType ?? _descriptor?.ImplementationInstance?.GetType();
+    private Type? Known { get; } = served.FindClass();
 
     /// <summary>The classes whose attributes demand more than the method's rule does.</summary>
     private List<Type> Guarded => field ??= implementations.Classes.FindAll(type => type != Known && !Covers(outer: null, type));

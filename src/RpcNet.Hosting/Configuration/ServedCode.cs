@@ -16,4 +16,11 @@ internal sealed record ServedObject(Type Contract, Type Declared, Func<ServiceDe
 {
     /// <summary>Returns the metadata of a method's endpoints in the host's web server, and whether that has started, so that they're final.</summary>
     public Func<RpcMethod, IServiceProvider, (IEnumerable<object> Metadata, bool IsFinal)>? FindEndpoints { get; init; }
+
+    /// <summary>Returns the class that the registration names; null for a factory.</summary>
+    public Type? FindClass()
+    {
+        var descriptor = FindDescriptor();
+        return Declared.IsSealed ? Declared : descriptor?.ImplementationType ?? descriptor?.ImplementationInstance?.GetType();
+    }
 }

@@ -86,10 +86,8 @@ internal sealed class StatedLimits(ServerRegistration registration, RpcNetServer
     /// <summary>A factory or a decorator doesn't name the class that does the work, but there may be only one.</summary>
     private (List<Type> Serving, List<Type> Possible) FindClasses(ServedObject served)
     {
-        var descriptor = served.FindDescriptor();
-        var named = descriptor?.ImplementationType ?? descriptor?.ImplementationInstance?.GetType();
         var inner = new InnerServices(served.Contract);
-        var known = named ?? (served.Declared.IsSealed ? served.Declared : null);
+        var known = served.FindClass();
         if (known is not null && !IsDecorator(known))
         {
             return ([known], []);
