@@ -94,7 +94,8 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
             return;
         }
 
-        _drainTimeout = serves ? parts.Budget.Fit(parts.Servers.Max(static server => server.DrainTimeout), options, logger) : TimeSpan.Zero;
+        // A host without a server may still have gateways and HTTP endpoints to drain.
+        _drainTimeout = parts.Budget.Fit(parts.Servers.Max(static server => server.DrainTimeout), options, logger);
         HostingLog.EngineSelected(logger, parts.Transport.Name);
         foreach (var server in parts.Servers)
         {
@@ -134,8 +135,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     {
         parts.Member?.Hub?.AskAllToMove(isStopping: true);
         var leaving = parts.Agent?.Agent?.LeaveAsync() ?? Task.CompletedTask;
-        var own = parts.Servers[0];
-        parts.Outside.StartDrain(own.Serves ? Shorten(_drainTimeout, own) : own.DrainTimeout);
+        parts.Outside.StartDrain(Shorten(_drainTimeout, parts.Servers[0]));
         var singletons = parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask;
         var servers = parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken));
         var calls = Task.WhenAll([leaving, .. servers]);

@@ -125,6 +125,21 @@ public sealed class EndOfHostTests
         await stopped;
     }
 
+    [Fact]
+    public async Task LongDrain_OfAFrontEndWithOnlyClients_ExtendsTheShutdownTimeout()
+    {
+        await using var cluster = new RpcTestCluster();
+        var front = cluster.Add("front", static builder =>
+        {
+            builder.Configuration["RpcNet:Server:DrainTimeout"] = "00:02:00";
+            builder.Services.AddRpcClients();
+        });
+
+        await cluster.StartAsync();
+
+        Assert.Equal(TimeSpan.FromSeconds(140), front.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
+    }
+
     [Theory]
     [InlineData(null, 140, true)]
     [InlineData(30, 30, false)]
