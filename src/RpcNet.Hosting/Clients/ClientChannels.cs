@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Director;
@@ -240,7 +241,8 @@ internal sealed class ClientChannels(
         TimeSpan? DefaultTimeout,
         int? MaxResponseBytes,
         IRpcSerializer Serializer,
-        string Policies)
+        RpcBalancingOptions? Balancing,
+        (int Attempts, double Budget, TimeSpan? Delay, double? Percentile, object? Statuses) Retries)
     {
         public static ChannelKey Of(RpcClientOptions o) => new(
             o.Target!,
@@ -251,7 +253,7 @@ internal sealed class ClientChannels(
             o.DefaultTimeout,
             o.MaxResponseBytes,
             o.GetSerializer(),
-            FormattableString.Invariant(
-                $"{o.Retries.MaxAttempts} {o.Retries.Budget} {o.Retries.HedgingDelay} {o.Retries.HedgingPercentile} {o.Balancing?.GetHashCode()}"));
+            o.Balancing,
+            (o.Retries.MaxAttempts, o.Retries.Budget, o.Retries.HedgingDelay, o.Retries.HedgingPercentile, o.Retries.RepeatedStatuses));
     }
 }

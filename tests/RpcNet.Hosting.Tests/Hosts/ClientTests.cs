@@ -90,17 +90,20 @@ public sealed class ClientTests : IAsyncLifetime
         Assert.Contains("10.255.255.1:1", e.Message);
     }
 
-    [Fact(Timeout = 60_000)]
-    public async Task Clients_OfOneServer_ShareAConnection()
+    [Theory(Timeout = 60_000)]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task Clients_OfOneServer_ShareAConnectionUnlessTheyRetryDifferently(bool differ, int connections)
     {
         await using var host = await StartAsync(services =>
         {
             services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString(), name: "a");
-            services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString(), name: "b");
+            services.AddRpcClient<IGreeter>(_server.EndPoint!.ToString(), name: "b")
+                .Configure(o => o.Retries.RepeatedStatuses = differ ? [RpcStatusCode.Aborted] : null);
         });
         await host.Services.GetRequiredKeyedService<IGreeter>("a").GreetAsync("you", TestContext.Current.CancellationToken);
         await host.Services.GetRequiredKeyedService<IGreeter>("b").GreetAsync("you", TestContext.Current.CancellationToken);
-        Assert.Equal(1, _server.Services.GetRequiredService<RpcNet.Server.RpcServer>().Connections);
+        Assert.Equal(connections, _server.Services.GetRequiredService<RpcNet.Server.RpcServer>().Connections);
     }
 
     [Fact(Timeout = 60_000)]
