@@ -55,7 +55,7 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
 
     /// <summary>Adds a call to the next batch and waits for its response.</summary>
     /// <exception cref="RpcFaultException">
-    /// ResourceExhausted: too many calls wait already. Unavailable: the server is shutting down. In both cases the call hasn't run.
+    /// ResourceExhausted: the queue is full. Unavailable: the server is shutting down. In both cases the call hasn't run.
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public Task<TResponse> InvokeAsync(TRequest request, CancellationToken cancellationToken = default) =>
@@ -153,7 +153,8 @@ public sealed class RpcBatcher<TRequest, TResponse> : IAsyncDisposable
 
             if (_queue.Count >= _options.MaxQueue)
             {
-                return Task.FromException<TResponse>(NotRun(RpcStatusCode.ResourceExhausted, $"{_queue.Count} calls wait already (MaxQueue of {_name.Value})."));
+                var reason = $"The queue of {_name.Value} is full (MaxQueue: {_options.MaxQueue}).";
+                return Task.FromException<TResponse>(NotRun(RpcStatusCode.ResourceExhausted, reason));
             }
 
             _queue.AddLast(call.Node);

@@ -22,6 +22,18 @@ public sealed class EmbeddingTests
         Assert.Empty(await Client(host).GenerateAsync([]));
     }
 
+    [Fact]
+    public async Task Texts_MoreThanTheQueueOfAnIdleModelHolds_AreComputed()
+    {
+        await using var host = await ModelHost.StartAsync(
+            static builder => builder.AddEmbeddingGenerator("minilm", static _ => new LengthGenerator(), static o => o.MaxQueue = 8),
+            static (services, target) => services.AddRpcEmbeddingGenerator(target));
+
+        var embeddings = await Client(host).GenerateAsync(Enumerable.Range(1, 60).Select(static i => new string('x', i)));
+
+        Assert.Equal(Enumerable.Range(1, 60), embeddings.Select(static e => (int)e.Vector.Span[0]));
+    }
+
     /// <summary>Callers that wait for a busy model share its next batch.</summary>
     [Fact]
     public async Task Texts_OfSeveralCallers_AreComputedTogether()

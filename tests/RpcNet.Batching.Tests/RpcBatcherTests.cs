@@ -148,7 +148,7 @@ public sealed class RpcBatcherTests
         var refused = await Assert.ThrowsAsync<RpcFaultException>(() => batcher.InvokeAsync(3, Token));
 
         Assert.Equal((RpcStatusCode.ResourceExhausted, false), (refused.Status, refused.MayHaveExecuted));
-        Assert.Equal("2 calls wait already (MaxQueue of numbers).", refused.Message);
+        Assert.Equal("The queue of numbers is full (MaxQueue: 2).", refused.Message);
         _gate.Release(2);
         await Task.WhenAll(accepted);
     }

@@ -14,6 +14,7 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
     private readonly IEmbeddingGenerator<string, Embedding<float>> _generator;
     private readonly ModelRunner _runner;
     private readonly RpcBatcher<(string Text, EmbeddingCall Call), EmbeddedText> _batcher;
+    private readonly int _maxQueue;
 
     public EmbeddingModel(
         string name, IEmbeddingGenerator<string, Embedding<float>> generator, RpcBatchOptions options, ILogger logger, TimeProvider time)
@@ -22,12 +23,22 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
         _generator = generator;
         _runner = new ModelRunner(name, Providers.IsPlain(generator), logger, time);
         _batcher = RpcBatcher<(string, EmbeddingCall), EmbeddedText>.ForCalls(RunAsync, options, time);
+        _maxQueue = options.MaxQueue;
     }
 
     public string Name { get; }
 
-    public Task<EmbeddedText[]> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken) =>
-        _batcher.InvokeAllAsync(call.Texts.Select(text => (text, call)), cancellationToken);
+    /// <summary>Adds the texts in parts, because even an idle model would refuse more texts than its queue holds.</summary>
+    public async Task<EmbeddedText[]> GenerateAsync(EmbeddingCall call, CancellationToken cancellationToken)
+    {
+        List<EmbeddedText> embedded = [];
+        foreach (var part in call.Texts.Select(text => (text, call)).Chunk(_maxQueue))
+        {
+            embedded.AddRange(await _batcher.InvokeAllAsync(part, cancellationToken).ConfigureAwait(false));
+        }
+
+        return [.. embedded];
+    }
 
     public async ValueTask DisposeAsync()
     {
