@@ -10,6 +10,9 @@ namespace RpcNet.Shop.Tests;
 /// The shop under a steady load. The front end and one worker of each role run throughout, and the other two workers are replaced in turn.
 /// RPCNET_SOAK_MINUTES changes the length.
 /// </summary>
+/// <remarks>It runs alone, because its orders come at a fixed rate, which two cores can't serve beside other deployments.</remarks>
+[Collection(nameof(SoakTests))]
+[CollectionDefinition(nameof(SoakTests), DisableParallelization = true)]
 public sealed class SoakTests(ITestOutputHelper output) : IDisposable
 {
     private const int OrdersPerSecond = 25;
