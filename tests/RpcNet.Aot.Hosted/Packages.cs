@@ -38,10 +38,24 @@ internal static class Packages
         await CheckCacheAsync(web);
         Check("model", "hello", (await web.Get<IChatClient>().GetResponseAsync("hello")).Text);
 
-        using var leases = await StartAsync(static rpc => rpc.AddCluster().AddPostgreSqlLeases("Host=127.0.0.1;Port=1"));
-        Check("lease store", "PostgreSqlLeaseStore", leases.Get<ILeaseStore>().GetType().Name);
+        await CheckLeasesAsync();
         await using var test = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddService<IVault, Vault>());
         Check("test host", "read", await test.CreateClient<IVault>().ReadAsync());
+    }
+
+    private static async Task CheckLeasesAsync()
+    {
+        if (Environment.GetEnvironmentVariable("RPCNET_AOT_DATABASE") is not { } database)
+        {
+            Console.WriteLine("skipped: lease store: set RPCNET_AOT_DATABASE to the connection string of an empty PostgreSQL database");
+            return;
+        }
+
+        using var host = await StartAsync(rpc => rpc.AddCluster().AddPostgreSqlLeases(database));
+        var store = host.Get<ILeaseStore>();
+        var lease = new LeaseRecord("native", FencingNumber: 1, Version: 1, TimeSpan.FromSeconds(15));
+        await store.TryWriteAsync("job", await store.ReadAsync("job", default), lease, default);
+        Check("lease store", lease, await store.ReadAsync("job", default));
     }
 
     private static async Task CheckHttpAsync(string url)

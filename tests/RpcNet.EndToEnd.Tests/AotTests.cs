@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RpcNet.Coordination.Tests.Stores;
 
 namespace RpcNet.EndToEnd.Tests;
 
@@ -7,25 +8,39 @@ public sealed class AotTests
 {
     [Fact]
     public Task Hosts_PublishedWithAot_Work() => CheckAsync(
-        "hosted", "-c", Repository.Configuration, "--no-restore", "-p:BuildProjectReferences=false");
+        ["hosted", "-c", Repository.Configuration, "--no-restore", "-p:BuildProjectReferences=false"]);
 
     [Theory]
     [InlineData("core")]
-    [InlineData("packages")]
-    [InlineData("trimmed")]
     [InlineData("tutorial")]
     public Task Program_Published_Works(string program)
     {
         TestRun.RequireSlowTier("set RPCNET_TESTS=all: it compiles for minutes");
         Engine.Require();
-        return CheckAsync(program);
+        return CheckAsync([program]);
     }
 
-    private static async Task CheckAsync(params string[] arguments)
+    [Theory]
+    [InlineData("packages")]
+    [InlineData("trimmed")]
+    public async Task OptionalPackages_Published_Work(string program)
+    {
+        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it compiles for minutes");
+        Engine.Require();
+        await using var server = new PostgreSqlServer();
+        var database = await server.CreateDatabaseAsync();
+
+        await CheckAsync([program], PostgreSqlServer.ConnectTo(server.Address, database));
+
+        Assert.Equal("native", await server.QueryAsync<string>(database, "SELECT holder FROM rpcnet_leases"));
+    }
+
+    private static async Task CheckAsync(string[] arguments, string? database = null)
     {
         Needs.Scripts();
         Needs.Linker();
         var start = new ProcessStartInfo(Path.Combine(Repository.Root, "eng", "aot-check.sh"), arguments);
+        start.Environment["RPCNET_AOT_DATABASE"] = database;
         var output = await Shell.RunAsync(start, cancellationToken: TestContext.Current.CancellationToken);
         Assert.EndsWith("aot-check: passed", output.TrimEnd());
     }
