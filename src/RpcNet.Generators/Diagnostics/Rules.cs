@@ -217,7 +217,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor Unproven = Create(
         "RPCNET039",
         DiagnosticSeverity.Warning,
-        "Code isn't known to keep a value",
+        "Value may not arrive as it was sent",
         "'{0}' may not arrive as it was sent: {1}. Store the value as it is, or suppress this warning if a test shows that it arrives.");
 
     public static readonly DiagnosticDescriptor LeaseNotDisposed = Create(
@@ -229,7 +229,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UntypedValue = Create(
         "RPCNET036",
         DiagnosticSeverity.Warning,
-        "Only simple values travel as 'object'",
+        "A value of type 'object' must be a simple value",
         "'{0}' can carry only null, scalars, JSON, and arrays, lists and dictionaries of those as 'object': {1}");
 
     public static readonly DiagnosticDescriptor JsonNeedsContext = Create(
