@@ -50,8 +50,13 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
-    public async Task Connect_UnknownHost_HostNotFound() =>
-        await ExpectAsync(TransportError.HostNotFound, () => ConnectAsync(new DnsEndPoint("no-such-host.invalid", 4433)));
+    public async Task Connect_UnknownHost_HostNotFound()
+    {
+        // DNS has no labels of more than 63 bytes, so the resolver asks no server.
+        var name = $"{new string('x', 64)}.invalid";
+
+        await ExpectAsync(TransportError.HostNotFound, () => ConnectAsync(new DnsEndPoint(name, 4433)));
+    }
 
     [Fact]
     public async Task Connect_NobodyListens_RefusedOrTimedOut()
