@@ -56,7 +56,7 @@ internal static class SchemaWriter
                 section["description"] = docs.Summary(model.Property!);
                 return section;
             case OptionsKind.Map:
-                return new JsonObject
+                var map = new JsonObject
                 {
                     ["type"] = "object",
                     ["description"] = docs.Summary(model.Property!),
@@ -64,6 +64,13 @@ internal static class SchemaWriter
                         ? new JsonObject { ["type"] = new JsonArray("string", "boolean", "number") }
                         : Element(model.Element!, docs),
                 };
+                if (model.Element!.Kind == OptionsKind.Value)
+                {
+                    map["type"] = new JsonArray("object", "array");
+                    map["items"] = new JsonObject { ["type"] = "string", ["pattern"] = "^([^=:]+=.*)?$" };
+                }
+
+                return map;
             case OptionsKind.List:
                 return new JsonObject
                 {
