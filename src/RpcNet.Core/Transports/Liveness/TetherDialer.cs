@@ -39,8 +39,11 @@ internal sealed class TetherDialer(Tether tether, IPEndPoint server, long token,
             }
 
             var holding = tether.HoldAsync(socket, reply == Tether.AcceptedProxied, ended);
+
+            // All tethers of a process send at the same moments, so that an idle process wakes up once for them.
+            var untilNext = s_interval - TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks % s_interval.Ticks);
+            using var keepAlive = time.CreateTimer(static held => ((Tether)held!).KeepAlive(), tether, untilNext, s_interval);
             _tried.TrySetResult();
-            using var keepAlive = time.CreateTimer(static held => ((Tether)held!).KeepAlive(), tether, s_interval, s_interval);
             await holding.ConfigureAwait(false);
             return true;
         }
