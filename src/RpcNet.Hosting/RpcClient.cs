@@ -25,7 +25,7 @@ public static class RpcClient
     /// The target is malformed, or an option is out of its range. The message says what's allowed.
     /// </exception>
     /// <exception cref="RpcNetStartupException">
-    /// A setting is invalid, or no QUIC engine is available. The message says what to do.
+    /// A setting is invalid, or the configured engine isn't available. The message says what to do.
     /// </exception>
     /// <exception cref="RpcFaultException">Unavailable; the target can't be reached. The message says why.</exception>
     public static async Task<RpcChannel> ConnectAsync(

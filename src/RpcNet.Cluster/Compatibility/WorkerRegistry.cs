@@ -16,7 +16,8 @@ public sealed partial class WorkerRegistry
         ILoggerFactory? loggerFactory = null,
         TimeProvider? timeProvider = null,
         int? seed = null)
-        : this(membership, channels?.Subchannels, options?.Owner.Balancing, loggerFactory, timeProvider, seed, options?.Filter ?? WorkerTags)
+        : this(
+            membership, channels?.Subchannels, options?.Owner.Balancing, loggerFactory, timeProvider, seed, options?.Filter ?? WorkerTags)
     {
         Transport = channels?.Transport;
         Options = options!;

@@ -194,7 +194,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
             }
 
             _started = true;
-            Endpoints.Follow(new MembershipResolver(_membership!.SubscribeAsync, Host), _subchannels is null ? static _ => false : _subchannels.IsConnected);
+            Endpoints.Follow(
+                new MembershipResolver(_membership!.SubscribeAsync, Host),
+                _subchannels is null ? static _ => false : _subchannels.IsConnected);
             Endpoints.Start();
         }
 

@@ -33,9 +33,8 @@ internal static class ConfigurationPageWriter
         The host checks all settings when it starts. It doesn't start with a wrong or misspelled one, and reports all mistakes at once. Run it
         with `RpcNetHost.RunAsync(host)` to end such a start with exit code 1 and only the message.
 
-        These can change while the host runs: `Cluster:Tags`, the certificates, and the limits `Server:MaxConcurrentCalls`, `MaxMessageBytes` and
-        `MaxMetadataBytes`. A change of anything else is logged as an error and needs a restart; a configuration with a mistake is refused as a
-        whole. See [Start, stop and reload](../operate/start-and-stop.md#reload-settings).
+        [Some settings](../operate/start-and-stop.md#reload-settings) can change while the host runs. A change of any other setting is
+        logged as an error and needs a restart. A configuration with a mistake is refused as a whole.
 
         Editors complete and check the settings in projects that refer to RpcNet.Hosting, which brings `appsettings.schema.json`. Elsewhere, begin
         the file with `"$schema": "path/to/appsettings.schema.json"`.

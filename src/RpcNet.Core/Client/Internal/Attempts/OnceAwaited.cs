@@ -58,7 +58,8 @@ internal struct OnceAwaited<T>
             if ((state & PhaseMask) == Awaited || _core.GetStatus(token) == ValueTaskSourceStatus.Pending)
             {
                 throw new InvalidOperationException(
-                    $"{method} hasn't finished, so it has no result yet. Await the call, but only once. To block on it or to await it several times, call AsTask() first and use the task.");
+                    $"{method} hasn't finished, so it has no result yet. Await the call, but only once. "
+                    + "To block on it or to await it several times, call AsTask() first and use the task.");
             }
 
             if (Interlocked.CompareExchange(ref _state, version | Read, state) == state)

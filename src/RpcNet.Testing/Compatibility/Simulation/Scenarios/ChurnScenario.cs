@@ -5,7 +5,7 @@ internal sealed class ChurnScenario : Scenario
 {
     public override string Name => "churn";
 
-    public override string Description => "every 5 s a node crashes, leaves, restarts or comes anew";
+    public override string Description => "every 5 s a node crashes, leaves, restarts or joins";
 
     public override ScenarioParameters Defaults => new(64, 10, 0.01);
 
