@@ -50,8 +50,9 @@ public sealed class SettingsSchemaTests(Versions versions)
                 keys.SelectMany(key => FindBreaks($"{path}:{key.Key}".TrimStart(':'), key.Value!.AsObject(), current[keyword]?[key.Key])),
             ("items" or "additionalProperties", JsonObject element) => FindBreaks($"{path}:*", element, current[keyword]),
 
-            // A pattern applies only to strings.
+            // A pattern applies only to strings, and items only to arrays.
             ("pattern", null) when released["type"] is { } type && !GetValues(type).Contains("string") => [],
+            ("items", null) when released["type"] is { } type && !GetValues(type).Contains("array") => [],
             (_, var before) => IsKept(keyword, before, current[keyword])
                 ? []
                 : [$"{path}: {keyword} was {before?.ToJsonString() ?? "absent"} and is {current[keyword]?.ToJsonString() ?? "absent"}"],
