@@ -45,6 +45,19 @@ public sealed class CertsTests : IDisposable
         Assert.Equal(expected.StartsWith("node", StringComparison.Ordinal), mayJoin);
     }
 
+    [Theory]
+    [InlineData("tls.crt", "ca.crt")]
+    [InlineData("ca.crt", "tls.crt")]
+    public async Task Renewal_OfAChainInAnyOrder_KeepsTheRole(string first, string second)
+    {
+        await SucceedAsync("init");
+        await SucceedAsync("issue", "web", "--client", "-o", _tool.PathOf("certs"));
+        var chain = Array.ConvertAll([first, second], file => File.ReadAllText(_tool.PathOf($"certs/{file}")));
+        await File.WriteAllLinesAsync(_tool.PathOf("certs/tls.crt"), chain, TestContext.Current.CancellationToken);
+
+        Assert.Contains("client 'web'", await SucceedAsync("issue", "web", "--force", "-o", _tool.PathOf("certs")));
+    }
+
     [Fact]
     public async Task Renewal_OfANode_KeepsItsHosts()
     {

@@ -40,7 +40,11 @@ internal sealed record IssuedRole(string Kind, string[] Hosts)
     {
         try
         {
-            return new CertificateFile(File.ReadAllBytes(path)).LoadCertificates().FirstOrDefault() ?? throw new CryptographicException();
+            // A chain can be in any order.
+            var chain = new CertificateFile(File.ReadAllBytes(path)).LoadCertificates().ToList();
+            var identity = chain.Find(static c => CertificateUris.Read(c).Any()) ?? chain.FirstOrDefault();
+            chain.FindAll(c => !ReferenceEquals(c, identity)).ForEach(static c => c.Dispose());
+            return identity ?? throw new CryptographicException();
         }
         catch (CryptographicException e)
         {
