@@ -14,7 +14,7 @@ public sealed class ReadmeTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("rpcnet-readme-").FullName;
     private readonly List<ChildProcess> _processes = [];
     private readonly string _page = File.ReadAllText(Path.Combine(Repository.Root, "README.md")).Split("## Example")[1].Split("\n## ")[0]
-        .Replace("16001", $"{Ports.FindLow()}").Replace("16002", $"{Ports.Find()}");
+        .Replace("16001", $"{Ports.Find()}").Replace("16002", $"{Ports.Find()}");
 
     public void Dispose()
     {

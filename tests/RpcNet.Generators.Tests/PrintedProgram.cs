@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -39,12 +37,9 @@ internal sealed partial class PrintedProgram : IDisposable
         var ports = new Dictionary<string, string>();
         return Port().Replace(page, match =>
         {
-            while (!ports.ContainsKey(match.Value))
+            if (!ports.ContainsKey(match.Value))
             {
-                if (TryFindPort() is { } port && !ports.ContainsValue(port))
-                {
-                    ports[match.Value] = port;
-                }
+                ports[match.Value] = $"{Ports.Find()}";
             }
 
             return ports[match.Value];
@@ -90,22 +85,6 @@ internal sealed partial class PrintedProgram : IDisposable
 
     private static List<string> Problems(IEnumerable<Diagnostic> diagnostics) =>
         [.. diagnostics.Where(static d => d.Severity >= DiagnosticSeverity.Warning && d.Id != "CS1591").Select(static d => d.ToString())];
-
-    private static string? TryFindPort()
-    {
-        using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        udp.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        try
-        {
-            tcp.Bind(udp.LocalEndPoint!);
-            return $"{((IPEndPoint)udp.LocalEndPoint!).Port}";
-        }
-        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-        {
-            return null;
-        }
-    }
 
     [GeneratedRegex(@"```csharp file=(?<name>\S+)\n(?<text>.*?)```", RegexOptions.Singleline)]
     private static partial Regex CodeBlock();

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.RegularExpressions;
 
 namespace RpcNet.Shop.Tests;
@@ -11,7 +9,7 @@ internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable
     public const string Handled = @"\d+ x tea";
 
     private readonly List<ShopProcess> _processes = [];
-    private readonly string _seed = FindFreeAddress();
+    private readonly string _seed = Ports.FindAddress();
 
     public Databases Databases { get; } = new();
 
@@ -26,13 +24,6 @@ internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable
         }
 
         Databases.Dispose();
-    }
-
-    private static string FindFreeAddress()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket.LocalEndPoint!.ToString()!;
     }
 
     public void AssertNoErrors() => Assert.DoesNotContain(_processes.SelectMany(static p => p.Lines), static line => Regex.IsMatch(line, @" (ERR|FTL) \["));

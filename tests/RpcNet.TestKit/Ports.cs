@@ -1,35 +1,58 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
 namespace RpcNet.TestKit;
 
-/// <summary>Finds ports of the loopback address that are free at this moment, for both UDP and TCP.</summary>
+/// <summary>Reserves ports of the loopback address, for both UDP and TCP, until the test process ends.</summary>
+/// <remarks>
+/// A port stays unbound until its server has started, and again while the server restarts. So it lies below the range
+/// from which the system gives ports to other sockets. Tests get only even ports, and a socket on the next odd port
+/// tells all test processes that the even port is taken.
+/// </remarks>
 public static class Ports
 {
-    public static int Find() => Find(static () => 0);
+    private const int First = 20_000;
+    private const int Count = 5_000;
+
+    private static readonly ConcurrentBag<Socket> Markers = [];
+
+    public static int Find()
+    {
+        var start = Random.Shared.Next(Count);
+        for (var i = 0; i < Count; i++)
+        {
+            var port = First + (2 * ((start + i) % Count));
+            if (TryReserve(port))
+            {
+                return port;
+            }
+        }
+
+        throw new InvalidOperationException($"All {Count} ports for tests are in use.");
+    }
 
     /// <summary>Returns "127.0.0.1:PORT".</summary>
     public static string FindAddress() => $"127.0.0.1:{Find()}";
 
-    /// <summary>Returns a port below those that the system hands out, so no other test gets it before it's bound.</summary>
-    public static int FindLow() => Find(static () => Random.Shared.Next(20_000, 30_000));
-
-    private static int Find(Func<int> choose)
+    private static bool TryReserve(int port)
     {
-        for (var attempt = 0; ; attempt++)
+        var marker = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
         {
-            using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-            using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                tcp.Bind(new IPEndPoint(IPAddress.Loopback, choose()));
-                udp.Bind(tcp.LocalEndPoint!);
-                return ((IPEndPoint)tcp.LocalEndPoint!).Port;
-            }
-            catch (SocketException) when (attempt < 1000)
-            {
-                // The next port may be free for both.
-            }
+            marker.Bind(new IPEndPoint(IPAddress.Loopback, port + 1));
+            udp.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            tcp.Bind(new IPEndPoint(IPAddress.Loopback, port));
         }
+        catch (SocketException)
+        {
+            marker.Dispose();
+            return false;
+        }
+
+        Markers.Add(marker);
+        return true;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class Proxies : IAsyncDisposable
     /// <summary>Starts nginx with the guide's block, and returns its port.</summary>
     public Task<int> StartNginxAsync(bool endsTls, int[] servers, string settings = "")
     {
-        var port = Ports.FindLow();
+        var port = Ports.Find();
         var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/operate/websockets.md"));
         var certificate = TestCertificates.Shared.Server.Certificate;
         using var key = certificate.GetECDsaPrivateKey()!;
@@ -50,7 +50,7 @@ internal sealed class Proxies : IAsyncDisposable
     /// <summary>Starts a forward proxy that lets alice open tunnels to one port, and returns its own port.</summary>
     public Task<int> StartTinyproxyAsync(int allowedPort)
     {
-        var port = Ports.FindLow();
+        var port = Ports.Find();
         var settings = $"Listen 127.0.0.1\nPort {port}\nTimeout 60\nMaxClients 20\nBasicAuth alice hunter2\nConnectPort {allowedPort}\n";
         return StartAsync("usr/bin/tinyproxy", ["-d", "-c", Write("tinyproxy.conf", settings)], port);
     }

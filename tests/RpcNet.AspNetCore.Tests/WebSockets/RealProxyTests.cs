@@ -32,7 +32,7 @@ public sealed class RealProxyTests : WebSocketTest
     public async Task Calls_RollingRestartBehindNginx_NoneFails(bool overlaps)
     {
         Assert.SkipUnless(overlaps || TestRun.IsSlowTier, "On a busy machine, the replacement comes too late.");
-        int[] ports = [Ports.FindLow(), Ports.FindLow()];
+        int[] ports = [Ports.Find(), Ports.Find()];
         var old = await StartAsync(ports[0]);
         var client = await ConnectAsync($"ws://127.0.0.1:{await Proxies.StartNginxAsync(endsTls: false, ports)}/rpc");
         await client.ConnectionAsync();

@@ -60,7 +60,7 @@ public sealed class RouteTests : WebSocketTest
     [Fact]
     public async Task Map_WhileTheHostStarts_Serves()
     {
-        var port = Ports.FindLow();
+        var port = Ports.Find();
         var host = Own(new HostBuilder().UseEnvironment(Environments.Development).ConfigureWebHost(web => web
             .UseKestrel(k => k.Listen(IPAddress.Loopback, port))
             .ConfigureServices(services => AddServer(services.AddRouting()))

@@ -18,7 +18,7 @@ public sealed class RenewalTests : IAsyncDisposable
     public async Task Agent_ThroughWebSockets_RenewsAtADrainedMemberAndMovesWhenItStops()
     {
         var first = await StartWebAsync("member hub");
-        var second = Ports.FindLow();
+        var second = Ports.Find();
         await first.Services.GetRequiredService<IClusterMembership>().SetTagAsync("draining", "true");
         var urls = $"{first.Urls.Single().Replace("http", "ws")}/rpc, ws://127.0.0.1:{second}/rpc";
         await _company.StartAsync("agent a", rpc => rpc.AddAgent(urls));

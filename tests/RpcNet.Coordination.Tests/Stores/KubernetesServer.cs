@@ -13,7 +13,7 @@ public sealed class KubernetesServer : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("rpcnet-kubernetes-");
     private readonly List<Func<ChildProcess>> _commands = [];
     private readonly List<ChildProcess> _servers = [];
-    private readonly int _port = Ports.FindLow();
+    private readonly int _port = Ports.Find();
     private Task? _starting;
 
     public IPEndPoint Address => new(IPAddress.Loopback, _port);
@@ -46,7 +46,7 @@ public sealed class KubernetesServer : IDisposable
 
     private async Task StartAsync()
     {
-        var (folder, clients, peers) = (_folder.FullName, $"http://127.0.0.1:{Ports.FindLow()}", $"http://127.0.0.1:{Ports.FindLow()}");
+        var (folder, clients, peers) = (_folder.FullName, $"http://127.0.0.1:{Ports.Find()}", $"http://127.0.0.1:{Ports.Find()}");
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync($"{folder}/accounts.key", key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync($"{folder}/tokens.csv", "admin-token,admin,1,system:masters\napp-token,app,2\n");

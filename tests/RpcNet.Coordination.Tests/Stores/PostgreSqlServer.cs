@@ -15,7 +15,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     private ChildProcess? _server;
     private string _programs = "";
 
-    public IPEndPoint Address { get; } = new(IPAddress.Loopback, Ports.FindLow());
+    public IPEndPoint Address { get; } = new(IPAddress.Loopback, Ports.Find());
 
     public static string ConnectTo(IPEndPoint address, string database, string user = "postgres") => $"Host={address.Address};Port={address.Port};Username={user};Database={database}";
 

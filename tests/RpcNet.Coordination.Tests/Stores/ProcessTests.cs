@@ -21,7 +21,7 @@ public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper outp
         await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");
         var certificates = Directory.CreateTempSubdirectory("rpcnet-certs-");
         var proxies = Enumerable.Range(0, 3).Select(_ => new TcpFaultProxy(server.Address)).ToArray();
-        var ports = Array.ConvertAll(proxies, static _ => Ports.FindLow());
+        var ports = Array.ConvertAll(proxies, static _ => Ports.Find());
         var members = Enumerable.Range(0, 3).Select(Start).ToArray();
         try
         {

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using RpcNet.Testing.FaultProxy;
 
 namespace RpcNet.Transports.Tests.Conformance;
@@ -15,13 +14,6 @@ public class TcpConformance : TransportConformance
     protected override ITransport CreateTransport() => new TcpTransport();
 
     protected override BreakablePath CreatePath(IPEndPoint target) => new TcpPath(target);
-
-    protected override IPEndPoint FreeEndPoint()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return (IPEndPoint)socket.LocalEndPoint!;
-    }
 
     private sealed class TcpPath(IPEndPoint target) : BreakablePath
     {

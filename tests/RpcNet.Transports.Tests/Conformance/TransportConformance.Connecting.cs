@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 
 namespace RpcNet.Transports.Tests.Conformance;
 
@@ -216,12 +215,7 @@ public abstract partial class TransportConformance
     protected virtual Task<IPAddress[]> ResolveLocalhostAsync() => Dns.GetHostAddressesAsync("localhost", Limit);
 
     /// <summary>An end point where nobody listens.</summary>
-    protected virtual IPEndPoint FreeEndPoint()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return (IPEndPoint)socket.LocalEndPoint!;
-    }
+    protected static IPEndPoint FreeEndPoint() => new(IPAddress.Loopback, Ports.Find());
 
     protected async Task EchoOnceAsync(Pair pair)
     {
