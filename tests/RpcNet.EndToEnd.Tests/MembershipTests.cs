@@ -113,7 +113,7 @@ public sealed class MembershipStarvationTests
             await process.ProbedAsync(Members.Length, after["a"]["probes"] + 8);
             after = await process.StatsAsync(Members.Length);
         }
-        else if (transport == "" && RpcNet.Transports.Ngtcp2.Ngtcp2Transport.IsSupported && !RpcNet.Transports.SystemNetQuicTransport.IsSupported)
+        else if (transport == "" && RpcNet.Transports.Ngtcp2.Ngtcp2Transport.IsSupported)
         {
             // Ten were due, more if the machine was slow to tell. If it gives this process little time some may fall away, but not the most.
             Assert.All(Members, m => Assert.True(after[$"{m}"]["probes"] - before[$"{m}"]["probes"] >= 6));
