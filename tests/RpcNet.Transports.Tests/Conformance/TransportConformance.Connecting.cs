@@ -167,7 +167,10 @@ public abstract partial class TransportConformance
         // Where QUIC and TCP race, the listener can also accept the loser.
         while (servers.Count < Count || (await clients).Any(c => !servers.Exists(s => s.RemoteEndPoint.Equals(c.LocalEndPoint))))
         {
-            servers.Add(await AcceptAsync(listener));
+            // A connect that fails explains more than the accept that would wait for it.
+            var accepting = AcceptAsync(listener);
+            await await Task.WhenAny(accepting, clients);
+            servers.Add(await accepting);
         }
 
         var byClient = servers.ToDictionary(s => s.RemoteEndPoint);
