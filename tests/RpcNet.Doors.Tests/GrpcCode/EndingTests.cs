@@ -120,8 +120,15 @@ public sealed class EndingTests
                 await cancellation.CancelAsync();
                 break;
             case "too large":
-                await Xunit.Record.ExceptionAsync(() => call.RequestStream.WriteAsync(new Note { Text = new string('x', 5 << 20) }));
-                await call.RequestStream.CompleteAsync();
+                // Over HTTP/2, grpc-dotnet's client may never finish a write during which the server ends the call.
+                var large = new Note { Text = new string('x', 5 << 20) };
+                var writing = Xunit.Record.ExceptionAsync(() => call.RequestStream.WriteAsync(large)).AsTask();
+                await (way == Way.Direct ? writing : (Task)Task.WhenAny(writing, call.ResponseAsync));
+                if (writing.IsCompleted)
+                {
+                    await call.RequestStream.CompleteAsync();
+                }
+
                 break;
             default:
                 await deployment.Front.Services.GetRequiredService<IHost>().StopAsync();
