@@ -46,6 +46,8 @@ public sealed class MembershipPauseTests
         var sleeper = cluster["n2"];
         var others = cluster.Running.Where(n => n != sleeper).ToArray();
 
+        // While the processes start and connect, a probe can fail for real, just before the stop.
+        await Task.WhenAll(cluster.Running.Select(static n => n.ProbedAsync(members: 1, probes: 9)));
         var suspicions = (await sleeper.StatsAsync())["n2"]["suspicions"];
         sleeper.Signal(ProcessSignal.Stop);
         foreach (var node in others)
@@ -59,7 +61,8 @@ public sealed class MembershipPauseTests
 
         // What it believes as it wakes counts; later a loaded machine may give anybody a reason for a suspicion.
         await sleeper.ExpectAsync(" log 3012 ", marks[sleeper]);
-        Assert.Equal(suspicions, (await sleeper.StatsAsync())["n2"]["suspicions"]);
+        var atWaking = (await sleeper.StatsAsync())["n2"]["suspicions"];
+        Assert.True(atWaking == suspicions, $"n2 has suspected a member:\n{sleeper.Output}");
         foreach (var node in others)
         {
             await node.ExpectAsync("joined n2 ", marks[node]);

@@ -41,6 +41,9 @@ internal sealed class NodeProcess : IAsyncDisposable
         return new NodeProcess(new ChildProcess(start), members.Split('=')[0]);
     }
 
+    /// <summary>What it printed, with the times.</summary>
+    public string Output => string.Join('\n', _process.Lines);
+
     /// <summary>What it printed, from a line on, without the times.</summary>
     public string[] Lines(int from = 0) => [.. _process.Lines.Skip(from).Select(RemoveTime)];
 
