@@ -27,7 +27,7 @@ internal abstract class Scenario(Settings settings)
     public async Task<int> RunAsync()
     {
         Directory.CreateDirectory(Settings.Out);
-        var seed = $"127.0.0.1:{Fleet.FreePort()}";
+        var seed = Ports.FindAddress();
         await using var caller = await Caller.StartAsync(Settings, seed);
         await using var fleet = new Fleet(Settings, seed);
         for (var i = 0; i < fleet.Count; i++)

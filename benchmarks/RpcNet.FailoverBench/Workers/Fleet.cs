@@ -1,26 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 
 namespace RpcNet.FailoverBench.Workers;
 
 /// <summary>The worker processes of a run. Each keeps its port over restarts, as a machine does.</summary>
 internal sealed class Fleet(Settings settings, string seed) : IAsyncDisposable
 {
-    private readonly string[] _addresses = [.. Enumerable.Range(0, settings.Workers).Select(static _ => $"127.0.0.1:{FreePort()}")];
+    private readonly string[] _addresses = [.. Enumerable.Range(0, settings.Workers).Select(static _ => Ports.FindAddress())];
     private readonly Process?[] _processes = new Process?[settings.Workers];
     private readonly List<Task> _logs = [];
 
     public int Count => _processes.Length;
-
-    /// <summary>A loopback UDP port that nobody uses at this moment.</summary>
-    public static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 
     public void Start(int worker)
     {
