@@ -143,7 +143,7 @@ public sealed class OvertakenLoadTests
         await caches.Paused;
         for (var i = 1; i < 20_000; i++)
         {
-            a.TryGet<int>($"other {i}", token: TestContext.Current.CancellationToken);
+            await a.TryGetAsync<int>($"other {i}", token: TestContext.Current.CancellationToken);
         }
 
         await caches.ChangeAsync(a, Change.Remove);
