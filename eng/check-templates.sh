@@ -53,7 +53,8 @@ for template in service cluster; do
   )
 done
 
-port=$((20000 + RANDOM % 10000))
+# A test passes the ports that it has reserved.
+port=${SERVICE_PORT:-$((20000 + RANDOM % 10000))}
 cd "$work/my-service"
 app=bin/Debug/net10.0/My.service
 start "$work/service.log" "$app" --RpcNet:Listen:Address "127.0.0.1:$port"
@@ -67,7 +68,7 @@ cd "$work/my-cluster"
 dotnet publish -p:PublishAot=true -o native -warnaserror --nologo -v:quiet >"$work/build.log" 2>&1 ||
   fail "rpcnet-cluster does not publish with Native AOT" "$work/build.log"
 app=native/My.cluster
-director=127.0.0.1:$((port + 1))
+director=127.0.0.1:${DIRECTOR_PORT:-$((port + 1))}
 start "$work/director.log" "$app" --role director --RpcNet:Listen:Address "$director"
 expect "$work/director.log" 30 "RpcNet listens on"
 for i in 1 2; do start "$work/worker-$i.log" "$app" --role worker --RpcNet:Cluster:Seeds:0 "$director" --RpcNet:Cluster:Tags:label "worker-$i"; done

@@ -73,7 +73,9 @@ public sealed class TemplatesTests
     {
         TestRun.RequireSlowTier("Packs and builds for minutes: RPCNET_TESTS=all.");
         Needs.Scripts();
-        await Shell.RunAsync("bash", [Path.Combine(Repository.Root, "eng", "check-templates.sh")]);
+        await Shell.RunAsync(
+            "env",
+            [$"SERVICE_PORT={Ports.Find()}", $"DIRECTOR_PORT={Ports.Find()}", "bash", Path.Combine(Repository.Root, "eng", "check-templates.sh")]);
     }
 
     private static Action<HostApplicationBuilder> Role(string role, LogLines log) => builder =>
