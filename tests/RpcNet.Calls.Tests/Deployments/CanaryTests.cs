@@ -13,8 +13,10 @@ public sealed class CanaryTests : TargetTests
 
     public static TheoryData<TargetKind> Tagged { get; } = new(TargetKind.Cluster, TargetKind.Director, TargetKind.Agents);
 
-    public static MatrixTheoryData<TargetKind, int, LoadBalancingStrategy> BrokenSides { get; } =
-        new([TargetKind.Cluster, TargetKind.Director], [5, 100], [default, LoadBalancingStrategy.ConsistentHash]);
+    public static IEnumerable<ITheoryDataRow> BrokenSides => TestRun.Rows(new MatrixTheoryData<TargetKind, int, LoadBalancingStrategy>(
+        [TargetKind.Cluster, TargetKind.Director], [5, 100], [default, LoadBalancingStrategy.ConsistentHash]));
+
+    public static IEnumerable<ITheoryDataRow> OverloadedSides => TestRun.Rows(new MatrixTheoryData<int, bool>([5, 95], [true, false]));
 
     [Theory]
     [MemberData(nameof(Tagged))]
@@ -45,10 +47,7 @@ public sealed class CanaryTests : TargetTests
     }
 
     [Theory]
-    [InlineData(5, true)]
-    [InlineData(5, false)]
-    [InlineData(95, true)]
-    [InlineData(95, false)]
+    [MemberData(nameof(OverloadedSides))]
     public async Task Share_WhileOneSideMissesDeadlinesFromOverload_Holds(int percent, bool hasSlots)
     {
         await using var d = await StartAsync(percent, hasSlots ? SlotTests.Limit(1) : null);

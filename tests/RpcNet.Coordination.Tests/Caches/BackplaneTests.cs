@@ -31,17 +31,15 @@ public sealed class BackplaneTests : IAsyncDisposable
     private readonly ConcurrentQueue<string> _loads = new();
     private int _price = 1;
 
-    public static MatrixTheoryData<Change, bool> Changes => new(Enum.GetValues<Change>(), [false, true]);
+    public static IEnumerable<ITheoryDataRow> Changes => TestRun.Rows(new MatrixTheoryData<Change, bool>(Enum.GetValues<Change>(), [false, true]));
 
     /// <summary>Null stands for a crash, after which nobody knows what has changed.</summary>
-    public static TheoryData<string, Change?, bool> Overlaps =>
-    [
-        .. from change in Enum.GetValues<Change>().Cast<Change?>().Append(null)
-           from member in new[] { "a", "b" }
-           from hasSecondLevel in new[] { false, true }
-           where member == "b" || change is Change.Remove or Change.Set or Change.RemoveByTag
-           select (member, change, hasSecondLevel),
-    ];
+    public static IEnumerable<ITheoryDataRow> Overlaps => TestRun.Rows(
+        from change in Enum.GetValues<Change>().Cast<Change?>().Append(null)
+        from member in new[] { "a", "b" }
+        from hasSecondLevel in new[] { false, true }
+        where member == "b" || change is Change.Remove or Change.Set or Change.RemoveByTag
+        select new TheoryDataRow<string, Change?, bool>(member, change, hasSecondLevel));
 
     [Theory]
     [MemberData(nameof(Changes))]

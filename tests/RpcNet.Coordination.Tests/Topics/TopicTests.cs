@@ -187,8 +187,8 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.All(others, m => Assert.Equal([$"{sender}1"], Seen(m)));
     }
 
-    public static MatrixTheoryData<int, bool, double, bool> ShortLives =>
-        new(TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]);
+    public static IEnumerable<ITheoryDataRow> ShortLives => TestRun.Rows(new MatrixTheoryData<int, bool, double, bool>(
+        TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
 
     [Theory]
     [MemberData(nameof(ShortLives))]
