@@ -1,10 +1,16 @@
 using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.SystemNetQuic;
 
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>Whatever a connection has learned about its path can become false. Calls must never hang on it.</summary>
 public sealed class PathChangeTests
 {
+    private const int EthernetMtu = 1500;
+
+    // msquic uses segmentation offload only if the loopback carries packets of this size.
+    private const int MtuWithOffload = 1504;
+
     // As on a wire. Otherwise, the firewall sees each batch of the kernel as one large packet.
     private const string OneByOne = "ip link set lo gso_max_segs 1 && ";
 
@@ -28,21 +34,10 @@ public sealed class PathChangeTests
     [MemberData(nameof(Cases))]
     public async Task Calls_AfterAChangeOfThePath_GoOn(string engine, string change, string kind)
     {
-        var lack = engine.StartsWith("Ngtcp2", StringComparison.Ordinal) ? Ngtcp2Transport.UnsupportedReason
-            : engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? SystemNetQuicTransport.UnsupportedReason
-            : null;
-        Assert.SkipWhen(lack is not null, lack ?? "");
-        if (await RunInNamespaceAsync("nft", "list", "ruleset") is null)
-        {
-            Assert.NotEqual("1", Environment.GetEnvironmentVariable("RPCNET_REQUIRE_HOSTS"));
-            Assert.Skip("The test needs a network namespace, ip and nft.");
-        }
+        var mtu = engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? MtuWithOffload : EthernetMtu;
 
-        var peer = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
-        var output = await RunInNamespaceAsync("dotnet", peer, "change-path", engine, s_changes[change], kind);
+        var output = await ChangePathAsync(mtu, engine, s_changes[change], kind);
 
-        TestContext.Current.TestOutputHelper!.WriteLine(output ?? "");
-        Assert.Contains("change: 0", output, StringComparison.Ordinal);
         Assert.Contains("small: answered", output, StringComparison.Ordinal);
 
         // Only ngtcp2 can stop sending batches.
@@ -50,6 +45,41 @@ public sealed class PathChangeTests
         var survives = canCarry && (kind != "stream" || KeepsConnection(engine, change));
         Assert.Matches(survives ? "large: answered" : "large: (answered|Unavailable)", output);
         Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
+    }
+
+    /// <summary>A batch of 53 larger packets would overflow a buffer of msquic before 2.5.</summary>
+    [Theory]
+    [InlineData(EthernetMtu, true)]
+    [InlineData(MtuWithOffload, false)]
+    public async Task Packets_OfAnOldMsQuic_AreSmallOnlyWithoutOffload(int mtu, bool areSmall)
+    {
+        var isOld = SystemNetQuicTransport.IsSupported && MsQuicParameters.GetVersion() is { Major: 2, Minor: 3 or 4 };
+        Assert.SkipUnless(isOld, "The test needs msquic 2.3 or 2.4.");
+
+        var output = await ChangePathAsync(mtu, "SystemNetQuic", OneByOne + Drop("meta l4proto udp meta length gt 1264"), "stream");
+
+        Assert.Contains(areSmall ? "large: answered" : "large: Unavailable", output, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> ChangePathAsync(int mtu, string engine, string command, string kind)
+    {
+        var lack = engine.StartsWith("Ngtcp2", StringComparison.Ordinal) ? Ngtcp2Transport.UnsupportedReason
+            : engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? SystemNetQuicTransport.UnsupportedReason
+            : null;
+        Assert.SkipWhen(lack is not null, lack ?? "");
+        if ((await RunInNamespaceAsync(mtu, "nft", "list", "ruleset")).ExitCode != 0)
+        {
+            Assert.NotEqual("1", Environment.GetEnvironmentVariable("RPCNET_REQUIRE_HOSTS"));
+            Assert.Skip("The test needs a network namespace, ip and nft.");
+        }
+
+        var peer = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
+        var (code, output, errors) = await RunInNamespaceAsync(mtu, "dotnet", peer, "change-path", engine, command, kind);
+
+        TestContext.Current.TestOutputHelper!.WriteLine(output + errors);
+        Assert.True(code == 0, $"The peer ended with {code}.");
+        Assert.Contains("change: 0", output, StringComparison.Ordinal);
+        return output;
     }
 
     // A stream isn't sent again, so it fails with its connection.
@@ -78,13 +108,10 @@ public sealed class PathChangeTests
     private static string Drop(string match) =>
         $"nft 'add table inet path; add chain inet path in {{ type filter hook input priority 0; }}; add rule inet path in {match} drop'";
 
-    /// <returns>The output; null if the command failed.</returns>
-    private static async Task<string?> RunInNamespaceAsync(params string[] command)
+    private static Task<ProcessResult> RunInNamespaceAsync(int mtu, params string[] command)
     {
-        const string Script = "export PATH=$PATH:/usr/sbin:/sbin; ip link set lo mtu 1500 up && exec timeout 120 \"$@\"";
+        var script = $"export PATH=$PATH:/usr/sbin:/sbin; ip link set lo mtu {mtu} up && exec timeout 120 \"$@\"";
         string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
-        var (code, output, errors) = await Shell.TryAsync("unshare", [.. user, "--net", "sh", "-c", Script, "sh", .. command]);
-        Console.Error.Write(errors);
-        return code == 0 ? output : null;
+        return Shell.TryAsync("unshare", [.. user, "--net", "sh", "-c", script, "sh", .. command]);
     }
 }

@@ -18,12 +18,17 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const int SetParam = 3;
     private const int GetParam = 4;
     private const uint RetryMemoryParameter = 0x01000000;
+    private const uint VersionParameter = 0x01000004;
     private const uint SettingsParameter = 0x05000004;
     private const uint StatisticsParameter = 0x05000016;
+    private const uint FeaturesParameter = 0x81000005;
+    private const uint SegmentationFeature = 1 << 2;
     private const ulong HasIdleTimeout = 1 << 2;
     private const ulong HasDisconnectTimeout = 1 << 15;
     private const ulong HasKeepAliveInterval = 1 << 16;
     private const ulong HasCongestionControl = 1 << 17;
+    private const ulong HasMinimumMtu = 1 << 22;
+    private const ulong HasMaximumMtu = 1 << 23;
     private const ushort Bbr = 1;
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
@@ -62,6 +67,13 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
         return TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
+    /// <summary>Fixes the size of IP packets, which is only possible before the connection has started.</summary>
+    public void SetMtu(ushort mtu)
+    {
+        var settings = new Settings { IsSet = HasMinimumMtu | HasMaximumMtu, MinimumMtu = mtu, MaximumMtu = mtu };
+        TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
     /// <summary>Waits for msquic's worker thread. Returns null if the connection is disposed.</summary>
     public MsQuicStatistics? ReadStatistics()
     {
@@ -79,6 +91,22 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     }
 
     public static bool TrySetRetryMemoryLimit(ushort limit) => TryCall(handle: 0, SetParam, RetryMemoryParameter, sizeof(ushort), &limit);
+
+    /// <summary>Null if unknown.</summary>
+    public static Version? GetVersion()
+    {
+        var parts = stackalloc int[4];
+        var length = 4 * sizeof(int);
+        return TryCall(handle: 0, GetParam, VersionParameter, (nint)(&length), parts) ? new Version(parts[0], parts[1]) : null;
+    }
+
+    /// <summary>False also if msquic doesn't say. The parameter is in msquicp.h of versions 2.3 and 2.4.</summary>
+    public static bool HasSegmentationOffload()
+    {
+        uint features = 0;
+        var length = sizeof(uint);
+        return TryCall(handle: 0, GetParam, FeaturesParameter, (nint)(&length), &features) && (features & SegmentationFeature) != 0;
+    }
 
     private static nint* FindFunctions()
     {
@@ -133,5 +161,11 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
 
         [FieldOffset(92)]
         public ushort CongestionControlAlgorithm;
+
+        [FieldOffset(102)]
+        public ushort MinimumMtu;
+
+        [FieldOffset(104)]
+        public ushort MaximumMtu;
     }
 }

@@ -114,7 +114,7 @@ public sealed class SystemNetQuicTransport : ITransport
                             connection.RemoteEndPoint,
                             acceptAbsent: options.Tls.ClientCertificates != ClientCertificateMode.Required);
                         checks.Add(connection, check);
-                        SelectCongestionControl(connection);
+                        Prepare(connection);
                         return new(NativeOptions.ForServer(options, connection.RemoteEndPoint, hello.ServerName, check, _logger));
                     },
                 },
@@ -156,13 +156,22 @@ public sealed class SystemNetQuicTransport : ITransport
     [SupportedOSPlatform("windows")]
     private ValueTask<QuicConnection> StartAsync(QuicClientConnectionOptions options, CancellationToken cancellationToken)
     {
-        if (UsesBbr && PreparedConnect.IsAvailable)
+        if ((UsesBbr || SendBatchGuard.IsNeeded) && PreparedConnect.IsAvailable)
         {
-            return PreparedConnect.ConnectAsync(options, SelectCongestionControl, cancellationToken);
+            return PreparedConnect.ConnectAsync(options, Prepare, cancellationToken);
         }
 
         SelectCongestionControl(connection: null);
         return QuicConnection.ConnectAsync(options, cancellationToken);
+    }
+
+    [SupportedOSPlatform("linux")]
+    [SupportedOSPlatform("macos")]
+    [SupportedOSPlatform("windows")]
+    private void Prepare(QuicConnection connection)
+    {
+        SendBatchGuard.Apply(connection);
+        SelectCongestionControl(connection);
     }
 
     /// <param name="connection">Null if the connection can't be reached before it starts.</param>
