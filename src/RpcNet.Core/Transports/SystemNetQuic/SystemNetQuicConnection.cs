@@ -37,6 +37,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     private readonly SilenceMonitor? _silence;
     private readonly Task _pump;
     private readonly Lock _gate = new();
+    private volatile TransportException? _loss;
     private Task? _closing;
     private Task? _disposing;
 
@@ -176,12 +177,14 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         TransportError.ConnectionAborted,
         $"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.");
 
-    // Closing waits for the peer, so the application hears of the end first.
+    // The close begins first. Otherwise, the application could abort a stream, and the call would count as cancelled.
+    // Closing waits for the peer, but the application hears of the end at once.
     private void EndAsLost(TransportError error, string reason)
     {
-        _closed.TrySetResult(new TransportException(error, reason));
-        _inbound.Writer.TryComplete();
+        var loss = _loss ??= new TransportException(error, reason);
         _ = CloseOnce(_options.DefaultCloseErrorCode);
+        _closed.TrySetResult(loss);
+        _inbound.Writer.TryComplete();
     }
 
     private async Task PumpAsync()
@@ -195,9 +198,9 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
             }
             catch (Exception e)
             {
-                _closed.TrySetResult(IsEnd(e)
+                _closed.TrySetResult(_loss ?? (IsEnd(e)
                     ? ErrorMapping.OfConnection(e, _native.RemoteEndPoint)
-                    : new TransportException(TransportError.Internal, $"System.Net.Quic failed: {e.Message}", innerException: e));
+                    : new TransportException(TransportError.Internal, $"System.Net.Quic failed: {e.Message}", innerException: e)));
                 _inbound.Writer.TryComplete();
                 _silence?.Dispose();
                 _path?.Dispose();
@@ -237,7 +240,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
             {
                 await _native.CloseAsync(errorCode, CancellationToken.None).ConfigureAwait(false);
             }
-            catch (Exception e) when (Closed.IsCompleted && IsEnd(e))
+            catch (Exception e) when ((Closed.IsCompleted || _loss is not null) && IsEnd(e))
             {
                 // The connection has already ended. Closed has the reason.
             }
