@@ -47,6 +47,17 @@ public sealed class PathChangeTests
         Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
     }
 
+    /// <summary>Both sides send keep-alives during the wait. Large ones would be lost, and small answers with them.</summary>
+    [Theory]
+    [InlineData("Ngtcp2+Tcp")]
+    [InlineData("SystemNetQuic+Tcp")]
+    public async Task SmallAnswers_AfterAWaitOnAPathThatDropsLargeOnes_Arrive(string engine)
+    {
+        var output = await ChangePathAsync(EthernetMtu, engine, OneByOne + Drop("th sport 4433 meta length gt 1250") + " && sleep 2", "request");
+
+        Assert.Matches("large: answered.*\nsmall: answered.*\nagain: answered", output);
+    }
+
     /// <summary>A batch of 53 larger packets would overflow a buffer of msquic before 2.5.</summary>
     [Theory]
     [InlineData(EthernetMtu, true)]

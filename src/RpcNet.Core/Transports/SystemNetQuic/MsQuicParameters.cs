@@ -22,6 +22,7 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const uint SettingsParameter = 0x05000004;
     private const uint StatisticsParameter = 0x05000016;
     private const uint FeaturesParameter = 0x81000005;
+    private const uint PingPaddingParameter = 0x85000003;
     private const uint SegmentationFeature = 1 << 2;
     private const ulong HasIdleTimeout = 1 << 2;
     private const ulong HasDisconnectTimeout = 1 << 15;
@@ -59,6 +60,9 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
         var settings = new Settings { IsSet = HasKeepAliveInterval, KeepAliveIntervalMs = (uint)Math.Max(1, interval.TotalMilliseconds) };
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
+
+    /// <summary>Pads packets with a PING by this many bytes, instead of to the full MTU. The parameter is in msquicp.h.</summary>
+    public void SetPingPadding(ushort bytes) => TryCall(SetParam, PingPaddingParameter, sizeof(ushort), &bytes);
 
     /// <summary>Selects BBR, which is only possible before the connection has started. Returns whether msquic accepted it.</summary>
     public bool TryUseBbr()

@@ -17,6 +17,9 @@ internal sealed class PathMonitor : IDisposable
     // A little longer than the interval of a SilenceMonitor, whose polls then serve both.
     private const int PollsPerIdleTimeout = 7;
 
+    // Enough for a restarted peer to answer with a stateless reset, which must be shorter (RFC 9000 section 10.3).
+    private const ushort PingPadding = 64;
+
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -35,6 +38,10 @@ internal sealed class PathMonitor : IDisposable
     public PathMonitor(QuicConnection connection, Func<TimeSpan> getIdleTimeout, Action onStalled)
     {
         _parameters = new MsQuicParameters(connection);
+
+        // msquic repeats a lost PING together with lost data. At full size, it would take even small answers with it
+        // whenever the path drops large packets, and the detectors wouldn't notice that.
+        _parameters.SetPingPadding(PingPadding);
         _getIdleTimeout = getIdleTimeout;
         _onStalled = onStalled;
         _timer = new LivenessTimer(TimeProvider.System, () => Poll());
