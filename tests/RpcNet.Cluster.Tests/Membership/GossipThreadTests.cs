@@ -30,6 +30,24 @@ public class GossipThreadTests
     }
 
     [Fact]
+    public async Task Run_OfWhatEndsAtOnce_CompletesWithoutThePool()
+    {
+        var thread = new GossipThread("test", TimeProvider.System, static () => { }, Unexpected);
+
+        await thread.RunAsync(async () =>
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                var running = thread.RunAsync(static () => Task.CompletedTask);
+                await Task.Yield();
+                Assert.True(running.IsCompletedSuccessfully);
+            }
+        }).WaitAsync(Limit, TestContext.Current.CancellationToken);
+
+        thread.Stop();
+    }
+
+    [Fact]
     public async Task Wake_WhileWorkKeepsComing_IsOnTime()
     {
         var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -52,24 +52,25 @@ internal sealed class GossipThread : SynchronizationContext
         }
     }
 
-    /// <summary>Runs this on the thread.</summary>
+    /// <summary>Runs this on the thread. The thread pool is only woken for a caller that awaits the result.</summary>
     public Task RunAsync(Func<Task> action)
     {
-        var started = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(
             _ =>
             {
                 try
                 {
-                    started.SetResult(action());
+                    _ = action().ContinueWith(
+                        done.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
                 }
                 catch (Exception e)
                 {
-                    started.SetException(e);
+                    done.SetException(e);
                 }
             },
             null);
-        return started.Task.Unwrap();
+        return done.Task;
     }
 
     public override void Post(SendOrPostCallback d, object? state)
