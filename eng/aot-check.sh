@@ -50,6 +50,8 @@ fi
 
 program=$out/${project##*/}
 [[ $kind == trimmed || ! -e $program.dll ]] || fail "$program isn't a native program"
+# Its messages need none of them. The name is in the program's symbols.
+[[ $kind != hosted ]] || ! grep -qa MessagePack_StandardVisitor "$program" || fail "$program has the converters of Nerdbank.MessagePack"
 echo "aot-check: $program, $(stat -c %s "$program") bytes"
 timeout 300 "$program" "${arguments[@]}" || fail "the program ended with code $?"
 echo "aot-check: passed"

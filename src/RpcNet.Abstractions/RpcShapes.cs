@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using PolyType;
 using PolyType.Abstractions;
+using RpcNet.Messages;
 
 namespace RpcNet;
 
@@ -13,12 +14,13 @@ public static class RpcShapes
 {
     private static readonly AssemblyRegistry<ITypeShapeProvider> Providers = new();
 
-    static RpcShapes() => Register(BuiltInShapes.GeneratedTypeShapeProvider);
+    static RpcShapes() => Providers.Add(BuiltInShapes.GeneratedTypeShapeProvider, typeof(BuiltInShapes).Assembly);
 
     /// <summary>Adds the shapes of an assembly. Called by generated module initializers. Adding them again has no effect.</summary>
     public static void Register(ITypeShapeProvider provider)
     {
         ArgumentNullException.ThrowIfNull(provider);
+        ShapeSerializer.Keep();
         Providers.Add(provider, provider.GetType().Assembly);
     }
 

@@ -76,16 +76,19 @@ public sealed class ContractGenerator : IIncrementalGenerator
         var witness = First(Annotated(context, Symbols.GenerateShapeFor, ShapeSource.OfWitness));
         var genericWitness = First(Annotated(context, Symbols.GenerateShapeForOfT, ShapeSource.OfWitness));
         var foreign = contracts.SelectMany(static (contract, _) => contract.ForeignShapes).Collect();
-        var messagePack = context.CompilationProvider.Select(static (compilation, _) => Symbols.HasMessagePackCSharp(compilation));
-        var shapes = own.Combine(witness).Combine(genericWitness).Combine(foreign).Combine(messagePack)
+        var referenced = context.CompilationProvider.Select(static (compilation, _) =>
+            (Symbols.HasMessagePackCSharp(compilation), ShapeSource.AreReferenced(compilation)));
+        var shapes = own.Combine(witness).Combine(genericWitness).Combine(foreign).Combine(referenced)
             .Select(static (all, _) =>
             {
-                var ((((own, witness), genericWitness), foreign), hasMessagePack) = all;
-                var assembly = own ?? witness ?? genericWitness;
+                var ((((own, witness), genericWitness), foreign), (hasMessagePack, hasShapes)) = all;
+                var assembly = new[] { own, witness, genericWitness }.FirstOrDefault(static provider => provider?.Length > 0);
+                hasShapes |= assembly is null && (own ?? witness ?? genericWitness) is not null;
                 var others = foreign.Distinct().OrderBy(f => f, StringComparer.Ordinal);
                 return new EquatableArray<string>(
                     (assembly is null ? others : others.Prepend(assembly)).Select(ShapeWriter.Register)
-                        .Concat(hasMessagePack ? [ShapeWriter.RegisterMessagePack] : []));
+                        .Concat(hasMessagePack ? [ShapeWriter.RegisterMessagePack] : [])
+                        .Concat(hasShapes ? [ShapeWriter.KeepShapes] : []));
             })
             .WithTrackingName(ShapesStep);
         context.RegisterSourceOutput(shapes, static (output, registrations) =>
@@ -108,5 +111,5 @@ public sealed class ContractGenerator : IIncrementalGenerator
 
     private static IncrementalValueProvider<string?> First(IncrementalValuesProvider<string?> all) =>
         all.Collect().Select(static (ImmutableArray<string?> found, CancellationToken _) =>
-            found.Where(f => f is not null).OrderBy(f => f, StringComparer.Ordinal).FirstOrDefault());
+            found.Where(f => f is not null).OrderBy(f => f is "").ThenBy(f => f, StringComparer.Ordinal).FirstOrDefault());
 }

@@ -7,6 +7,7 @@ try
     await Registrations.CheckAsync();
     await LibraryClasses.CheckAsync();
     await Members.CheckAsync();
+    await Messages.CheckAsync();
 
     // The compiler can't remove a branch that awaits.
     await (HasAllPackages ? GrpcCode.CheckAsync() : Task.CompletedTask);

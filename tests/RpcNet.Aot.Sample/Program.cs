@@ -73,6 +73,7 @@ Check($"filter ({filtered} calls)", filtered == 7); // It does not see the call 
 await Stock.CheckAsync(channel.CreateClient<IStock>(), Check);
 await Parcels.CheckAsync(channel.CreateClient<IParcels>(), channel, Check);
 Limits.Check(Check);
+Check("a shape without a contract", Memo.Copy(new("a", [1])) is { Text: "a", Marks: [1] });
 Check("drain", await server.DrainAsync("done", TimeSpan.FromSeconds(5)));
 Console.WriteLine("aot: all passed");
 return 0;

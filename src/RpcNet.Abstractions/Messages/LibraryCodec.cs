@@ -6,9 +6,11 @@ namespace RpcNet.Messages;
 /// <summary>A type that a converter of Nerdbank.MessagePack or of the application writes.</summary>
 /// <param name="shape">Creates the shape, from which the library makes its converter.</param>
 /// <param name="converter">Creates the converter instead.</param>
-internal class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePackConverter<T>>? converter = null) : MessageCodec<T>
+internal sealed class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePackConverter<T>>? converter = null) : MessageCodec<T>
 {
     private MessagePackConverter<T> Converter => field ??= converter?.Invoke() ?? MessageLibrary.Context.GetConverter(Shape);
+
+    private MessagePackConverter<T> Lenient => field ??= converter?.Invoke() ?? MessageLibrary.LenientContext.GetConverter(Shape);
 
     public override void Write(ref MessageWriter writer, T value)
     {
@@ -20,7 +22,8 @@ internal class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePackConver
     public override T Read(ref MessageReader reader)
     {
         var inner = new MessagePackReader(reader.Rest);
-        var value = Converter.Read(ref inner, MessageLibrary.Context with { MaxDepth = MessagePath.MaxDepth - reader.Depth });
+        var (chosen, context) = reader.IsLenient ? (Lenient, MessageLibrary.LenientContext) : (Converter, MessageLibrary.Context);
+        var value = chosen.Read(ref inner, context with { MaxDepth = MessagePath.MaxDepth - reader.Depth });
         reader.Advance((int)inner.Consumed);
         return value!;
     }

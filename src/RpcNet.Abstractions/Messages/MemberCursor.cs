@@ -95,12 +95,14 @@ public ref struct MemberCursor
             }
 
             Mark();
-            return ifNil.HasFlag(MemberTraits.RefusesNull) ? throw new InvalidDataException("The value is null, but the member is declared without '?'") : Position;
+            return ifNil.HasFlag(MemberTraits.RefusesNull) && !reader.IsLenient
+                ? throw new InvalidDataException("The value is null, but the member is declared without '?'")
+                : Position;
         }
 
         for (Position = _inOrder; Position < Layout.Prefixes.Length; Position++)
         {
-            if (Layout.Prefixes[Position].Traits.HasFlag(MemberTraits.Required) && !IsSeen(Position))
+            if (Layout.Prefixes[Position].Traits.HasFlag(MemberTraits.Required) && !IsSeen(Position) && !reader.IsLenient)
             {
                 throw new InvalidDataException("A required member is missing");
             }

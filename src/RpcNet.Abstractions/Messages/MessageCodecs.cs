@@ -23,8 +23,15 @@ public static class MessageCodecs
         return codec;
     }
 
-    /// <summary>For a number, string, date or other type that Nerdbank.MessagePack knows.</summary>
-    public static MessageCodec<T> Scalar<T>() => new ScalarCodec<T>();
+    /// <summary>Keeps the code for types that only have a shape of PolyType in a native program.</summary>
+    public static void KeepShapes() => ShapeSerializer.Keep();
+
+    /// <summary>For any number, string, date or other type that Nerdbank.MessagePack knows.</summary>
+    public static MessageCodec<T> Scalar<T>() =>
+        BuiltInCodecs.Find<T>() is ScalarCodec<T> ? Plain<T>() : new LibraryCodec<T>(MessageShapes.WithoutMembers<T>);
+
+    /// <summary>For one of the common scalars, which need no converter of Nerdbank.MessagePack.</summary>
+    public static MessageCodec<T> Plain<T>() => new ScalarCodec<T>();
 
     /// <summary>For the elements, documents and nodes of System.Text.Json.</summary>
     public static MessageCodec<T> Json<T>() => JsonCodec<T>.Instance;
@@ -42,7 +49,7 @@ public static class MessageCodecs
         new ProtobufCodec<T>(members, write, parse, fields);
 
     /// <summary>For a type that travels as its string.</summary>
-    public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Scalar<string>);
+    public static MessageCodec<T> Text<T>(Func<string, T> parse) => Surrogate(new TextMarshaler<T>(parse), Plain<string>);
 
     /// <summary>For an enum. The names are for serializers that write them.</summary>
     public static MessageCodec<T> Enum<T, TNumber>(Func<Dictionary<string, TNumber>> names)

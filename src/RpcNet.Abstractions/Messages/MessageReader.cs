@@ -28,6 +28,9 @@ public ref struct MessageReader
     /// <summary>Whether the thread has an <see cref="AllocationLimit"/>.</summary>
     internal bool IsLimited { get; init; }
 
+    /// <summary>Whether required members may be missing or null, so that validation can name them.</summary>
+    internal bool IsLenient { get; init; }
+
     internal readonly ReadOnlyMemory<byte> Rest => _payload[_position..];
 
     internal readonly ReadOnlySpan<byte> Ahead => _bytes[_position..];

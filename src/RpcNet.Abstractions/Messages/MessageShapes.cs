@@ -53,7 +53,8 @@ internal sealed class MessageShapes : ITypeShapeProvider
 
     /// <summary>An application's converter can ask for any type.</summary>
     public ITypeShape? GetTypeShape(Type type) =>
-        MessageRegistry.Find(type)?.UntypedShape ?? (ITypeShape?)RpcShapes.FindRegistered(type)?.Accept(new StandInShapes());
+        (MessageRegistry.Find(type) ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Create(type)))?.UntypedShape
+        ?? (ITypeShape?)RpcShapes.FindRegistered(type)?.Accept(ShapeSerializer.StandIns!);
 
     private static bool HasConverter(ITypeShape shape, Type definition) =>
         shape.AttributeProvider.GetCustomAttribute<MessagePackConverterAttribute>()?.ConverterType is { IsGenericType: true } converter

@@ -1,17 +1,15 @@
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
-using Nerdbank.MessagePack;
+using System.Numerics;
+using System.Text;
+using static RpcNet.Messages.ScalarFormats;
 
 namespace RpcNet.Messages;
 
 /// <summary>
-/// A number, date or other value with a fixed format (docs/reference/wire-protocol.md, section 6). Rare types and spellings go to the
-/// library. The compiler keeps only the branch for each value type.
+/// A number, date or other value with a fixed format (docs/reference/wire-protocol.md, section 6). The compiler keeps only the
+/// branch for each value type.
 /// </summary>
-internal sealed class ScalarCodec<T>() : LibraryCodec<T>(static () => MessageShapes.WithoutMembers<T>())
+internal sealed class ScalarCodec<T> : MessageCodec<T>
 {
-    private const sbyte GuidType = 2, DecimalType = 4;
-
     public override void Write(ref MessageWriter writer, T value)
     {
         switch (value)
@@ -69,8 +67,8 @@ internal sealed class ScalarCodec<T>() : LibraryCodec<T>(static () => MessageSha
             case Guid id:
                 WriteGuid(ref writer, id);
                 break;
-            case decimal number when BitConverter.IsLittleEndian:
-                writer.WriteExtension(DecimalType, MemoryMarshal.AsBytes(new ReadOnlySpan<decimal>(in number)));
+            case decimal number:
+                WriteDecimal(ref writer, number);
                 break;
             case byte[] bytes:
                 writer.WriteBinary(bytes);
@@ -78,8 +76,32 @@ internal sealed class ScalarCodec<T>() : LibraryCodec<T>(static () => MessageSha
             case ReadOnlyMemory<byte> bytes:
                 writer.WriteBinary(bytes.Span);
                 break;
+            case Memory<byte> bytes:
+                writer.WriteBinary(bytes.Span);
+                break;
+            case DateOnly date:
+                writer.Write(date.DayNumber);
+                break;
+            case TimeOnly time:
+                writer.Write(time.Ticks);
+                break;
+            case Half number:
+                writer.WriteSingle((float)number);
+                break;
+            case Rune rune:
+                writer.Write(rune.Value);
+                break;
+            case Int128 number:
+                WriteLarge(ref writer, number, Int128Type);
+                break;
+            case UInt128 number:
+                WriteLarge(ref writer, number, UInt128Type);
+                break;
+            case BigInteger number:
+                WriteLarge(ref writer, number, BigIntegerType);
+                break;
             default:
-                base.Write(ref writer, value);
+                writer.Write(value is Uri uri ? uri.OriginalString : (value as Version)?.ToString());
                 break;
         }
     }
@@ -100,12 +122,22 @@ internal sealed class ScalarCodec<T>() : LibraryCodec<T>(static () => MessageSha
         : typeof(T) == typeof(bool) ? (T)(object)reader.ReadBoolean()
         : typeof(T) == typeof(TimeSpan) ? (T)(object)new TimeSpan(reader.ReadInt64())
         : typeof(T) == typeof(DateTime) ? (T)(object)reader.ReadTimestamp()
-        : typeof(T) == typeof(DateTimeOffset) && reader.NextCode == MessagePackCode.MinFixArray + 2 ? (T)(object)ReadOffset(ref reader)
-        : typeof(T) == typeof(Guid) && IsNext(reader.Ahead, GuidType) ? (T)(object)new Guid(reader.ReadExtension(out _), bigEndian: true)
-        : typeof(T) == typeof(decimal) && IsNext(reader.Ahead, DecimalType) ? (T)(object)ToDecimal(reader.ReadExtension(out _))
-        : typeof(T) == typeof(byte[]) && reader.NextType == MessagePackType.Binary ? (T)(object)reader.ReadBinary().ToArray()
-        : typeof(T) == typeof(ReadOnlyMemory<byte>) && reader.NextType == MessagePackType.Binary ? (T)(object)new ReadOnlyMemory<byte>(reader.ReadBinary().ToArray())
-        : base.Read(ref reader);
+        : typeof(T) == typeof(DateTimeOffset) ? (T)(object)ReadOffset(ref reader)
+        : typeof(T) == typeof(Guid) ? (T)(object)ReadGuid(ref reader)
+        : typeof(T) == typeof(decimal) ? (T)(object)ReadDecimal(ref reader)
+        : typeof(T) == typeof(byte[]) ? (T)(object)ReadBytes(ref reader)!
+        : typeof(T) == typeof(ReadOnlyMemory<byte>) ? (T)(object)new ReadOnlyMemory<byte>(ReadBytes(ref reader))
+        : typeof(T) == typeof(Memory<byte>) ? (T)(object)new Memory<byte>(ReadBytes(ref reader))
+        : typeof(T) == typeof(DateOnly) ? (T)(object)DateOnly.FromDayNumber(reader.ReadInt32())
+        : typeof(T) == typeof(TimeOnly) ? (T)(object)new TimeOnly(reader.ReadInt64())
+        : typeof(T) == typeof(Half) ? (T)(object)(Half)reader.ReadSingle()
+        : typeof(T) == typeof(Rune) ? (T)(object)new Rune(reader.ReadInt32())
+        : typeof(T) == typeof(Int128) ? (T)(object)ReadLarge<Int128>(ref reader, Int128Type)
+        : typeof(T) == typeof(UInt128) ? (T)(object)ReadLarge<UInt128>(ref reader, UInt128Type)
+        : typeof(T) == typeof(BigInteger) ? (T)(object)ReadLarge<BigInteger>(ref reader, BigIntegerType)
+        : reader.ReadString() is not { } text ? default!
+        : typeof(T) == typeof(Uri) ? (T)(object)new Uri(text, UriKind.RelativeOrAbsolute)
+        : (T)(object)new Version(text);
 
     /// <summary>Types of more than 32 bits fold them in GetHashCode, so that anyone can make them collide.</summary>
     public override int Hash(T value) => value switch
@@ -124,24 +156,4 @@ internal sealed class ScalarCodec<T>() : LibraryCodec<T>(static () => MessageSha
         Version version => KeyedHash.Of((version.Major, version.Minor, version.Build, version.Revision)),
         _ => base.Hash(value),
     };
-
-    private static bool IsNext(ReadOnlySpan<byte> ahead, sbyte type) => ahead is [MessagePackCode.FixExt16, var found, ..] && found == type;
-
-    private static void WriteGuid(ref MessageWriter writer, Guid id)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        id.TryWriteBytes(bytes, bigEndian: true, out _);
-        writer.WriteExtension(GuidType, bytes);
-    }
-
-    private static DateTimeOffset ReadOffset(ref MessageReader reader)
-    {
-        reader.Advance(1);
-        return new DateTimeOffset(reader.ReadTimestamp()).ToOffset(TimeSpan.FromMinutes(reader.ReadInt32()));
-    }
-
-    /// <summary>The constructor refuses an invalid scale.</summary>
-    private static decimal ToDecimal(ReadOnlySpan<byte> bytes) => new([Part(bytes, 2), Part(bytes, 3), Part(bytes, 1), Part(bytes, 0)]);
-
-    private static int Part(ReadOnlySpan<byte> bytes, int index) => BinaryPrimitives.ReadInt32LittleEndian(bytes[(4 * index)..]);
 }

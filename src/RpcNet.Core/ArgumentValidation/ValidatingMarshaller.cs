@@ -1,5 +1,4 @@
 using System.Buffers;
-using Nerdbank.MessagePack;
 using RpcNet.Serialization;
 
 namespace RpcNet.ArgumentValidation;
@@ -12,11 +11,6 @@ namespace RpcNet.ArgumentValidation;
 /// <param name="validate">Gets the value, and whether it lacks members. Returns the fault to throw, or null.</param>
 internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bool, RpcFaultException?> validate) : RpcMarshaller<T>
 {
-    private static readonly Lazy<MessagePackRpcSerializer> Lenient = new(static () => new(new MessagePackSerializer
-    {
-        DeserializeDefaultValues = DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties | DeserializeDefaultValuesPolicy.AllowMissingValuesForRequiredProperties,
-    }));
-
     internal override bool HasOnlyValues => inner.HasOnlyValues;
 
     public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value) => inner.Write(serializer, writer, value);
@@ -45,7 +39,7 @@ internal sealed class ValidatingMarshaller<T>(RpcMarshaller<T> inner, Func<T, bo
     {
         try
         {
-            return validate(inner.Read(Lenient.Value, payload), true);
+            return validate(inner.Read(MessagePackRpcSerializer.Lenient, payload), true);
         }
         catch (Exception e) when (!e.IsOutOfMemory())
         {

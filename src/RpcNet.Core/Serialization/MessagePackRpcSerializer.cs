@@ -1,6 +1,5 @@
 using System.Buffers;
 using Nerdbank.MessagePack;
-using PolyType;
 using RpcNet.Messages;
 
 namespace RpcNet.Serialization;
@@ -10,18 +9,20 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
 {
     /// <summary>False with other options, which generated code doesn't know.</summary>
     private readonly bool _usesCodecs;
+    private readonly bool _isLenient;
+    private ShapeSerializer? _shapes;
 
     /// <summary>Creates a serializer with other options, such as custom converters. Nerdbank.MessagePack then writes all messages, which is slower.</summary>
     public MessagePackRpcSerializer(MessagePackSerializer serializer)
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        Library = MessageLibrary.Extend(serializer);
+        _shapes = ShapeSerializer.Create(serializer);
     }
 
-    private MessagePackRpcSerializer() => _usesCodecs = true;
+    private MessagePackRpcSerializer(bool isLenient) => (_usesCodecs, _isLenient) = (true, isLenient);
 
     /// <summary>The serializer that uses the generated code of contracts. It treats a <see cref="DateTime"/> of unspecified kind as UTC.</summary>
-    public static MessagePackRpcSerializer Default { get; } = new();
+    public static MessagePackRpcSerializer Default { get; } = new(isLenient: false);
 
     /// <inheritdoc/>
     public byte CodecId => 1;
@@ -29,8 +30,8 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public string Name => "msgpack";
 
-    /// <summary>Created on first use, since generated codecs don't need it and it's slow to load.</summary>
-    private MessagePackSerializer Library { get => field ??= MessageLibrary.Extend(MessageLibrary.CreateDefault()); init; }
+    /// <summary>Like <see cref="Default"/>, but required members may be missing or null.</summary>
+    internal static MessagePackRpcSerializer Lenient { get; } = new(isLenient: true);
 
     /// <summary>Whether <see cref="Default"/> can write and read a type.</summary>
     internal static bool HasCodeFor<T>() =>
@@ -39,7 +40,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {
-        var codec = _usesCodecs ? MessageRegistry.Find<T>() : null;
+        var codec = FindCodec<T>();
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             other.Serialize(writer, value);
@@ -51,7 +52,7 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
         {
             if (codec is null)
             {
-                Library.Serialize(writer, value, Shape<T>());
+                Shapes(typeof(T)).Write(writer, value);
             }
             else
             {
@@ -68,16 +69,16 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public T Deserialize<T>(ref ReadOnlyMemory<byte> payload)
     {
-        var codec = _usesCodecs ? MessageRegistry.Find<T>() : null;
+        var codec = FindCodec<T>();
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             return other.Deserialize<T>(ref payload);
         }
 
-        var message = new MessageReader(payload) { IsLimited = AllocationLimit.IsSet };
+        var message = new MessageReader(payload) { IsLimited = AllocationLimit.IsSet, IsLenient = _isLenient };
         try
         {
-            var value = codec is null ? ReadByShape<T>(ref message) : codec.Read(ref message);
+            var value = codec is null ? Shapes(typeof(T)).Read<T>(ref message) : codec.Read(ref message);
             payload = message.Rest;
             return value;
         }
@@ -112,15 +113,9 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
         }
     }
 
-    private T ReadByShape<T>(ref MessageReader message)
-    {
-        var reader = new MessagePackReader(message.Rest);
-        var value = Library.Deserialize(ref reader, Shape<T>());
-        message.Advance((int)reader.Consumed);
-        return value!;
-    }
+    private MessageCodec<T>? FindCodec<T>() =>
+        _usesCodecs ? MessageRegistry.Find<T>() ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Find<T>()) : null;
 
-    /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, so deployed peers need that one.</summary>
-    private ITypeShape<T> Shape<T>() =>
-        (Library.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
+    /// <summary>Created on first use, since generated codecs don't need it and it's slow to load.</summary>
+    private ShapeSerializer Shapes(Type type) => _shapes ??= ShapeSerializer.CreateDefault(_isLenient) ?? throw MessageShapes.Missing(type);
 }

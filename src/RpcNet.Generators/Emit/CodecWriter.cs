@@ -120,9 +120,10 @@ internal sealed class CodecWriter
         {
             MessageKind.Scalar when FrameworkTypes.IsJson(type.Name) => $"{Codecs}Json<{name}>()",
             MessageKind.Scalar when FrameworkTypes.IsText(type.Name) => $"{Codecs}Text<{name}>({name}.Parse)",
+            MessageKind.Scalar when FrameworkTypes.IsPlain(type.Name) => $"{Codecs}Plain<{name}>()",
             MessageKind.Scalar when type.IsUntyped => $"{Codecs}Untyped()",
             MessageKind.Scalar when type.Name == ProtobufTypes.ByteString =>
-                $"{Codecs}Surrogate(new ByteStrings(), {Codecs}Scalar<byte[]>)",
+                $"{Codecs}Surrogate(new ByteStrings(), {Codecs}Plain<byte[]>)",
             MessageKind.Json => CreateJson(type),
             MessageKind.Enum => $"{Codecs}Enum<{name}, {TypeOf(type.Element!)}>(static () => new() {{ {EnumNames(type)} }})",
             MessageKind.Nullable => $"{Codecs}Nullable({CodecOf(type.Element!)})",

@@ -6,6 +6,9 @@ internal static class ShapeWriter
     /// <summary>Registers the serializer for types with attributes of MessagePack-CSharp.</summary>
     public const string RegisterMessagePack = "global::RpcNet.Serialization.MessagePackCSharpRpcSerializer.RegisterAttributedTypes();";
 
+    /// <summary>Keeps the serializer for shapes that aren't registered in a native program.</summary>
+    public const string KeepShapes = "global::RpcNet.Messages.MessageCodecs.KeepShapes();";
+
     /// <summary>Registers a shape provider.</summary>
     public static string Register(string provider) => $"{Names.Rpc}RpcShapes.Register({provider});";
 

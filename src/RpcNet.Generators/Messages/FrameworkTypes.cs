@@ -6,12 +6,17 @@ namespace RpcNet.Generators.Messages;
 /// <summary>What the model knows about the types of .NET, whose private state a compiler can't see.</summary>
 internal static class FrameworkTypes
 {
-    private static readonly HashSet<string> Scalars =
+    private static readonly HashSet<string> Plain =
     [
         "bool", "byte", "sbyte", "short", "ushort", "int", "uint", "long", "ulong", "float", "double", "decimal", "char", "string", "byte[]",
         "System.Half", "System.Int128", "System.UInt128", "System.DateTime", "System.DateTimeOffset", "System.TimeSpan", "System.DateOnly",
         "System.TimeOnly", "System.Guid", "System.Text.Rune", "System.Numerics.BigInteger", "System.Uri", "System.Version", "System.Memory<byte>",
-        "System.ReadOnlyMemory<byte>", "System.Globalization.CultureInfo", "System.Text.Encoding", "System.Drawing.Point", "System.Drawing.Color",
+        "System.ReadOnlyMemory<byte>",
+    ];
+
+    private static readonly HashSet<string> OfLibrary =
+    [
+        "System.Globalization.CultureInfo", "System.Text.Encoding", "System.Drawing.Point", "System.Drawing.Color",
         "Nerdbank.MessagePack.RawMessagePack", "Nerdbank.MessagePack.MessagePackValue", "Nerdbank.MessagePack.Extension",
         "Nerdbank.MessagePack.UnusedDataPacket",
     ];
@@ -28,7 +33,10 @@ internal static class FrameworkTypes
         || type.ContainingAssembly?.Name is not { } assembly
         || assembly is "System" or "netstandard" or "mscorlib" || assembly.StartsWith("System.", StringComparison.Ordinal);
 
-    public static bool IsScalar(string name) => Scalars.Contains(name) || IsJson(name) || IsText(name);
+    public static bool IsScalar(string name) => IsPlain(name) || OfLibrary.Contains(name) || IsJson(name) || IsText(name);
+
+    /// <summary>Whether the type is a scalar that RpcNet writes without a converter of Nerdbank.MessagePack.</summary>
+    public static bool IsPlain(string name) => Plain.Contains(name);
 
     public static bool IsJson(string name) => name is "System.Text.Json.JsonElement" or "System.Text.Json.JsonDocument"
         or "System.Text.Json.Nodes.JsonNode" or "System.Text.Json.Nodes.JsonObject" or "System.Text.Json.Nodes.JsonArray" or "System.Text.Json.Nodes.JsonValue";

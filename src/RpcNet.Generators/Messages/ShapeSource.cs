@@ -8,23 +8,32 @@ namespace RpcNet.Generators.Messages;
 /// <summary>C# expressions for the shape provider that PolyType generates in an assembly.</summary>
 internal static class ShapeSource
 {
-    /// <summary>For a type with [GenerateShape]; null if the generated code can't access its shape.</summary>
-    public static string? OfShape(INamedTypeSymbol type) => IsUsable(type) ? OfShapeable(type) : null;
+    /// <summary>For a type with [GenerateShape]; empty if the generated code can't access its shape.</summary>
+    public static string? OfShape(INamedTypeSymbol type) =>
+        NeedsNoShapes(type.ContainingAssembly) ? null : IsUsable(type) ? OfShapeable(type) : "";
 
     /// <summary>For a witness class with [GenerateShapeFor].</summary>
     public static string? OfWitness(INamedTypeSymbol type) =>
         IsUsable(type) && !type.IsStatic
             ? $"{type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat)}.GeneratedTypeShapeProvider"
-            : null;
+            : "";
 
     /// <summary>For a message type of another assembly; null if the type has no shape there.</summary>
     public static string? OfForeign(ITypeSymbol type, Compilation compilation) =>
         type is INamedTypeSymbol { Arity: 0 } named
         && !SymbolEqualityComparer.Default.Equals(named.ContainingAssembly, compilation.Assembly)
-        && IsShapeable(named)
+        && IsShapeable(named) && !NeedsNoShapes(named.ContainingAssembly)
         && compilation.IsSymbolAccessibleWithin(named, compilation.Assembly)
             ? OfShapeable(named)
             : null;
+
+    /// <summary>Whether a referenced assembly has generated shapes, which the application could serialize without a contract.</summary>
+    public static bool AreReferenced(Compilation compilation) => compilation.SourceModule.ReferencedAssemblySymbols.Any(static assembly =>
+        !NeedsNoShapes(assembly) && assembly.GlobalNamespace.GetMembers("PolyType").Any(static n => n.GetMembers("SourceGenerator").Any()));
+
+    /// <summary>Whether the assembly's shapes are private, or only for types that also have a codec.</summary>
+    private static bool NeedsNoShapes(IAssemblySymbol assembly) =>
+        assembly.Name is "PolyType" or "Nerdbank.MessagePack" or "RpcNet.Abstractions" or "RpcNet.Cluster";
 
     public static bool IsShapeable(INamedTypeSymbol type) =>
         type.Interfaces.Any(i => Symbols.Is(i, "PolyType", "IShapeable", 1)

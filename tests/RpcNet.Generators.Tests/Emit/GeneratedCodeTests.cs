@@ -66,4 +66,23 @@ public sealed class GeneratedCodeTests
         GeneratorHarness.AssertCompiles(GeneratorHarness.WithGenerated(contract));
         Assert.Empty(await Analysis.AnalyzerHarness.AnalyzeAsync(contract));
     }
+
+    [Theory]
+    [InlineData("public record Item(int Id);", false)]
+    [InlineData("[PolyType.GenerateShape] public partial record Item(int Id);", true)]
+    [InlineData("[PolyType.GenerateShapeFor<int[][]>] internal partial class Witness;", true)]
+    [InlineData("public partial class Outer { [PolyType.GenerateShapeFor<int[][]>] private partial class Witness; }", true)]
+    public void Output_WithShapesOutsideOfContracts_KeepsThemInNativePrograms(string source, bool hasShapes)
+    {
+        var own = GeneratorHarness.Compile(GeneratorHarness.Parse("#pragma warning disable CS1591\n" + source)).WithAssemblyName("Lib");
+        using var image = new MemoryStream();
+        Assert.True(GeneratorHarness.WithGenerated(own).Emit(image).Success);
+        var referring = GeneratorHarness.Compile().AddReferences(Messages.CompiledMessages.Save(image.ToArray()));
+
+        Assert.All([own, referring], compilation =>
+        {
+            var text = GeneratorHarness.Generate(compilation).GetValueOrDefault("RpcNet.Shapes.g.cs", "");
+            Assert.Equal(hasShapes, text.Contains("KeepShapes()", StringComparison.Ordinal) || text.Contains("RpcShapes.Register(", StringComparison.Ordinal));
+        });
+    }
 }

@@ -1,0 +1,55 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Nerdbank.MessagePack;
+using PolyType;
+using PolyType.Abstractions;
+
+namespace RpcNet.Messages;
+
+/// <summary>Lets Nerdbank.MessagePack write and read whole messages by their shapes.</summary>
+/// <remarks>
+/// Native AOT would compile the library's converters for every type that has a shape, which almost doubles a small program. So the
+/// methods are virtual, and a native program only creates an instance if it calls <see cref="Keep"/> or has its own serializer.
+/// </remarks>
+internal abstract class ShapeSerializer
+{
+    private static Func<bool, ShapeSerializer>? _create;
+    private static TypeShapeVisitor? _standIns;
+
+    /// <summary>Whether <see cref="CreateDefault"/> returns a serializer.</summary>
+    public static bool IsKept => RuntimeFeature.IsDynamicCodeSupported || _create is not null;
+
+    /// <summary>Null unless <see cref="IsKept"/>, because the shapes that it makes refer to the library's converters.</summary>
+    public static TypeShapeVisitor? StandIns => RuntimeFeature.IsDynamicCodeSupported ? new StandInShapes() : _standIns;
+
+    public static void Keep() => (_standIns, _create) = (new StandInShapes(), Default);
+
+    /// <inheritdoc cref="MessageLibrary.Create"/>
+    public static ShapeSerializer? CreateDefault(bool isLenient) =>
+        RuntimeFeature.IsDynamicCodeSupported ? Default(isLenient) : _create?.Invoke(isLenient);
+
+    public static ShapeSerializer Create(MessagePackSerializer library) => new OfLibrary(MessageLibrary.Extend(library));
+
+    public abstract void Write<T>(IBufferWriter<byte> writer, T value);
+
+    public abstract T Read<T>(ref MessageReader message);
+
+    private static OfLibrary Default(bool isLenient) => new(MessageLibrary.Create(isLenient));
+
+    private sealed class OfLibrary(MessagePackSerializer library) : ShapeSerializer
+    {
+        public override void Write<T>(IBufferWriter<byte> writer, T value) => library.Serialize(writer, value, Shape<T>());
+
+        public override T Read<T>(ref MessageReader message)
+        {
+            var reader = new MessagePackReader(message.Rest);
+            var value = library.Deserialize(ref reader, Shape<T>());
+            message.Advance((int)reader.Consumed);
+            return value!;
+        }
+
+        /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, so deployed peers need that one.</summary>
+        private ITypeShape<T> Shape<T>() =>
+            (library.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
+    }
+}
