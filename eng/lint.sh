@@ -43,7 +43,7 @@ new_files() {
 # The build already fails on the style rules and analyzers that dotnet format runs. Whitespace and the order of usings remain, which need
 # no references: one project with only these files loads in seconds, and the solution in minutes.
 check_csharp() {
-  LintFiles=$(printf '%s;' "${@/#/"$PWD"/}") dotnet format eng/lint/NewFiles.csproj ${mode:+"$mode"} --diagnostics IDE0161
+  LintFiles=$(printf '%s;' "${@/#/"$PWD"/}") dotnet format eng/lint/NewFiles.csproj ${mode:+"$mode"} --diagnostics IMPORTS
 }
 
 check_shell() {
