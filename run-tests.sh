@@ -208,7 +208,7 @@ report() {
 
 # At most two projects run at normal priority, because more would take the time that their timeouts count on. The rest of the cores' time
 # goes to jobs at the lowest priority.
-#   others     run first, in two lanes
+#   others     run first, in two lanes; the longest start first, so that the lanes end together
 #   clusters   start many processes; they run next, one at a time
 #   serial     run one test at a time and often wait, so they can run beside the clusters
 #   computing  have only generous time limits; they run beside the clusters, at the lowest priority
@@ -221,7 +221,9 @@ for folder in tests/*.Tests; do
     *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$name") ;;
     # The slow tier's chaos tests get the machine to themselves.
     *.Interop.* | *.Samples.* | *.Transports.*) if [[ ${RPCNET_TESTS-} == all ]]; then others+=("$name"); else serial+=("$name"); fi ;;
-    *.Architecture.* | *.Generators.* | *.Serialization.* | *.Testing.*) computing+=("$name") ;;
+    *.Generators.* | *.Serialization.* | *.Testing.*) computing+=("$name") ;;
+    *.Architecture.*) if [[ ${RPCNET_TESTS-} == all ]]; then computing+=("$name"); else untimed+=("$name"); fi ;;
+    *.Calls.* | *.Compatibility.* | *.Coordination.* | *.Core.* | *.Doors.*) others=("$name" ${others[@]+"${others[@]}"}) ;;
     RpcNet.Cluster.Tests) others+=("$name") untimed+=("$name.Simulation") ;;
     *) others+=("$name") ;;
   esac

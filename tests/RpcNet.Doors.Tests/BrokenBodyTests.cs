@@ -11,8 +11,8 @@ public sealed class BrokenBodyTests
 {
     private const int Length = 900_000;
 
-    public static MatrixTheoryData<string, bool, bool> Bodies => new(
-        ["local Ask", "local Upload", "forwarded Ask", "forwarded Upload", "forwarded gRPC"], [false, true], [false, true]);
+    public static IEnumerable<ITheoryDataRow> Bodies => TestRun.Rows(new MatrixTheoryData<string, bool, bool>(
+        ["local Ask", "local Upload", "forwarded Ask", "forwarded Upload", "forwarded gRPC"], [false, true], [false, true]));
 
     [Theory(Timeout = 60_000)]
     [MemberData(nameof(Bodies))]
@@ -85,7 +85,7 @@ public sealed class BrokenBodyTests
     /// <summary>Kestrel keeps its buffers in pinned memory, with a pool for each port.</summary>
     [Theory(Timeout = 120_000)]
     [InlineData("Contract/Ask", "application/json")]
-    [InlineData("Probe/Ask", "application/grpc")]
+    [SlowData("Probe/Ask", "application/grpc")]
     [InlineData("Probe/Upload", "application/grpc")]
     public Task Bodies_ThatAreResetInHttp2_LeaveNeitherErrorsNorBuffers(string path, string type) => CappedProcess.RunAsync(512, async () =>
     {

@@ -15,14 +15,11 @@ public sealed class StrangerTests
 {
     private const int Limit = 120_000;
     private const int Large = 3_000_000;
-    private const string SlowRow = "set RPCNET_TESTS=all for the slow tier";
-
-    public static bool IsSlowTier => TestRun.IsSlowTier;
 
     [Theory(Timeout = Limit)]
-    [InlineData(Door.HttpLocal, true, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
+    [SlowData(Door.HttpLocal, true)]
     [InlineData(Door.HttpLocal, false)]
-    [InlineData(Door.HttpForwarded, true, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
+    [SlowData(Door.HttpForwarded, true)]
     [InlineData(Door.GrpcWeb, true)]
     public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
     {
@@ -54,7 +51,7 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded)]
-    [InlineData(Door.GrpcWeb, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
+    [SlowData(Door.GrpcWeb)]
     public Task WholeBodies_ThatWaitForAWorker_AreRefusedBeyondATotal(Door door) => CappedProcess.RunAsync(512, async () =>
     {
         var waiting = 0;
@@ -240,9 +237,9 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
-    [InlineData(Door.HttpForwarded, RpcMethodKind.ServerStreaming, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
-    [InlineData(Door.Gateway, RpcMethodKind.ClientStreaming, Skip = SlowRow, SkipUnless = nameof(IsSlowTier))]
-    [InlineData(Door.Gateway, RpcMethodKind.Bidirectional)]
+    [SlowData(Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
+    [SlowData(Door.Gateway, RpcMethodKind.ClientStreaming)]
+    [SlowData(Door.Gateway, RpcMethodKind.Bidirectional)]
     public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
     {
         const int PerConnection = 4;

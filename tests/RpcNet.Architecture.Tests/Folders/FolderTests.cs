@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
+
 namespace RpcNet.Architecture.Tests.Folders;
 
 /// <summary>Within a project, folders don't use each other in cycles.</summary>
 public sealed class FolderTests
 {
+    private static readonly ConcurrentDictionary<string, FolderGraph> Graphs = [];
+
     public static TheoryData<string> Projects =>
         [.. Directory.GetDirectories(Path.Combine(Repository.Root, "src")).Select(static d => Path.GetFileName(d)).Order()];
 
@@ -10,14 +14,14 @@ public sealed class FolderTests
     [MemberData(nameof(Projects))]
     public void Folders_HaveNoCycles(string project)
     {
-        var cycles = new FolderGraph(project, Sources(project)).Cycles.ToList();
+        var cycles = GraphOf(project).Cycles.ToList();
         Assert.True(cycles.Count == 0, string.Join(Environment.NewLine, cycles));
     }
 
     [Fact]
     public void Admin_UsesNothingElseOfHosting()
     {
-        var hosting = new FolderGraph("RpcNet.Hosting", Sources("RpcNet.Hosting"));
+        var hosting = GraphOf("RpcNet.Hosting");
         Assert.Empty(hosting.UsedBy("Admin"));
         Assert.Equal(["Admin"], hosting.UsedBy("Admin/Service"));
     }
@@ -52,6 +56,8 @@ public sealed class FolderTests
 
     [Fact]
     public void Use_InOneDirection_IsNoCycle() => Assert.Empty(Graph("class Server;").Cycles);
+
+    private static FolderGraph GraphOf(string project) => Graphs.GetOrAdd(project, static name => new(name, Sources(name)));
 
     private static FolderGraph Graph(string server) => new("Sample",
     [

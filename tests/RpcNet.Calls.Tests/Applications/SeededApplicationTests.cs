@@ -5,7 +5,7 @@ namespace RpcNet.Calls.Tests.Applications;
 public sealed class SeededApplicationTests
 {
     /// <summary>One seed, such as "17", whose story then includes the hosts' logs, or a range such as "100-199".</summary>
-    private static readonly int[] Range = TestRun.Seeds(fast: 8, slow: 2000);
+    private static readonly int[] Range = TestRun.Seeds(fast: 4, slow: 2000);
 
     public static TheoryData<int> Seeds => new(Range);
 

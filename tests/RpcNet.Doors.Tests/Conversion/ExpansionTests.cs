@@ -28,12 +28,10 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
         """ "values":[[#{}#]] """,
     ];
 
-    public static bool IsSlowTier => TestRun.IsSlowTier;
-
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
     [Theory(Timeout = 300_000)]
     [InlineData(false)]
-    [InlineData(true, Skip = "set RPCNET_TESTS=all for the slow tier", SkipUnless = nameof(IsSlowTier))]
+    [SlowData(true)]
     public Task Requests_ThatExpand_AreRefusedEarly_AndLeaveNothingBehind(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
         foreach (var shape in Shapes)
@@ -46,7 +44,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     });
 
     [Theory(Timeout = 300_000)]
-    [InlineData(false, Skip = "set RPCNET_TESTS=all for the slow tier", SkipUnless = nameof(IsSlowTier))]
+    [SlowData(false)]
     [InlineData(true)]
     public Task ShortRequests_ThatExpandAtTheSameTime_LeaveRoomForUsers(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
