@@ -8,7 +8,7 @@ internal static class MessageLibrary
     private const DeserializeDefaultValuesPolicy Lenient = DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties
         | DeserializeDefaultValuesPolicy.AllowMissingValuesForRequiredProperties;
 
-    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves all later calls.</summary>
+    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves all.</summary>
     public static SerializationContext Context => Contexts.Strict.Value;
 
     /// <summary>The context for a reader with <see cref="MessageReader.IsLenient"/>.</summary>

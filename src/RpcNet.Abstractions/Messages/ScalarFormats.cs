@@ -87,7 +87,9 @@ internal static class ScalarFormats
             return reader.NextCode == MessagePackCode.UInt64 ? T.CreateChecked(reader.ReadUInt64()) : T.CreateChecked(reader.ReadInt64());
         }
 
-        var bytes = type == BigIntegerType ? ReadTagged(ref reader, type, out var isExtension) : ReadFixed(ref reader, type, out isExtension);
+        var bytes = type == BigIntegerType
+            ? ReadTagged(ref reader, type, out var isExtension)
+            : ReadFixed(ref reader, type, out isExtension);
         var isUnsigned = type == UInt128Type;
         return isExtension ? T.ReadBigEndian(bytes, isUnsigned) : T.ReadLittleEndian(bytes, isUnsigned);
     }

@@ -48,7 +48,7 @@ internal abstract class ShapeSerializer
             return value!;
         }
 
-        /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, so deployed peers need that one.</summary>
+        /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, which peers expect.</summary>
         private ITypeShape<T> Shape<T>() =>
             (library.PerfOverSchemaStability ? RpcShapes.Find<T>() : MessageShapes.Find<T>()) ?? throw MessageShapes.Missing(typeof(T));
     }

@@ -28,8 +28,12 @@ internal static class ShapeSource
             : null;
 
     /// <summary>Whether a referenced assembly has generated shapes, which the application could serialize without a contract.</summary>
-    public static bool AreReferenced(Compilation compilation) => compilation.SourceModule.ReferencedAssemblySymbols.Any(static assembly =>
-        !NeedsNoShapes(assembly) && assembly.GlobalNamespace.GetMembers("PolyType").Any(static n => n.GetMembers("SourceGenerator").Any()));
+    /// <remarks>False if the project couldn't compile the file that keeps them.</remarks>
+    public static bool AreReferenced(Compilation compilation) =>
+        compilation is CSharpCompilation { LanguageVersion: >= LanguageVersion.CSharp11 }
+        && compilation.GetTypeByMetadataName("RpcNet.Messages.MessageCodecs") is not null
+        && compilation.SourceModule.ReferencedAssemblySymbols.Any(static assembly => !NeedsNoShapes(assembly)
+            && assembly.GlobalNamespace.GetMembers("PolyType").Any(static n => n.GetMembers("SourceGenerator").Any()));
 
     /// <summary>Whether the assembly's shapes are private, or only for types that also have a codec.</summary>
     private static bool NeedsNoShapes(IAssemblySymbol assembly) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 
 namespace RpcNet.Generators.Tests.Emit;
 
@@ -82,7 +83,11 @@ public sealed class GeneratedCodeTests
         Assert.All([own, referring], compilation =>
         {
             var text = GeneratorHarness.Generate(compilation).GetValueOrDefault("RpcNet.Shapes.g.cs", "");
-            Assert.Equal(hasShapes, text.Contains("KeepShapes()", StringComparison.Ordinal) || text.Contains("RpcShapes.Register(", StringComparison.Ordinal));
+            Assert.Equal(hasShapes, text.Replace("KeepShapes(", "Register(").Contains(".Register(", StringComparison.Ordinal));
         });
+
+        // The file needs C# 11.
+        var old = referring.AddSyntaxTrees(CSharpSyntaxTree.ParseText("", new CSharpParseOptions(LanguageVersion.CSharp10)));
+        Assert.Empty(GeneratorHarness.Generate(old));
     }
 }
