@@ -105,7 +105,7 @@ compile() {
   fi
   # The native compiler takes all cores, which would make other tests late. Its test finds the program up to date, or says why not.
   ! wanted RpcNet.EndToEnd.Tests ||
-    dotnet publish tests/RpcNet.Aot.Hosted -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true --no-restore &
+    dotnet publish tests/assets/RpcNet.Aot.Hosted -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true --no-restore &
   # The releases that tests compare with, while the compiler is warm. If a build fails, those tests say why.
   for release in 0.2 0.3; do
     ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration >/dev/null 2>&1 || true

@@ -24,11 +24,11 @@ fail() {
 
 kind=${1:-core}
 out=artifacts/aot/$kind
-project=tests/RpcNet.Aot.Hosted options=() arguments=()
+project=tests/assets/RpcNet.Aot.Hosted options=() arguments=()
 # These restore other packages than the solution's build does, so they get their own folders.
 apart=(--use-current-runtime --artifacts-path "$PWD/artifacts/aot/build" -p:RunAnalyzers=false -p:TrimmerSingleWarn=false)
 case $kind in
-  core) project=tests/RpcNet.Aot.Sample ;;
+  core) project=tests/assets/RpcNet.Aot.Sample ;;
   hosted) options=(-p:AllPackages=false) ;;
   packages) ;;
   trimmed) options=("${apart[@]}" -p:PublishAot=false -p:PublishTrimmed=true --self-contained) ;;

@@ -7,7 +7,7 @@ usage() {
   cat <<'EOF'
 usage: eng/build-release.sh 0.1|0.2|0.3 PROJECT [CONFIGURATION]
 
-Unpacks the release into artifacts/releases, builds tests/PROJECT there unless it's up to date, and prints the release's folder.
+Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
 EOF
 }
 
@@ -18,8 +18,8 @@ case ${1:-} in
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
-[[ -n ${2:-} && -f tests/$2/$2.csproj ]] || { usage >&2; exit 2; }
-version=$1 project=tests/$2 configuration=${3:-Release}
+[[ -n ${2:-} && -f tests/assets/$2/$2.csproj ]] || { usage >&2; exit 2; }
+version=$1 project=tests/assets/$2 configuration=${3:-Release}
 folder=$PWD/artifacts/releases/$version-${commit:0:7}
 
 if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then

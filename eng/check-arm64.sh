@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs tests/RpcNet.Aot.Sample, a server and a client, for Linux on Arm64 under qemu-user. The emulated system has GnuTLS and no
+# Runs tests/assets/RpcNet.Aot.Sample, a server and a client, for Linux on Arm64 under qemu-user. The emulated system has GnuTLS and no
 # libngtcp2, so the calls use the packaged copy. Needs no root: the emulator and the system are unpacked into artifacts/arm64.
 # Exits with 77 on a machine that has no Debian mirror to get them from.
 set -euo pipefail
@@ -32,7 +32,7 @@ unpack_system() {
 
 [[ -x $folder/qemu-aarch64 ]] || unpack_system
 rm -rf "$folder/program"
-dotnet publish tests/RpcNet.Aot.Sample -c Release -r linux-arm64 --self-contained -o "$folder/program" --nologo -v:quiet \
+dotnet publish tests/assets/RpcNet.Aot.Sample -c Release -r linux-arm64 --self-contained -o "$folder/program" --nologo -v:quiet \
   -p:PublishAot=false -p:UseSharedCompilation=true
 
 # The emulator is slow with code that's mapped twice, and with the address space that the collector reserves by default.

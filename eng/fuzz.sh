@@ -8,8 +8,8 @@ usage() {
 usage: eng/fuzz.sh [--seconds N] [--save] [TARGET ...]
 
   --seconds N  how long to run each target; default 60
-  --save       add what was found to the corpus in tests/RpcNet.Fuzz/Corpus, without inputs that reach no code of their own
-  TARGET       default: all; `tests/RpcNet.Fuzz/FuzzTarget.cs` has them
+  --save       add what was found to the corpus in tests/assets/RpcNet.Fuzz/Corpus, without inputs that reach no code of their own
+  TARGET       default: all; `tests/assets/RpcNet.Fuzz/FuzzTarget.cs` has them
 
 Inputs that break a parser are in artifacts/fuzz/TARGET/found/default/crashes. The script fails if there are any.
 TEXT
@@ -39,7 +39,7 @@ rm -rf "$folder"
 mkdir -p "$folder"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_ROLL_FORWARD=Major
 dotnet tool restore >"$folder/build.log" 2>&1 \
-  && dotnet publish tests/RpcNet.Fuzz -c Release -o "$app" --nologo -v:quiet -p:UseSharedCompilation=true >>"$folder/build.log" 2>&1 \
+  && dotnet publish tests/assets/RpcNet.Fuzz -c Release -o "$app" --nologo -v:quiet -p:UseSharedCompilation=true >>"$folder/build.log" 2>&1 \
   || { tail -n 20 "$folder/build.log"; say "the build failed"; exit 1; }
 ((${#targets[@]})) || mapfile -t targets < <(dotnet "$app/RpcNet.Fuzz.dll" list)
 for target in "${targets[@]}"; do
@@ -70,7 +70,7 @@ for target in "${targets[@]}"; do
   if ((save)); then
     afl-cmin -i "$work/found/default/queue" -o "$work/least" -t 5000 -m none -- "$(command -v dotnet)" "$app/RpcNet.Fuzz.dll" run "$target" >>"$work/log" 2>&1 \
       || { tail -n 5 "$work/log"; say "$target: the corpus can't be reduced"; exit 1; }
-    dotnet "$app/RpcNet.Fuzz.dll" import "$target" "$work/least" tests/RpcNet.Fuzz/Corpus
+    dotnet "$app/RpcNet.Fuzz.dll" import "$target" "$work/least" tests/assets/RpcNet.Fuzz/Corpus
   fi
 done
 exit $failed

@@ -37,7 +37,7 @@ public sealed class ContractFileTests(Versions versions)
     public async Task Contracts_Changed_AreReported(string release, string before, string after, string id) => Assert.Contains(
         await AnalyzeAsync(release, source => source.Replace(before, after, StringComparison.Ordinal)), diagnostic => diagnostic.Id == id);
 
-    private string GetProject(string release) => Path.Combine(versions[release].Released.Sources, "tests", Installation.App);
+    private string GetProject(string release) => Path.Combine(versions[release].Released.Sources, Repository.Assets, Installation.App);
 
     private async Task<IEnumerable<Diagnostic>> AnalyzeAsync(string release, Func<string, string> edit)
     {

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RpcNet.EndToEnd.Tests;
 
-/// <summary>A process with one or more members of a cluster (tests/RpcNet.ClusterNode): its output, its input, its signals.</summary>
+/// <summary>A process with one or more members of a cluster (tests/assets/RpcNet.ClusterNode): its output, its input, its signals.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -24,7 +24,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Starts a process for these members, "id=address" each.</summary>
     public static NodeProcess Start(string members, string seeds, string folder, params (string Name, string Value)[] environment)
     {
-        var start = new ProcessStartInfo(Repository.Executable("tests", "RpcNet.ClusterNode"), [members, seeds])
+        var start = new ProcessStartInfo(Repository.Executable(Repository.Assets, "RpcNet.ClusterNode"), [members, seeds])
         {
             RedirectStandardInput = true,
             WorkingDirectory = folder,

@@ -35,7 +35,7 @@ public sealed class UpgradeTests
         await Requirements.CheckAsync();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var root = await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration]);
-        var old = Repository.Executable("tests", "RpcNet.Hosts.Node", root.Trim());
+        var old = Repository.Executable(Repository.Assets, "RpcNet.Hosts.Node", root.Trim());
         await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
         for (var i = 0; i < pods; i++)
         {

@@ -7,6 +7,9 @@ public static class Repository
 
     public static string Solution => Path.Combine(Root, "RpcNet.sln");
 
+    /// <summary>The folder of the programs that tests start, relative to <see cref="Root"/>.</summary>
+    public static string Assets { get; } = Path.Combine("tests", "assets");
+
     /// <summary>"Debug" or "Release": the configuration of the running tests.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 

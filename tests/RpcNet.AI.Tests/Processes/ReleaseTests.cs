@@ -40,6 +40,6 @@ public sealed class ReleaseTests
         TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var folder = await Shell.RunAsync("bash", [script, release, "RpcNet.AI.Worker"]);
-        return Path.Combine(folder.Trim(), "tests", "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");
+        return Path.Combine(folder.Trim(), Repository.Assets, "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");
     }
 }

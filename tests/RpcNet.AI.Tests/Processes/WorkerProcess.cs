@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RpcNet.AI.Tests.Processes;
 
-/// <summary>A worker (tests/RpcNet.AI.Worker) as a process of its own.</summary>
+/// <summary>A worker (tests/assets/RpcNet.AI.Worker) as a process of its own.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     /// <summary>The setting with the path of another build of the program.</summary>

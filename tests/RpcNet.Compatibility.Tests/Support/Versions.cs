@@ -48,7 +48,7 @@ public sealed class Versions : IAsyncLifetime
         return value;
     }
 
-    private static string GetBinaries(string root) => Repository.Binaries("tests", Installation.App, root);
+    private static string GetBinaries(string root) => Repository.Binaries(Repository.Assets, Installation.App, root);
 
     private async Task<Release> InstallAsync(string name, string root)
     {

@@ -17,7 +17,7 @@ internal sealed record FirstCalls(double Milliseconds, double NextMilliseconds);
 /// <summary>What a pod sees of its cluster.</summary>
 internal sealed record View(string[] Ids, bool HasQuorum);
 
-/// <summary>The program tests/RpcNet.Hosts.Node on a host of its own.</summary>
+/// <summary>The program tests/assets/RpcNet.Hosts.Node on a host of its own.</summary>
 internal sealed class Pod : IAsyncDisposable
 {
     private const string LastWords = "calls ";
@@ -40,7 +40,7 @@ internal sealed class Pod : IAsyncDisposable
     }
 
     /// <summary>The program, built from the working tree.</summary>
-    public static string Program { get; } = Repository.Executable("tests", "RpcNet.Hosts.Node");
+    public static string Program { get; } = Repository.Executable(Repository.Assets, "RpcNet.Hosts.Node");
 
     public NetworkHost Host { get; }
 
