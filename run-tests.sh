@@ -60,11 +60,11 @@ wanted() {
   return 1
 }
 
-# Runs eng/$1-prerequisites.sh. If that fails, its last message says why $2 are skipped.
+# Runs eng/setup/$1.sh. If that fails, its last message says why $2 are skipped.
 prepare() {
-  local log=$logs/$1-prerequisites.log
-  "./eng/$1-prerequisites.sh" 2>&1 | tee "$log" ||
-    echo "run-tests: skipped $2: $(sed -n "s/^$1-prerequisites: //p" "$log" | tail -n 1)" >>"$scratch/omissions"
+  local log=$logs/setup-$1.log
+  "./eng/setup/$1.sh" 2>&1 | tee "$log" ||
+    echo "run-tests: skipped $2: $(sed -n "s/^setup/$1: //p" "$log" | tail -n 1)" >>"$scratch/omissions"
 }
 
 if ((setup)); then

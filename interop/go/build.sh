@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the peers in Go into the folder $1, with the compiler and the packages that eng/interop-prerequisites.sh has fetched.
+# Builds the peers in Go into the folder $1, with the compiler and the packages that eng/setup/interop.sh has fetched.
 set -euo pipefail
 target=$(realpath -m "$1")
 cd "$(dirname "${BASH_SOURCE[0]}")"

@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace RpcNet.Inference.Tests;
 
-/// <summary>A page in a real browser. eng/browser-prerequisites.sh installs it.</summary>
+/// <summary>A page in a real browser. eng/setup/browser.sh installs it.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
     private static readonly string? s_program = new[] { Environment.GetEnvironmentVariable("RPCNET_BROWSER"), "/usr/bin/chromium", "/usr/bin/google-chrome" }.FirstOrDefault(File.Exists);
@@ -17,7 +17,7 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Opens a page. Without a browser, the test is skipped.</summary>
     public static async Task<Tab> OpenAsync(string address)
     {
-        Assert.SkipWhen(s_program is null, "There's no browser. Run eng/browser-prerequisites.sh, or name one in RPCNET_BROWSER.");
+        Assert.SkipWhen(s_program is null, "There's no browser. Run eng/setup/browser.sh, or name one in RPCNET_BROWSER.");
         Assertions.SetDefaultExpectTimeout(30_000);
         var playwright = await Playwright.CreateAsync();
 

@@ -8,7 +8,7 @@ internal sealed class PeerProcess : IAsyncDisposable
     public const string QuicGo = "quic-go";
     public const string Quiche = "quiche";
 
-    private const string SetUp = "run eng/interop-prerequisites.sh.";
+    private const string SetUp = "run eng/setup/interop.sh.";
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string?> s_quicGoMissing = new(BuildGo);
     private static readonly Lazy<string?> s_quicheMissing = new(CheckQuiche);

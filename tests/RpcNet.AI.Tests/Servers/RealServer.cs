@@ -43,7 +43,7 @@ internal sealed class RealServer : IAsyncDisposable
     {
         var program = Path.Combine(Repository.Root, "artifacts", "model-servers", package, "bin", name);
         TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
-        Assert.SkipUnless(File.Exists(program), $"{package} is missing. Run eng/model-prerequisites.sh.");
+        Assert.SkipUnless(File.Exists(program), $"{package} is missing. Run eng/setup/model.sh.");
         var server = new RealServer();
         try
         {

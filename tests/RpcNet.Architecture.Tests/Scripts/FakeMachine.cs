@@ -25,15 +25,15 @@ internal sealed class FakeMachine : IDisposable
             File.CreateSymbolicLink(Path.Combine(bin, program), Find(program)!);
         }
 
-        _root.CreateSubdirectory("eng");
+        _root.CreateSubdirectory("eng/setup");
         _root.CreateSubdirectory("tests/RpcNet.Fake.Tests");
-        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "eng"), "*.sh").Append(Path.Combine(Repository.Root, "run-tests.sh")))
+        foreach (var file in Scripts)
         {
             File.Copy(file, Path.Combine(_root.FullName, Path.GetRelativePath(Repository.Root, file)));
         }
 
         // It downloads into the checkout, which doesn't change the system.
-        Write("eng/interop-prerequisites.sh", "true");
+        Write("eng/setup/interop.sh", "true");
         Write("bin/apt-get", """echo "$*" >>"$HOME/apt-get.log" """);
         Write("bin/id", isRoot ? "echo 0" : "echo 1000");
         Write("bin/sudo", $"""[[ $1 == -n ]] || echo "Password:"; shift; {(hasPasswordlessSudo ? "\"$@\"" : "false")}""");
@@ -41,6 +41,12 @@ internal sealed class FakeMachine : IDisposable
         Write("bin/ldconfig", "true");
         Write("bin/dotnet", "echo 'Total: 1, Errors: 0, Failed: 0, Skipped: 0, Not Run: 0, Time: 0s'; exit ${CODE-0}");
     }
+
+    /// <summary>The repository's scripts.</summary>
+    public static IEnumerable<string> Scripts =>
+        from folder in (string[])["", "eng", "eng/setup"]
+        from file in Directory.GetFiles(Path.Combine(Repository.Root, folder), "*.sh")
+        select file;
 
     /// <summary>The arguments of each call of apt-get.</summary>
     public string[] AptCalls => File.Exists(AptLog) ? File.ReadAllLines(AptLog) : [];

@@ -5,7 +5,7 @@ namespace RpcNet.Architecture.Tests.Scripts;
 /// <summary>No script changes the system from a terminal without a yes.</summary>
 public sealed class InstallPackagesTests
 {
-    private const string Script = "eng/lint-prerequisites.sh";
+    private const string Script = "eng/setup/lint.sh";
     private const string RunTests = "./run-tests.sh --no-build Fake";
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class InstallPackagesTests
     {
         using var machine = new FakeMachine();
         Assert.SkipUnless(File.ReadAllText("/etc/os-release").Contains("Debian GNU/Linux 12", StringComparison.Ordinal), "Only Debian 12 needs another release.");
-        var (_, output) = await machine.RunAtTerminalAsync("eng/native-prerequisites.sh", "");
+        var (_, output) = await machine.RunAtTerminalAsync("eng/setup/native.sh", "");
         Assert.Matches(@"another Debian release.*Install libngtcp2-16 \(from trixie\) and libngtcp2-crypto-gnutls8 ", output);
         Assert.Empty(machine.AptCalls);
     }
@@ -89,7 +89,7 @@ public sealed class InstallPackagesTests
     [Fact]
     public void Scripts_OtherThanTheOneThatAsks_NeitherInstallNorUseSudo() => Assert.Equal(
         ["install-packages.sh"],
-        from file in Directory.GetFiles(Repository.Root, "*.sh").Concat(Directory.GetFiles(Path.Combine(Repository.Root, "eng"), "*.sh"))
+        from file in FakeMachine.Scripts
 
         // Without strings, comments and help texts, which may name such commands.
         let commands = Regex.Replace(File.ReadAllText(file), "\"[^\"\n]*\"|'[^'\n]*'|#.*|(?s:<<'(\\w+)'.*?\n\\1\n)", "")

@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace RpcNet.AspNetCore.Tests.Support;
 
-/// <summary>A real browser. eng/browser-prerequisites.sh installs it.</summary>
+/// <summary>A real browser. eng/setup/browser.sh installs it.</summary>
 public sealed class Browser : IAsyncLifetime
 {
     private static readonly string? s_program = new[] { Environment.GetEnvironmentVariable("RPCNET_BROWSER"), "/usr/bin/chromium", "/usr/bin/google-chrome" }.FirstOrDefault(File.Exists);
@@ -35,7 +35,7 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>Opens a page in a browser without history, and fails the test at its end if the page reported an error.</summary>
     internal async Task<Tab> OpenAsync(string address, BrowserNewContextOptions? options = null)
     {
-        Assert.SkipWhen(_browser is null, "There's no browser. Run eng/browser-prerequisites.sh, or name one in RPCNET_BROWSER.");
+        Assert.SkipWhen(_browser is null, "There's no browser. Run eng/setup/browser.sh, or name one in RPCNET_BROWSER.");
         var context = await _browser.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1440, Height = 900 } });
         var tab = new Tab(context, await context.NewPageAsync());
         await tab.Page.GotoAsync(address);

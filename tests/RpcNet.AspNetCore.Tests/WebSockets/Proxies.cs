@@ -75,7 +75,7 @@ internal sealed class Proxies : IAsyncDisposable
     private async Task<int> StartAsync(string program, string[] arguments, int port)
     {
         var path = Array.Find([$"/{program}", $"{Repository.Root}/artifacts/proxies/{program}"], File.Exists);
-        Assert.SkipWhen(path is null, $"{Path.GetFileName(program)} is missing; eng/proxies-prerequisites.sh gets it.");
+        Assert.SkipWhen(path is null, $"{Path.GetFileName(program)} is missing; eng/setup/proxies.sh gets it.");
         _processes.Add(new ChildProcess(new ProcessStartInfo(path, arguments)));
         await Eventually.True(
             async () =>

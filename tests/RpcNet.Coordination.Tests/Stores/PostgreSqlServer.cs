@@ -22,7 +22,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     /// <returns>The name of a new, empty database.</returns>
     public async Task<string> CreateDatabaseAsync()
     {
-        Assert.SkipWhen(Installed is null, "PostgreSQL is missing; eng/stores-prerequisites.sh gets it.");
+        Assert.SkipWhen(Installed is null, "PostgreSQL is missing; eng/setup/stores.sh gets it.");
         await (_starting ??= StartAsync());
         var name = $"test_{Guid.NewGuid():N}";
         await QueryAsync<object>("postgres", $"CREATE DATABASE {name}");

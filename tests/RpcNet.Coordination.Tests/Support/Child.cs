@@ -5,7 +5,7 @@ namespace RpcNet.Coordination.Tests.Support;
 /// <summary>Starts stores and members.</summary>
 internal static class Child
 {
-    /// <summary>Where eng/stores-prerequisites.sh puts servers.</summary>
+    /// <summary>Where eng/setup/stores.sh puts servers.</summary>
     public static string Stores { get; } = Path.Combine(Repository.Root, "artifacts", "stores");
 
     /// <summary>Starts a program outside the clone, which the user of a store may not be able to read.</summary>

@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Doors.Tests.Clients;
 
-/// <summary>Clients of other languages, which eng/clients-prerequisites.sh fetches.</summary>
+/// <summary>Clients of other languages, which eng/setup/clients.sh fetches.</summary>
 public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFixture>, IAsyncLifetime
 {
     private const int Limit = 180_000;
@@ -25,10 +25,10 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
         if (TestContext.Current.TestMethod!.MethodName != nameof(GrpcJs_MakesEveryKindOfCall))
         {
             TestRun.RequireSlowTier();
-            Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "conda")), "Run RPCNET_TESTS=all eng/clients-prerequisites.sh.");
+            Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "conda")), "Run RPCNET_TESTS=all eng/setup/clients.sh.");
         }
 
-        Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "node_modules")), "Run eng/clients-prerequisites.sh.");
+        Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "node_modules")), "Run eng/setup/clients.sh.");
 
         // Below the folder with node_modules, so that scripts find them.
         _folder = Directory.CreateDirectory(Path.Combine(Clients, $"run-{Guid.NewGuid():N}")).FullName;

@@ -31,7 +31,7 @@ internal static class Requirements
 
         if (!Ngtcp2Transport.IsSupported && !SystemNetQuicTransport.IsSupported)
         {
-            return "No QUIC engine can be loaded (eng/native-prerequisites.sh installs one).";
+            return "No QUIC engine can be loaded (eng/setup/native.sh installs one).";
         }
 
         // Where some distributions keep them, outside of the PATH of a shell that "su" opened.
@@ -40,7 +40,7 @@ internal static class Requirements
         {
             if ((await Shell.TryAsync(program, ["--version"])).ExitCode == 127)
             {
-                return $"'{program}' is not installed (eng/hosts-prerequisites.sh installs it).";
+                return $"'{program}' is not installed (eng/setup/hosts.sh installs it).";
             }
         }
 

@@ -5,9 +5,9 @@
 set -euo pipefail
 
 # shellcheck source=eng/apt-sources.sh
-source "$(dirname "${BASH_SOURCE[0]}")/apt-sources.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../apt-sources.sh"
 # shellcheck source=eng/install-packages.sh
-source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../install-packages.sh"
 
 # The first Debian build of libngtcp2-16 that has the fix for CVE-2026-40170; upstream fixed it in 1.22.1. The tilde lets
 # a backport of that build count. Patched and unpatched builds report the same library version, so only dpkg can tell.
@@ -16,7 +16,7 @@ readonly upstream_fixed='1.22.1'
 readonly core=libngtcp2-16
 readonly crypto=libngtcp2-crypto-gnutls8
 
-say() { printf 'native-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/native: %s\n' "$*"; }
 
 fail() {
   say "$1"

@@ -3,11 +3,11 @@
 # openapi-typescript from npm, and for the slow tier grpcurl and grpcio from conda-forge. Needs npm and micromamba, but no root. Does nothing
 # when all are there. If one can't be had, the exit code is 1, and its tests are skipped.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
 readonly folder=$PWD/artifacts/clients
 
-say() { printf 'clients-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/clients: %s\n' "$*"; }
 
 fetch_conda() {
   [[ ! -x $folder/conda/bin/grpcurl ]] || return 0

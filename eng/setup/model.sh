@@ -2,9 +2,9 @@
 # Fetches the model servers of the slow tier from conda-forge into artifacts/model-servers: llama.cpp and Ollama, about 1 GB. Needs
 # micromamba but no root. Does nothing when both are there. If one can't be had, the exit code is 1, and its tests are skipped.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
-say() { printf 'model-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/model: %s\n' "$*"; }
 
 # Each gets a folder of its own: they bring different versions of the same libraries.
 fetch() {

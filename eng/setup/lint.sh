@@ -3,9 +3,9 @@
 set -uo pipefail
 
 # shellcheck source=eng/install-packages.sh
-source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../install-packages.sh"
 
-say() { printf 'lint-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/lint: %s\n' "$*"; }
 
 command -v shellcheck >/dev/null && exit 0
 install_packages "New shell scripts are checked with ShellCheck." shellcheck

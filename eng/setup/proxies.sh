@@ -2,9 +2,9 @@
 # Gets the proxies that WebSockets are tested through: nginx and tinyproxy. Safe to run again and again. Their packages are only unpacked,
 # into artifacts/proxies, because installing them would start servers for the whole machine.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
-say() { printf 'proxies-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/proxies: %s\n' "$*"; }
 
 folder=$PWD/artifacts/proxies
 

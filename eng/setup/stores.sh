@@ -2,12 +2,12 @@
 # Gets the servers in which the tests keep leases: PostgreSQL, and in the slow tier the API server of Kubernetes with etcd. Safe to run again and
 # again. PostgreSQL's package is only unpacked, into artifacts/stores, because installing it would start a server for the whole machine.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
 # shellcheck source=eng/install-packages.sh
 source eng/install-packages.sh
 
-say() { printf 'stores-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/stores: %s\n' "$*"; }
 
 folder=$PWD/artifacts/stores
 

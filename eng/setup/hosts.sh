@@ -4,9 +4,9 @@
 set -uo pipefail
 
 # shellcheck source=eng/install-packages.sh
-source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../install-packages.sh"
 
-say() { printf 'hosts-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/hosts: %s\n' "$*"; }
 
 # Debian keeps some of them out of the PATH of ordinary users.
 PATH=$PATH:/usr/sbin:/sbin

@@ -4,7 +4,7 @@
 # unpacked, not installed. Safe to run again and again; does nothing (and needs no network) when everything is there. What
 # cannot be had is named, and the exit code is 1; the tests that need it are then skipped.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # shellcheck source=eng/apt-sources.sh
 source eng/apt-sources.sh
@@ -16,7 +16,7 @@ readonly go_release=go-1.23
 readonly go_packages=(golang-1.23-go golang-1.23-src golang-github-lucas-clemente-quic-go-dev
   golang-golang-x-crypto-dev golang-golang-x-exp-dev golang-golang-x-net-dev golang-golang-x-sys-dev)
 
-say() { printf 'interop-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/interop: %s\n' "$*"; }
 
 os_release() { . /etc/os-release 2>/dev/null && echo "${!1:-}"; }
 

@@ -4,9 +4,9 @@
 set -uo pipefail
 
 # shellcheck source=eng/install-packages.sh
-source "$(dirname "${BASH_SOURCE[0]}")/install-packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../install-packages.sh"
 
-say() { printf 'browser-prerequisites: %s\n' "$*"; }
+say() { printf 'setup/browser: %s\n' "$*"; }
 
 # The places where the tests look.
 for browser in "${RPCNET_BROWSER-}" /usr/bin/chromium /usr/bin/google-chrome; do
