@@ -6,6 +6,7 @@ using RpcNet.AI.Tests.Support;
 namespace RpcNet.AI.Tests;
 
 /// <summary>The main cases with llama.cpp and Ollama, in the slow tier.</summary>
+[Tier(Tier.Sweep)]
 public sealed class RealServerTests
 {
     private const string Whole = $"^{AlphabetModel.Pattern}$";

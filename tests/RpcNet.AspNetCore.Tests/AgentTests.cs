@@ -41,9 +41,9 @@ public sealed class AgentTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
+    [Tier(Tier.Sweep)]
     public async Task Page_With2000Agents_ShowsTheFirstAndFindsTheOthers()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it shows 2,000 agents");
         var admin = new FakeAdmin();
         await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");

@@ -53,7 +53,7 @@ public sealed class CrossSiteTests(Browser browser)
 
     [Theory(Timeout = 120_000)]
     [InlineData("blog.shop.test", "www.shop.test")]
-    [SlowData("other.test", "www.shop.test")]
+    [TierData(Tier.Sweep, "other.test", "www.shop.test")]
     [InlineData("127.0.0.1", "localhost")]
     public async Task AnotherSite_CannotCall(string page, string shop)
     {

@@ -14,9 +14,9 @@ public sealed class LargeClusterTests(Browser browser, ITestOutputHelper output)
     private readonly FakeAdmin _admin = new();
 
     [Fact(Timeout = 120_000)]
+    [Tier(Tier.Sweep)]
     public async Task Page_With500Members_KeepsUpAndPatchesOnlyWhatHasChanged()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it renders 500 members");
         await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => _admin));
         await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
         var members = Enumerable.Range(0, Members).Select(static i => FakeAdmin.Member($"worker-{i}", $"eu-{i % 3}")).ToList();

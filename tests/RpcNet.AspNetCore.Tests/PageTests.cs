@@ -52,9 +52,9 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
+    [Tier(Tier.Sweep)]
     public async Task Workers_AllDrained_WarnsFirst_AndThenShowsThatCallsFail()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: calls wait 2 s for a worker before they fail");
         await using var cluster = await TestCluster.StartAsync();
         await using var tab = await browser.OpenAsync(cluster.Page);
         var (page, dialog) = (tab.Page, tab.Page.GetByRole(AriaRole.Dialog));

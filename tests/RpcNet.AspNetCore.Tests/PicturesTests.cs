@@ -16,12 +16,11 @@ public sealed class PicturesTests(Browser browser)
     private const int Interval = 3;
 
     [Theory(Timeout = 120_000)]
-    [InlineData("light", 1360, 860, ColorScheme.Light)]
-    [InlineData("dark", 1360, 860, ColorScheme.Dark)]
+    [TierData(Tier.Sweep, "light", 1360, 860, ColorScheme.Light)]
+    [TierData(Tier.Sweep, "dark", 1360, 860, ColorScheme.Dark)]
     [InlineData("phone", 390, 780, ColorScheme.Light)]
     public async Task Page_OfACluster_FitsIntoItsWindow(string name, int width, int height, ColorScheme colors)
     {
-        Assert.SkipUnless(name == "phone" || TestRun.IsSlowTier, "set RPCNET_TESTS=all: the phone has the least room");
         var (admin, shop) = (new FakeAdmin(), new Shop(DateTimeOffset.UtcNow));
         await using var host = await WebHost.StartAsync(
             static builder => builder.Services.AddRpcNet().AddService<IOrders>(new Orders("worker-1")),

@@ -32,9 +32,9 @@ public sealed class TutorialTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Run_BesideAnotherWithMoreReplicas_HasItsOwnCluster()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it starts two app hosts");
         await using var first = await RunningApp.StartTutorialAsync(LeaveClientStopped);
         await using var second = await RunningApp.StartTutorialAsync(static b =>
         {

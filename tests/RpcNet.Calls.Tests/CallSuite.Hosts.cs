@@ -30,7 +30,6 @@ public abstract partial class CallSuite
     [Fact(Timeout = Limit)]
     public async Task Client_FromTheContainer_Calls()
     {
-        Assert.SkipWhen(target == TargetKind.Agents, "An agent has no address.");
         await ServeAsync();
         var builder = Builder();
         builder.Services.AddRpcClient<IExchange>(EndPoint.ToString()).Configure(static o => o.TargetHost = "localhost");

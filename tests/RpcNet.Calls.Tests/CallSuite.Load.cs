@@ -7,13 +7,7 @@ namespace RpcNet.Calls.Tests;
 public abstract partial class CallSuite
 {
     [Fact(Timeout = Limit)]
-    public async Task Unary_ManyLargeMessagesAtOnce_AllArrive()
-    {
-        var client = await StartAsync();
-        var request = OfSize(271_828);
-        var answers = await Task.WhenAll(Enumerable.Range(0, TestRun.IsSlowTier ? 1000 : 60).Select(_ => client.AskAsync(request).AsTask()));
-        Assert.All(answers, a => Assert.Equal(request.Body, a.Body));
-    }
+    public Task Unary_ManyLargeMessagesAtOnce_AllArrive() => SendLargeMessagesAtOnceAsync(60);
 
     [Fact(Timeout = Limit)]
     public async Task Unary_ThousandsAtOnceOnOneChannel_AllAreAnswered()
@@ -102,13 +96,43 @@ public abstract partial class CallSuite
         Assert.Single(await blocked);
     }
 
-    /// <summary>gRPC's rpc_soak: one channel, one large call after the other.</summary>
-    [Fact(Timeout = 30 * Limit)]
-    public async Task Soak_OneChannel_EveryCallIsAnswered()
+    [Fact(Timeout = Limit)]
+    public Task Soak_OneChannel_EveryCallIsAnswered() => CallOnOneChannelAsync(20);
+
+    [Fact(Timeout = Limit)]
+    public Task Soak_AChannelForEachCall_LeavesNothingOpen() => CallOnNewChannelsAsync(10);
+
+    [Theory(Timeout = 30 * Limit)]
+    [SoakIn(
+        typeof(Matrix.InMemoryByAddress),
+        typeof(Matrix.Ngtcp2ByAddress),
+        typeof(Matrix.TcpByAddress),
+        typeof(Matrix.SystemNetQuicByAddress),
+        typeof(WebSocketCalls.Http1))]
+    [InlineData("at once")]
+    [InlineData("one channel")]
+    [InlineData("new channels")]
+    public Task Soak_AtFullLength_EveryCallIsAnswered(string calls) => calls switch
+    {
+        "at once" => SendLargeMessagesAtOnceAsync(1000),
+        "one channel" => CallOnOneChannelAsync(20_000),
+        _ => CallOnNewChannelsAsync(3000),
+    };
+
+    private async Task SendLargeMessagesAtOnceAsync(int calls)
     {
         var client = await StartAsync();
         var request = OfSize(271_828);
-        for (var i = 0; i < (TestRun.IsSlowTier ? 20_000 : 20); i++)
+        var answers = await Task.WhenAll(Enumerable.Range(0, calls).Select(_ => client.AskAsync(request).AsTask()));
+        Assert.All(answers, a => Assert.Equal(request.Body, a.Body));
+    }
+
+    /// <summary>gRPC's rpc_soak: one channel, one large call after the other.</summary>
+    private async Task CallOnOneChannelAsync(int calls)
+    {
+        var client = await StartAsync();
+        var request = OfSize(271_828);
+        for (var i = 0; i < calls; i++)
         {
             Assert.Equal(271_828, (await client.AskAsync(request)).Body.Length);
         }
@@ -117,14 +141,10 @@ public abstract partial class CallSuite
     }
 
     /// <summary>gRPC's channel_soak: a new channel for each call.</summary>
-    [Fact(Timeout = 30 * Limit)]
-    public async Task Soak_AChannelForEachCall_LeavesNothingOpen()
+    private async Task CallOnNewChannelsAsync(int calls)
     {
         await ServeAsync();
-
-        // Each channel to agents has a directory of its own here, whose connection to the hub stays open.
-        var many = target == TargetKind.Agents ? 300 : 3000;
-        for (var i = 0; i < (TestRun.IsSlowTier ? many : 10); i++)
+        for (var i = 0; i < calls; i++)
         {
             await using var channel = Connect();
             Assert.Equal(1000, (await channel.CreateClient<IExchange>().AskAsync(OfSize(1000))).Body.Length);

@@ -12,6 +12,7 @@ namespace RpcNet.Calls.Tests;
 /// Calls as people who know gRPC expect them, on every transport engine and every kind of target. The cases follow gRPC's interop tests and grpc-dotnet's
 /// functional tests; docs/coming-from/grpc-dotnet.md names those in which RpcNet differs. A subclass names the engine and the target.
 /// </summary>
+[CallTiers]
 public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
 {
     /// <summary>Milliseconds; a test that needs longer hangs.</summary>
@@ -26,8 +27,6 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
 
     /// <summary>Why the engine can't load on this machine; null when it can.</summary>
     protected abstract string? UnsupportedReason { get; }
-
-    protected virtual bool IsAlwaysInFastTier => false;
 
     /// <summary>The engine on the server's side.</summary>
     protected ITransport ServerTransport { get; private set; } = null!;
@@ -51,7 +50,6 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         Assert.SkipWhen(UnsupportedReason is not null, $"{Engine} can't load here: {UnsupportedReason}");
-        Assert.SkipUnless(TestRun.IsSlowTier || IsAlwaysInFastTier || Matrix.IsInFastTier(TestContext.Current.Test!.TestDisplayName, Engine, target), "The slow tier runs all combinations.");
         ServerTransport = CreateTransport();
         ClientTransport = CreateTransport();
         return default;
@@ -66,6 +64,8 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
 
         GC.SuppressFinalize(this);
     }
+
+    internal virtual Tier ChooseTier(string test) => Matrix.ChooseTier(test, Engine, target);
 
     /// <summary>Makes a transport; called for the server's side first.</summary>
     protected abstract ITransport CreateTransport();

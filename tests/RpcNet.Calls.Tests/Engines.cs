@@ -37,7 +37,7 @@ public abstract class LossyCalls(bool isServerLossy) : Ngtcp2Calls(TargetKind.Ad
 {
     private int _transports;
 
-    protected override bool IsAlwaysInFastTier => true;
+    internal override Tier ChooseTier(string test) => Tier.System;
 
     protected override ITransport CreateTransport()
     {

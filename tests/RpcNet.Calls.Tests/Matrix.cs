@@ -7,20 +7,24 @@ namespace RpcNet.Calls.Tests;
 /// <summary>The suite for each engine and each kind of target.</summary>
 public static class Matrix
 {
-    private static readonly string[] Engines =
-    [
-        .. new (string Name, string? Obstacle)[]
-        {
-            ("InMemory", null),
-            ("Ngtcp2", Ngtcp2Transport.UnsupportedReason),
-            ("Tcp", TcpTransport.UnsupportedReason),
-            ("SystemNetQuic", SystemNetQuicTransport.UnsupportedReason),
-        }.Where(static e => e.Obstacle is null).Select(static e => e.Name),
-    ];
+    private static readonly string[] Engines = ["InMemory", "Ngtcp2", "Tcp", "SystemNetQuic"];
 
-    /// <summary>Each case meets every engine once, each time with another target. The cases differ in which target meets which engine.</summary>
-    internal static bool IsInFastTier(string test, string engine, TargetKind target) =>
-        Engines.ElementAtOrDefault((test[test.IndexOf('.', test.IndexOf('+'))..].Sum(static c => c) + (int)target) % Enum.GetValues<TargetKind>().Length) == engine;
+    /// <summary>The engine that a host would use on this machine.</summary>
+    private static readonly string DefaultEngine =
+        Ngtcp2Transport.IsSupported ? "Ngtcp2" : SystemNetQuicTransport.IsSupported ? "SystemNetQuic" : "Tcp";
+
+    /// <summary>In CI, each case meets every engine once, each time with another target. The cases differ in which target meets which engine.</summary>
+    internal static Tier ChooseTier(string test, string engine, TargetKind target)
+    {
+        var methodAndArguments = test[test.IndexOf('.', test.IndexOf('+'))..];
+        var turn = (methodAndArguments.Sum(static c => c) + (int)target) % Enum.GetValues<TargetKind>().Length;
+        if (Engines.ElementAtOrDefault(turn) != engine)
+        {
+            return Tier.Sweep;
+        }
+
+        return engine == "InMemory" || engine == DefaultEngine ? Tier.Everyday : Tier.System;
+    }
 
     public sealed class InMemoryByAddress() : InMemoryCalls(TargetKind.Address);
 
@@ -34,6 +38,7 @@ public static class Matrix
 
     public sealed class InMemoryByService() : InMemoryCalls(TargetKind.Service);
 
+    [NotApplicable(nameof(Client_FromTheContainer_Calls), "An agent has no address.")]
     public sealed class InMemoryByAgents() : InMemoryCalls(TargetKind.Agents);
 
     public sealed class Ngtcp2ByAddress() : Ngtcp2Calls(TargetKind.Address);
@@ -48,6 +53,7 @@ public static class Matrix
 
     public sealed class Ngtcp2ByService() : Ngtcp2Calls(TargetKind.Service);
 
+    [NotApplicable(nameof(Client_FromTheContainer_Calls), "An agent has no address.")]
     public sealed class Ngtcp2ByAgents() : Ngtcp2Calls(TargetKind.Agents);
 
     public sealed class LossyRequests() : LossyCalls(isServerLossy: false);
@@ -66,6 +72,7 @@ public static class Matrix
 
     public sealed class TcpByService() : TcpCalls(TargetKind.Service);
 
+    [NotApplicable(nameof(Client_FromTheContainer_Calls), "An agent has no address.")]
     public sealed class TcpByAgents() : TcpCalls(TargetKind.Agents);
 
     public sealed class SystemNetQuicByAddress() : SystemNetQuicCalls(TargetKind.Address);
@@ -80,5 +87,6 @@ public static class Matrix
 
     public sealed class SystemNetQuicByService() : SystemNetQuicCalls(TargetKind.Service);
 
+    [NotApplicable(nameof(Client_FromTheContainer_Calls), "An agent has no address.")]
     public sealed class SystemNetQuicByAgents() : SystemNetQuicCalls(TargetKind.Agents);
 }

@@ -53,9 +53,9 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
     }
 
     [Fact(Timeout = 60_000)]
+    [Tier(Tier.Sweep)]
     public async Task Watch_WhenAnAgentsMemberStops_ShowsItAbsentAndThenGone()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: an absent agent stays listed for 5 s");
         await using var front = await ServerHost.StartAsync(static s => s.AddRpcNet().AddCluster());
         var output = new SharedWriter();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Token);

@@ -39,6 +39,7 @@ public sealed class SingletonTests(Versions versions, PostgreSqlServer postgres,
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Job_InALeaseObjectOfARealApiServer_MovesBetweenTheVersions()
     {
         using var client = await kubernetes.ConnectAsync("admin");

@@ -20,7 +20,7 @@ public sealed class AbandonedCallTests
     private const byte EndHeaders = 4;
     private const byte Cancel = 8;
 
-    public static MatrixTheoryData<Door, string> Calls => TestRun.IsSlowTier
+    public static MatrixTheoryData<Door, string> Calls => TestRun.IsSweep
         ? new([Door.HttpLocal, Door.HttpForwarded, Door.Gateway, Door.GrpcWeb], ["Ask", "Download", "Upload"])
         : new([Door.HttpForwarded, Door.Gateway], ["Upload"]);
 

@@ -85,7 +85,7 @@ public sealed class BrokenBodyTests
     /// <summary>Kestrel keeps its buffers in pinned memory, with a pool for each port.</summary>
     [Theory(Timeout = 120_000)]
     [InlineData("Contract/Ask", "application/json")]
-    [SlowData("Probe/Ask", "application/grpc")]
+    [TierData(Tier.Sweep, "Probe/Ask", "application/grpc")]
     [InlineData("Probe/Upload", "application/grpc")]
     public Task Bodies_ThatAreResetInHttp2_LeaveNeitherErrorsNorBuffers(string path, string type) => CappedProcess.RunAsync(512, async () =>
     {

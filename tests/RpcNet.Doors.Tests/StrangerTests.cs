@@ -17,9 +17,9 @@ public sealed class StrangerTests
     private const int Large = 3_000_000;
 
     [Theory(Timeout = Limit)]
-    [SlowData(Door.HttpLocal, true)]
+    [TierData(Tier.Sweep, Door.HttpLocal, true)]
     [InlineData(Door.HttpLocal, false)]
-    [SlowData(Door.HttpForwarded, true)]
+    [TierData(Tier.Sweep, Door.HttpForwarded, true)]
     [InlineData(Door.GrpcWeb, true)]
     public Task UnfinishedBodies_LeaveRoomForUsers(Door door, bool isGuarded) => CappedProcess.RunAsync(256, async () =>
     {
@@ -51,7 +51,7 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded)]
-    [SlowData(Door.GrpcWeb)]
+    [TierData(Tier.Sweep, Door.GrpcWeb)]
     public Task WholeBodies_ThatWaitForAWorker_AreRefusedBeyondATotal(Door door) => CappedProcess.RunAsync(512, async () =>
     {
         var waiting = 0;
@@ -237,9 +237,9 @@ public sealed class StrangerTests
 
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpForwarded, RpcMethodKind.Unary)]
-    [SlowData(Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
-    [SlowData(Door.Gateway, RpcMethodKind.ClientStreaming)]
-    [SlowData(Door.Gateway, RpcMethodKind.Bidirectional)]
+    [TierData(Tier.Sweep, Door.HttpForwarded, RpcMethodKind.ServerStreaming)]
+    [TierData(Tier.Sweep, Door.Gateway, RpcMethodKind.ClientStreaming)]
+    [TierData(Tier.Sweep, Door.Gateway, RpcMethodKind.Bidirectional)]
     public async Task Calls_BeyondAllConnections_GoToAnotherWorker_AndOthersFailWithTheirs(Door door, RpcMethodKind kind)
     {
         const int PerConnection = 4;

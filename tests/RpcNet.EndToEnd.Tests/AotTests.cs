@@ -11,21 +11,21 @@ public sealed class AotTests
         ["hosted", "-c", Repository.Configuration, "--no-restore", "-p:BuildProjectReferences=false"]);
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("core")]
     [InlineData("tutorial")]
     public Task Program_Published_Works(string program)
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it compiles for minutes");
         Engine.Require();
         return CheckAsync([program]);
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("packages")]
     [InlineData("trimmed")]
     public async Task OptionalPackages_Published_Work(string program)
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it compiles for minutes");
         Engine.Require();
         await using var server = new PostgreSqlServer();
         var database = await server.CreateDatabaseAsync();

@@ -5,9 +5,9 @@ public sealed class Arm64Tests
     private const int CannotRunHere = 77;
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Calls_UnderEmulation_WorkWithThePackagedLibngtcp2()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it downloads an emulator and runs for minutes");
         Needs.Scripts();
         var (code, output, errors) = await Shell.TryAsync(Path.Combine(Repository.Root, "eng", "check-arm64.sh"), []);
 

@@ -6,14 +6,14 @@ public sealed class BusyPoolTests
     public static MatrixTheoryData<string, string> Cases { get; } = new(["Tcp", "Ngtcp2", "SystemNetQuic"], ["server", "client"]);
 
     [Theory]
-    [MemberData(nameof(Cases))]
+    [InlineData("Tcp", "server")]
+    [TierData(Tier.Sweep, "Tcp", "client")]
+    [TierData(Tier.Sweep, "Ngtcp2", "server")]
+    [TierData(Tier.Sweep, "Ngtcp2", "client")]
+    [TierData(Tier.Sweep, "SystemNetQuic", "server")]
+    [TierData(Tier.Sweep, "SystemNetQuic", "client")]
     public async Task Pool_BlockedForLongerThanTheIdleTimeout_FailsNoCall(string engine, string side)
     {
-        if ((engine, side) != ("Tcp", "server"))
-        {
-            TestRun.RequireSlowTier();
-        }
-
         // The process must stay audible: it doesn't help here that peers wait for paused ones.
         await using var pair = new SlowWorkPair(engine, isCluster: false, ("RpcNet__Transport__PauseTimeout", "00:00:00"));
         await pair.BeginAsync("hold", "download", "echo");
@@ -23,10 +23,10 @@ public sealed class BusyPoolTests
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Cases))]
     public async Task Pool_BlockedForLongerThanGossipWaits_FailsNoCall(string engine, string side)
     {
-        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: true);
 
         // Over TCP, a server refuses a message that stops arriving from a client that it still hears.
@@ -37,11 +37,11 @@ public sealed class BusyPoolTests
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Handlers_ThatBlockTheirThreads_AllAnswerOverTcp(bool isCluster)
     {
-        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair("Tcp", isCluster);
         await pair.BeginAsync("hold");
         pair.Client.Send("block");

@@ -10,6 +10,7 @@ public sealed class FailoverTests
     public Task Workers_DieOrAreReplacedUnderLoad_EveryPromiseIsKept(string arguments) => RunAsync(arguments);
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("kills")]
     [InlineData("kills --workers 3 --rate 150 --seconds 9 --every 3 --writes 0.5 --work 100")]
     [InlineData("kills --writes 1")]
@@ -19,7 +20,6 @@ public sealed class FailoverTests
     [InlineData("outage")]
     public Task Workers_DieOrAreReplacedUnderLoadAtLength_EveryPromiseIsKept(string arguments)
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the minute-long runs");
         return RunAsync(arguments);
     }
 

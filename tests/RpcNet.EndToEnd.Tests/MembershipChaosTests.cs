@@ -4,9 +4,9 @@ namespace RpcNet.EndToEnd.Tests;
 public sealed class MembershipChaosTests
 {
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Kill_ThreeOfNineAtOnce_EachIsFailedOnceByEachSurvivor()
     {
-        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(9, seeds: 2);
         await cluster.StartAllAsync();
 
@@ -21,9 +21,9 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task RollingRestart_OfAllFive_NobodyEverFails()
     {
-        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5, seeds: 2);
         await cluster.StartAllAsync();
 
@@ -45,9 +45,9 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Seed_DeadAtStart_AllJoinWhenItAppears()
     {
-        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5);
         foreach (var id in cluster.Ids.Skip(1))
         {
@@ -65,9 +65,9 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Seeds_AllDeadAndBack_TheClusterIsOneAgainAndTakesANewcomer()
     {
-        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(7, seeds: 2);
         foreach (var id in cluster.Ids.SkipLast(1))
         {
@@ -88,9 +88,9 @@ public sealed class MembershipChaosTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Flood_OfOneRpcConnection_FailsNobodyAndLosesNoGossip()
     {
-        TestRun.RequireSlowTier();
         await using var cluster = new NodeCluster(5);
         await cluster.StartAllAsync();
         var marks = cluster.Mark();

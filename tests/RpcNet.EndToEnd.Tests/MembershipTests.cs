@@ -83,12 +83,12 @@ public sealed class MembershipStarvationTests
     private const string Members = "abcde";
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("")]
     [InlineData("pool")]
     [InlineData("tcp")]
     public async Task Starve_TheThreadPoolOfFiveMembers_AccusesNobody(string transport)
     {
-        TestRun.RequireSlowTier();
         Engine.Require();
         using var folder = new TempFolder();
         var addresses = Members.Select(m => $"{m}=127.0.0.1:{Ports.Find()}").ToArray();

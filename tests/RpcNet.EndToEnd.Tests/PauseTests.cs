@@ -15,18 +15,18 @@ public sealed class PauseTests
         PauseAsync("Tcp", isCluster: false, "server", seconds: 4));
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Targets))]
     public Task LongPause_OfEitherSide_FailsNoCall(string engine, bool isCluster)
     {
-        TestRun.RequireSlowTier();
         return Task.WhenAll(PauseAsync(engine, isCluster, "client", seconds: 45), PauseAsync(engine, isCluster, "server", seconds: 45));
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Sides))]
     public async Task Process_KilledWhilePaused_EndsItsCalls(string engine, string side)
     {
-        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: false);
         await pair.BeginAsync("hold", "echo");
         pair[side].Signal(ProcessSignal.Stop);
@@ -36,10 +36,10 @@ public sealed class PauseTests
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Sides))]
     public async Task Pause_LongerThanThePauseTimeout_EndsTheCalls(string engine, string side)
     {
-        TestRun.RequireSlowTier();
         await using var pair = new SlowWorkPair(engine, isCluster: false, ("RpcNet__Transport__PauseTimeout", "00:00:04"));
         await pair.BeginAsync("hold", "echo");
         pair[side].Signal(ProcessSignal.Stop);

@@ -94,9 +94,9 @@ public sealed class TutorialTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Director_WhileACallRuns_PrintsOneConnectionAndZeroAfterwards()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it waits for two periodic reports");
         Engine.Require();
         using var folder = new TempFolder();
         var address = $"127.0.0.1:{Ports.Find()}";

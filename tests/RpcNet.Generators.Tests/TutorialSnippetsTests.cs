@@ -17,11 +17,11 @@ public sealed class TutorialSnippetsTests
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData(false, "failed: ")]
     [InlineData(true, "No worker: ")]
     public async Task Tutorial_WorkersAreKilledAndOneReturns_ClientContinues(bool withOptionalStep, string withoutWorkers)
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all to run the tutorial");
         var page = PrintedProgram.WithFreePorts(Read(withOptionalStep));
         var commands = PrintedProgram.Commands(page);
         using var program = new PrintedProgram(page);

@@ -12,10 +12,9 @@ public sealed class AgentTests
 
     [Theory]
     [InlineData("quic")]
-    [InlineData("tcp")]
+    [TierData(Tier.Sweep, "tcp")]
     public async Task Tasks_TheMemberOfAWorkerBehindNatIsKilled_GoOn(string protocol)
     {
-        Assert.SkipUnless(TestRun.IsSlowTier || protocol == "quic", "The slow tier runs it.");
         await Requirements.CheckAsync();
         var name = $"{NetworkNamespace.OwnPrefix}nat{protocol}";
         var folder = Path.Combine(Requirements.Folder, name);

@@ -18,9 +18,9 @@ public sealed class FaultTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Partition_WithHostsThatChangeSides_NeverGivesBothSidesTheQuorumAndHeals()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
 
@@ -49,9 +49,9 @@ public sealed class FaultTests
 
     /// <summary>What two of the five send reaches nobody of the other three, who are still heard by them.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Partition_InOneDirection_SeparatesTheSidesAndHeals()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
         await bed.WaitForCallsAsync(300);
@@ -68,11 +68,11 @@ public sealed class FaultTests
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("Auto")]
     [InlineData("Tcp")]
     public async Task Host_WhosePacketsAreAllLost_IsRemovedAndComesBack(string engine)
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(4, settings: new Dictionary<string, string> { ["RpcNet__Transport__Engine"] = engine });
         await bed.WaitForCallsAsync(200);
@@ -86,9 +86,9 @@ public sealed class FaultTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task NameServer_DownForAMinute_HarmsNoCallAndANewPodJoinsWhenItIsBack()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         var old = bed.Pods.ToList();
@@ -108,9 +108,9 @@ public sealed class FaultTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Host_PausedAndContinued_IsBackAndAccusesNobody()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(4);
         var paused = bed.Pods[1];

@@ -6,11 +6,11 @@ namespace RpcNet.Hosts.Tests;
 public sealed class NetworkTests
 {
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData(IpVersions.V6)]
     [InlineData(IpVersions.Both)]
     internal async Task Cluster_OverOtherVersionsOfIP_AnswersEveryCall(IpVersions versions)
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(versions);
         await bed.StartInOrderAsync(3);
         await bed.WaitForCallsAsync(50);
@@ -19,11 +19,11 @@ public sealed class NetworkTests
 
     /// <summary>The least that IPv6 allows, as in tunnels. Documents of 50 kB travel all the time.</summary>
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData(IpVersions.V4)]
     [InlineData(IpVersions.V6)]
     internal async Task Cluster_OnAPathFor1280Bytes_AnswersEveryCall(IpVersions versions)
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(versions);
         await bed.Network.LimitPathAsync(1280);
         await bed.StartInOrderAsync(3);

@@ -6,9 +6,9 @@ namespace RpcNet.Hosts.Tests;
 public sealed class ReplicaTests
 {
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Start_OfAllPodsAtOnce_FormsOneCluster()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await Task.WhenAll(Enumerable.Range(0, 5).Select(i => bed.StartAsync($"orders-{i}")));
         foreach (var pod in bed.Pods)
@@ -22,9 +22,9 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Scale_From3To12AndBack_NoCallerSeesAnError()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         await bed.StartInOrderAsync(9, from: 3);
@@ -41,9 +41,9 @@ public sealed class ReplicaTests
 
     /// <summary>"kubectl rollout restart": the last pod first; each keeps its name and gets a new address.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task StatefulSet_RestartedPodByPod_NoCallerSeesAnError()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         foreach (var pod in bed.Pods.Reverse().ToList())
@@ -59,9 +59,9 @@ public sealed class ReplicaTests
 
     /// <summary>One new pod becomes ready, then one old pod ends, until all are new: maxSurge 1, maxUnavailable 0.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Deployment_ReplacesAllPodsByNewOnes_NoCallerSeesAnError()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         foreach (var name in new[] { "orders-6fd-a", "orders-6fd-b", "orders-6fd-c" })
         {
@@ -86,9 +86,9 @@ public sealed class ReplicaTests
     /// dead or cut off, nobody can tell but the operator.
     /// </summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task MostPods_LostAndReplaced_TheOperatorRemovesThemAndTheClusterHasItsQuorumAgain()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
 
@@ -117,9 +117,9 @@ public sealed class ReplicaTests
 
     /// <summary>The pod that waits is the only one that can find the others: they know no seed but themselves.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Seed_WhoseAddressChanges_IsLookedUpAgainAndFound()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await TestBed.WaitReadyAsync(await bed.StartAsync("orders-0"));
         await bed.StartAsync("orders-1", settings: Alone("orders-1"));
@@ -133,9 +133,9 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Address_ReusedByAnotherClusterOfTheSameAuthority_TheClustersStayApart()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         var lost = bed.Pods[2];

@@ -8,9 +8,9 @@ public sealed class TcpTests
     private static readonly Dictionary<string, string> Quiet = new() { ["Load__PerSecond"] = "0" };
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Cluster_WhereUdpIsNotForwarded_AnswersEveryCall()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.Network.CutUdpAsync();
         await bed.StartInOrderAsync(3);
@@ -20,9 +20,9 @@ public sealed class TcpTests
 
     /// <summary>Calls wait until the old connection counts as dead (2.5 s), and then until TCP has connected.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Cluster_ThatLosesUdpUnderLoad_GoesOnByTcp()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(3);
         await bed.WaitForCallsAsync(100);
@@ -44,9 +44,9 @@ public sealed class TcpTests
 
     /// <summary>Two of the five reach the other three only by TCP.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Cluster_WhereSomeReachEachOtherOnlyByTcp_HasOneViewAndUsesQuicLater()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         await bed.StartInOrderAsync(5);
         await bed.Network.CutUdpAsync(bed.Pods.Take(2), bed.Pods.Skip(2));
@@ -64,9 +64,9 @@ public sealed class TcpTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task FirstCall_WhereUdpIsNotForwarded_TakesLittleLongerThanElsewhere()
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses);
         await bed.StartInOrderAsync(3, settings: Quiet);
         var (client, quic, tcp) = (bed.Pods[0], bed.Pods[1], bed.Pods[2]);

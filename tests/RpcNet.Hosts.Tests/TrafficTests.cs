@@ -9,12 +9,12 @@ public sealed class TrafficTests
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(40);
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData(2, 2_000)]
     [InlineData(5, 2_000)]
     [InlineData(9, 2_000)]
     public async Task Traffic_OfIdleMembers_IsBelow(int members, double bytesPerSecond)
     {
-        TestRun.RequireSlowTier();
         await using var bed = await TestBed.CreateAsync();
         for (var i = 0; i < members; i++)
         {

@@ -15,12 +15,12 @@ public sealed class UpgradeTests
 
     /// <summary>With the profile Wan, new pods need a minute until they count toward the quorum.</summary>
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("0.1")]
     [InlineData("0.2")]
     [InlineData("0.3")]
     public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
-        TestRun.RequireSlowTier();
         await UpgradeAndRollBackAsync(release, pods: 4, NewSettings);
     }
 

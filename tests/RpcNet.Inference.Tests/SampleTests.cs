@@ -8,9 +8,9 @@ public sealed class SampleTests(Sample sample)
     private const string Question = "What happens when a worker fails?";
 
     [Fact(Timeout = 120_000)]
+    [Tier(Tier.Sweep)]
     public async Task Answer_WhoseWorkerIsKilled_IsTheSame()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: the test of the page kills a worker too");
         var expected = await sample.AskAsync(Question).ToListAsync();
         List<(string Worker, string Text)> actual = [];
         await foreach (var part in sample.AskAsync(Question))

@@ -18,9 +18,9 @@ public sealed class FuzzTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Tier(Tier.Soak)]
     public async Task Fuzzer_RunShortly_FindsNothing()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it fuzzes for minutes");
         Needs.Scripts();
         var start = new ProcessStartInfo(Path.Combine(Repository.Root, "eng/fuzz.sh"), ["--seconds", "20"]);
         var (code, text) = await Shell.TryAsync(start, cancellationToken: TestContext.Current.CancellationToken);

@@ -106,7 +106,7 @@ public sealed class UntrustedInputTests
     [MemberData(nameof(Codecs))]
     public void Message_Mutated_IsReadOrRefused(string codec)
     {
-        var rounds = TestRun.IsSlowTier ? 1_000_000 : 20_000;
+        var rounds = TestRun.IsSweep ? 1_000_000 : 20_000;
         var random = new Random(31);
         var serializer = Of(codec);
         var buffer = new ArrayBufferWriter<byte>();

@@ -4,16 +4,13 @@ using RpcNet.AspNetCore.Tests.Support;
 namespace RpcNet.Shop.Tests;
 
 /// <summary>The shop's page in a real browser, with real processes behind it.</summary>
+[Tier(Tier.Sweep)]
 public sealed class PageTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly ShopDeployment _shop = new(output);
     private readonly Browser _browser = new();
 
-    public ValueTask InitializeAsync()
-    {
-        TestRun.RequireSlowTier();
-        return _browser.InitializeAsync();
-    }
+    public ValueTask InitializeAsync() => _browser.InitializeAsync();
 
     [Fact]
     public async Task Page_ListsTheProducts_Orders_AndShowsErrors()

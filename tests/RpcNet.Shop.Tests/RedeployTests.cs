@@ -30,11 +30,11 @@ public sealed class RedeployTests(ITestOutputHelper output) : IDisposable
     public Task EveryWorker_ReplacedOnce_LosesNoOrder() => RedeployAsync("Auto", workersPerRole: 1, rounds: 1);
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("Quic")]
     [InlineData("Tcp")]
     public Task EveryWorker_ReplacedTenTimes_LosesNoOrder(string protocol)
     {
-        TestRun.RequireSlowTier();
         Assert.SkipUnless(protocol == "Tcp" || Ngtcp2Transport.IsSupported || SystemNetQuicTransport.IsSupported, "No QUIC engine can be loaded on this machine.");
         return RedeployAsync(protocol == "Tcp" ? "Tcp" : Ngtcp2Transport.IsSupported ? "Ngtcp2" : "SystemNetQuic", workersPerRole: 2, rounds: 10);
     }

@@ -26,9 +26,9 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
     private readonly Dictionary<string, List<double>> _series = [];
 
     [Fact]
+    [Tier(Tier.Soak)]
     public async Task AnHourWithRestarts_MemoryHandlesAndLatencyStayFlat()
     {
-        TestRun.RequireSlowTier();
         var length = TimeSpan.FromMinutes(int.Parse(Environment.GetEnvironmentVariable("RPCNET_SOAK_MINUTES") ?? "60", CultureInfo.InvariantCulture));
         using var http = await _shop.StartFrontEndAsync("Auto", workers: 0);
         var workers = await Task.WhenAll(Roles.Concat(Roles).Select(role => _shop.StartWorkerAsync("Auto", role)));

@@ -3,17 +3,19 @@ namespace RpcNet.TestKit;
 /// <summary>What the environment variables ask of this run.</summary>
 public static class TestRun
 {
-    public static bool IsSlowTier => Environment.GetEnvironmentVariable("RPCNET_TESTS") == "all";
+    public static TestSelection Selection { get; } = new(
+        Environment.GetEnvironmentVariable("RPCNET_TESTS"),
+        Environment.GetEnvironmentVariable("RPCNET_PART"),
+        Environment.GetCommandLineArgs());
+
+    /// <summary>Whether tests should use all their seeds and rows. To choose tests, use <see cref="TierAttribute"/>.</summary>
+    public static bool IsSweep => Selection.Includes(Tier.Sweep);
 
     /// <summary>Whether tests write the generated files that they otherwise only compare.</summary>
     public static bool UpdatesFiles => Environment.GetEnvironmentVariable("RPCNET_UPDATE_FILES") == "1";
 
-    /// <summary>Skips the test in the fast tier.</summary>
-    public static void RequireSlowTier(string reason = "set RPCNET_TESTS=all for the slow tier") =>
-        Assert.SkipUnless(IsSlowTier, reason);
-
-    /// <summary>All rows in the slow tier. The fast tier gets the fewer rows of <see cref="Cover"/>.</summary>
-    public static IEnumerable<ITheoryDataRow> Rows(IEnumerable<ITheoryDataRow> all) => IsSlowTier ? all : Cover(all);
+    /// <summary>All rows in a sweep. Other runs get the fewer rows of <see cref="Cover"/>.</summary>
+    public static IEnumerable<ITheoryDataRow> Rows(IEnumerable<ITheoryDataRow> all) => IsSweep ? all : Cover(all);
 
     /// <summary>A few of the rows, always the same, which together have every value of every column.</summary>
     public static IEnumerable<ITheoryDataRow> Cover(IEnumerable<ITheoryDataRow> all)
@@ -38,7 +40,7 @@ public static class TestRun
     /// <summary>The seeds from 1 to the tier's number, unless RPCNET_SEEDS names others: "17" or "100-199".</summary>
     public static int[] Seeds(int fast, int slow)
     {
-        var range = Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? $"1-{(IsSlowTier ? slow : fast)}";
+        var range = Environment.GetEnvironmentVariable("RPCNET_SEEDS") ?? $"1-{(IsSweep ? slow : fast)}";
         var ends = Array.ConvertAll(range.Split('-'), int.Parse);
         return [.. Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)];
     }

@@ -27,7 +27,7 @@ public sealed class WholeAnswerTests
     }
 
     /// <summary>The fast tier has each client once. The slow tier has all combinations.</summary>
-    public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsSlowTier
+    public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsSweep
         ? [.. from api in Enum.GetValues<Api>() from prefill in Enum.GetValues<Prefill>() from samples in new[] { true, false } select (api, prefill, samples)]
         : [(Api.OpenAI, Prefill.StartsOver, false), (Api.Anthropic, Prefill.Continues, true), (Api.Ollama, Prefill.Ends, true)];
 

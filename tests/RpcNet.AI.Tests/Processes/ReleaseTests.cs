@@ -4,6 +4,7 @@ using RpcNet.AI.Worker;
 namespace RpcNet.AI.Tests.Processes;
 
 /// <summary>Callers and workers of 0.2 and 0.3 work with today's, also when a worker is lost. The slow tier builds those versions.</summary>
+[Tier(Tier.Sweep)]
 public sealed class ReleaseTests
 {
     [Theory]
@@ -37,7 +38,6 @@ public sealed class ReleaseTests
 
     private static async Task<string> BuildAsync(string release)
     {
-        TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var folder = await Shell.RunAsync("bash", [script, release, "RpcNet.AI.Worker"]);
         return Path.Combine(folder.Trim(), Repository.Assets, "RpcNet.AI.Worker", "bin", "Release", "net10.0", "RpcNet.AI.Worker.dll");

@@ -7,14 +7,14 @@ namespace RpcNet.AI.Tests.Processes;
 /// <summary>Answers from real processes that are killed.</summary>
 public sealed class SurvivalTests
 {
-    public static TheoryData<string> Determinism => TestRun.IsSlowTier ? ["true", "false"] : ["false"];
+    public static TheoryData<string> Determinism => TestRun.IsSweep ? ["true", "false"] : ["false"];
 
     /// <summary>In the slow tier, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
     [Theory]
     [MemberData(nameof(Determinism))]
     public async Task Answers_WhileWorkersAreKilled_AreComplete(string isDeterministic)
     {
-        var (workers, readers, kills, interval) = TestRun.IsSlowTier ? (4, 200, 12, TimeSpan.FromSeconds(10)) : (3, 20, 1, TimeSpan.FromSeconds(2));
+        var (workers, readers, kills, interval) = TestRun.IsSweep ? (4, 200, 12, TimeSpan.FromSeconds(10)) : (3, 20, 1, TimeSpan.FromSeconds(2));
         await using var cluster = await ProcessCluster.StartAsync(workers, $"Deterministic={isDeterministic}");
         using var stopping = new CancellationTokenSource();
         var answers = new ConcurrentBag<(int Count, Answer Answer)>();

@@ -42,7 +42,6 @@ internal sealed class RealServer : IAsyncDisposable
     private static async Task<RealServer> StartAsync(string package, string name, Func<RealServer, string, Task> start)
     {
         var program = Path.Combine(Repository.Root, "artifacts", "model-servers", package, "bin", name);
-        TestRun.RequireSlowTier("Runs with ./run-tests.sh --all.");
         Assert.SkipUnless(File.Exists(program), $"{package} is missing. Run eng/setup/model.sh.");
         var server = new RealServer();
         try

@@ -13,7 +13,7 @@ public sealed class SingleCopyTests
     [InlineData("Eventually.cs", PollingLoop)]
     [InlineData("Repository.cs", @"class Repository\b|""RpcNet\.sln""|\[CallerFilePath\]|(\.\./){4}")]
     [InlineData("ChildProcess.cs", @"\bProcess\.Start\(|new Process\s*[({]|EntryPoint = ""kill""")]
-    [InlineData("TestRun.cs", @"""RPCNET_(TESTS|SEEDS|UPDATE_FILES)""\)")]
+    [InlineData("TestRun.cs", @"""RPCNET_(TESTS|PART|SEEDS|UPDATE_FILES)""\)")]
     public void Helper_IsOnlyInTheKit(string owner, string pattern)
     {
         var tests = Path.Combine(Repository.Root, "tests");

@@ -138,7 +138,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             get
             {
                 Assert.SkipUnless(
-                    TestRun.IsSlowTier || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
+                    TestRun.IsSweep || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
                     "Packing takes minutes: RPCNET_TESTS=all, or RPCNET_PACKAGES=folder after eng/pack.sh.");
                 return Packed.Value;
             }

@@ -28,10 +28,9 @@ public sealed class RealProxyTests : WebSocketTest
 
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [TierData(Tier.Sweep, false)] // On a busy machine, the replacement comes too late.
     public async Task Calls_RollingRestartBehindNginx_NoneFails(bool overlaps)
     {
-        Assert.SkipUnless(overlaps || TestRun.IsSlowTier, "On a busy machine, the replacement comes too late.");
         int[] ports = [Ports.Find(), Ports.Find()];
         var old = await StartAsync(ports[0]);
         var client = await ConnectAsync($"ws://127.0.0.1:{await Proxies.StartNginxAsync(endsTls: false, ports)}/rpc");
@@ -62,9 +61,9 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Connection_IdleForLongerThanNginxAllows_StaysOpen()
     {
-        NeedSlowTier();
         var server = await ServeAsync(static app =>
         {
             app.MapRpcNetWebSocket("/rpc");
@@ -82,6 +81,7 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("ws", "HTTP_PROXY=http://alice:hunter3@PROXY", "proxy refused the tunnel with status 40[17]")]
     [InlineData("wss", "HTTPS_PROXY=http://PROXY", "status 407.*through the proxy 127.0.0.1")]
     [InlineData("wss", "HTTPS_PROXY=http://alice:hunter2@PROXY", "proxy refused the tunnel with status 403")]
@@ -89,7 +89,6 @@ public sealed class RealProxyTests : WebSocketTest
     [InlineData("wss", "SSL_CERT_FILE=", "must trust the web server's certificate")]
     public async Task Call_SettingsOfTheSystem_AreFollowed(string scheme, string variables, string expected)
     {
-        NeedSlowTier();
         var nginx = await Proxies.StartNginxAsync(endsTls: scheme == "wss", [PortOf(await ServeAsync())]);
         var proxy = await Proxies.StartTinyproxyAsync(allowedPort: 1);
 
@@ -102,13 +101,13 @@ public sealed class RealProxyTests : WebSocketTest
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("describe URL", "test.Front")]
     [InlineData($"call URL {Method} --explain", "certificate: True")]
     [InlineData($"bench URL {Method} --seconds 1", "latency")]
     [InlineData("members --cluster URL", "front-1")]
     public async Task Tool_KestrelHasOnlyHttp2WithTls_Works(string command, string expected)
     {
-        NeedSlowTier();
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only OpenSSL takes its authorities from a variable.");
         var server = await ServeAsync(configure: static builder =>
         {
@@ -127,8 +126,6 @@ public sealed class RealProxyTests : WebSocketTest
         Assert.Contains(expected, output);
         Assert.DoesNotMatch(@"hunter|0\.0\.0\.0", output);
     }
-
-    private static void NeedSlowTier() => Assert.SkipUnless(TestRun.IsSlowTier, "The slow tier runs all cases with proxies.");
 
     private async Task<string> RunAsync(string command, params string[] variables)
     {

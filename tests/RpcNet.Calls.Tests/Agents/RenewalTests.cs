@@ -35,9 +35,9 @@ public sealed class RenewalTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Certificates_OfAgentAndCallerExpireAfterARenewal_NoCallFails()
     {
-        TestRun.RequireSlowTier();
         await _company.StartHubAsync();
         var expired = Task.Delay(TimeSpan.FromSeconds(33));
         Issue(TimeSpan.FromSeconds(30));

@@ -59,11 +59,11 @@ public sealed class EjectionTests : TargetTests
     }
 
     [Theory]
-    [SlowData(TargetKind.Cluster, JobKind.Write, 1)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, JobKind.Write, 1)]
     [InlineData(TargetKind.Name, JobKind.Write, 5)]
     [InlineData(TargetKind.Director, JobKind.Download)]
-    [SlowData(TargetKind.Names, JobKind.Upload, 1)]
-    [SlowData(TargetKind.Service, JobKind.Converse, 1)]
+    [TierData(Tier.Sweep, TargetKind.Names, JobKind.Upload, 1)]
+    [TierData(Tier.Sweep, TargetKind.Service, JobKind.Converse, 1)]
     public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job, int callers = 1)
     {
         await using var d = await Deployment.StartAsync(3);

@@ -13,16 +13,11 @@ public sealed class OverloadTests : TargetTests
 
     [Theory]
     [InlineData(JobKind.Write, false)]
-    [InlineData(JobKind.Read, true)]
-    [InlineData(JobKind.Download, false)]
-    [InlineData(JobKind.Upload, true)]
+    [TierData(Tier.Sweep, JobKind.Read, true)]
+    [TierData(Tier.Sweep, JobKind.Download, false)]
+    [TierData(Tier.Sweep, JobKind.Upload, true)]
     public async Task Cluster_AtThreeTimesItsCapacity_DoesWhatItCan(JobKind kind, bool cancels)
     {
-        if (kind != JobKind.Write)
-        {
-            TestRun.RequireSlowTier();
-        }
-
         await using var d = await StartAsync();
         var client = d.Client(TargetKind.Cluster);
         var other = await AddCallerAsync(d);

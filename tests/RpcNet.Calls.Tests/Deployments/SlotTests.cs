@@ -14,15 +14,10 @@ public sealed class SlotTests : TargetTests
 
     [Theory]
     [InlineData(2, 100, 120)]
-    [InlineData(1, 1000, 400)]
-    [InlineData(5, 1000, 400)]
+    [TierData(Tier.Sweep, 1, 1000, 400)]
+    [TierData(Tier.Sweep, 5, 1000, 400)]
     public async Task Jobs_AtSeventyPercentLoad_WaitAsInOneSharedQueue(int callers, int shortest, int count)
     {
-        if (shortest == 1000)
-        {
-            TestRun.RequireSlowTier();
-        }
-
         await using var d = await Deployment.StartAsync(3, Limit(2));
         var clients = await AddCallersAsync(d, callers);
         var random = new Random(callers);

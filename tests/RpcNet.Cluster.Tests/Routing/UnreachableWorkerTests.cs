@@ -24,9 +24,9 @@ public sealed class UnreachableWorkerTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Workers_AllSlowToConnect_OneGetsTheCall()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all: it simulates each packet of 12 minutes");
         await using var cluster = await RoutingCluster.StartAsync(
             ["a", "b"], RoutingCluster.Member, links: new LinkConditions { Latency = TimeSpan.FromMilliseconds(150) });
         cluster.Nodes[RoutingCluster.Member].Services.GetRequiredService<WorkerRegistry>().MaxWatches = 0;

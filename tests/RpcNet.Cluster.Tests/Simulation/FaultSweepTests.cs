@@ -8,9 +8,9 @@ public class FaultSweepTests
     public void Sweep_AFewSeeds_BreaksNoInvariant() => Sweep(seeds: 40, ticks: 4000);
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public void Sweep_AllSeeds_BreaksNoInvariant()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the full sweep");
         Sweep(seeds: 4096, ticks: 5000);
     }
 

@@ -7,14 +7,13 @@ public class HealingTests
     /// <summary>No seed is left, so the two sides only know each other from before.</summary>
     [Theory]
     [InlineData(true, 1)]
-    [InlineData(true, 2)]
-    [InlineData(true, 3)]
+    [TierData(Tier.Sweep, true, 2)]
+    [TierData(Tier.Sweep, true, 3)]
     [InlineData(false, 1)]
-    [InlineData(false, 2)]
-    [InlineData(false, 3)]
+    [TierData(Tier.Sweep, false, 2)]
+    [TierData(Tier.Sweep, false, 3)]
     public void Partition_OfTheLastFourOfManyMembers_HealsInSeconds(bool othersLeft, int seed)
     {
-        Assert.SkipUnless(seed == 1 || TestRun.IsSlowTier, "set RPCNET_TESTS=all for more seeds");
         var simulation = new ClusterSimulation(new SimulationOptions { Nodes = 204, Seed = seed, ConvergedStart = true, CheckInvariants = false });
         simulation.Run(TimeSpan.FromSeconds(5));
         foreach (var node in simulation.Nodes.Take(200))

@@ -145,9 +145,9 @@ public class QuorumTests
         Sweep(mostNodes, firstSeed, lastSeed);
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public void HostsChangeSidesWhileNodesComeAndGo_ThousandsOfSeeds_TwoSidesNeverHaveTheQuorumAtOnce()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all for the full sweep");
         Sweep(16, 1, 4096);
     }
 

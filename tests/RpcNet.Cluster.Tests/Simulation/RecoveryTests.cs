@@ -20,7 +20,7 @@ public class RecoveryTests
         var parameters = new ScenarioParameters(nodes, minutes, 0);
         var samples = new Samples();
 
-        for (var seed = TestRun.IsSlowTier ? 700 : 7; seed > 0; seed--)
+        for (var seed = TestRun.IsSweep ? 700 : 7; seed > 0; seed--)
         {
             scenario.Run(seed, parameters, samples);
         }

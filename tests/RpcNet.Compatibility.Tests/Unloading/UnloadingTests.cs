@@ -15,7 +15,7 @@ public sealed class UnloadingTests
 
     [Theory]
     [InlineData("LoadAsync")]
-    [SlowData("CallWithoutAHostAsync")]
+    [TierData(Tier.Sweep, "CallWithoutAHostAsync")]
     [InlineData("CallInATestHostAsync")]
     [InlineData("CallInAWebApplicationAsync")]
     public async Task Plugin_AfterItsWork_IsUnloaded(string work)

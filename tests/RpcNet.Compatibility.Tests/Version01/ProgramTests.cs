@@ -36,7 +36,7 @@ public sealed class ProgramTests
         using var application = new Application(source.EndsWith(".md", StringComparison.Ordinal)
             ? [.. (await Sources.ReadCodeAsync(source)).Select(static (code, i) => ($"{i}.cs", code))]
             : await Sources.ReadAllAsync(source));
-        if (!TestRun.IsSlowTier)
+        if (!TestRun.IsSweep)
         {
             // It has compiled, and TestingGuide_Passes plays the story in memory.
             return;

@@ -37,21 +37,22 @@ public sealed class ClockTests
 
     /// <summary>FusionCache reads the process's clock, which only a preloaded library can move.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task TestsThatMoveTheClock_InAProcessWithLibfaketime_Pass()
     {
-        TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
         var library = Directory.EnumerateDirectories("/usr/lib").Select(static d => $"{d}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
         Assert.SkipWhen(library is null, "libfaketime is missing.");
         string[] settings = ["FAKETIME=+0", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"];
         string[] tests = [typeof(ClockTests).Assembly.Location, "-noColor", "-method", $"*{nameof(Change_WhenClocksJumpOrDisagree_ReachesAll)}"];
 
-        using var child = Child.Start("env", [$"LD_PRELOAD={library}", .. settings, "dotnet", .. tests]);
+        using var child = Child.Start("env", [$"LD_PRELOAD={library}", "RPCNET_PART=", .. settings, "dotnet", .. tests]);
 
         Assert.True(await child.ExitAsync(TimeSpan.FromMinutes(15)) == 0, child.Output);
-        Assert.Contains(child.Lines, static line => line.Contains("Failed: 0, Skipped: 0"));
+        Assert.Contains(child.Lines, static line => line.Contains("Total: 7, Errors: 0, Failed: 0, Skipped: 0"));
     }
 
     [Theory]
+    [OnlyWithLibfaketime]
     [InlineData(0, -50, 0)]
     [InlineData(0, 50, 0)]
     [InlineData(0, 0, -50)]
@@ -61,7 +62,6 @@ public sealed class ClockTests
     [InlineData(-50, -50, 0)]
     public async Task Change_WhenClocksJumpOrDisagree_ReachesAll(int readerBefore, int readerAfter, int othersAfter)
     {
-        Assert.SkipWhen(Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null, "It runs in a process of its own.");
         var clocks = new Clocks(readerBefore, readerAfter, othersAfter);
         var afterFills =
             from change in Enum.GetValues<Change>()
@@ -113,4 +113,11 @@ internal sealed class Clocks(int readerBefore, int readerAfter, int othersAfter)
 
     [DllImport("libc", EntryPoint = "setenv")]
     private static extern int SetVariable(byte[] name, byte[] value, int overwrite);
+
+    /// <summary>Such a test exists only in the process that the test with libfaketime starts.</summary>
+    private sealed class OnlyWithLibfaketimeAttribute : TierAttribute
+    {
+        public override Tier? Choose(FoundTest test) =>
+            Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null ? null : Tier.Sweep;
+    }
 }

@@ -15,7 +15,7 @@ public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
     private readonly ConcurrentQueue<ITransportConnection> _connections = new();
     private readonly ConcurrentQueue<double> _streams = new();
 
-    public static TheoryData<int> Sizes => TestRun.IsSlowTier ? [30, 60, 100] : [20];
+    public static TheoryData<int> Sizes => TestRun.IsSweep ? [30, 60, 100] : [20];
 
     private string? Holder => _members.Running.SingleOrDefault(m => _members.Get<IClusterMembership>(m).Local.HasTag("singleton", "Idle"));
 

@@ -20,7 +20,6 @@ public sealed class KubernetesServer : IDisposable
 
     public async Task<IKubernetes> ConnectAsync(string user)
     {
-        TestRun.RequireSlowTier("Kubernetes starts only in the slow tier: ./run-tests.sh --all");
         Assert.SkipUnless(File.Exists($"{Programs}/kube-apiserver"), "kube-apiserver is missing; eng/setup/stores.sh gets it.");
         await (_starting ??= StartAsync());
         return Connect(user);

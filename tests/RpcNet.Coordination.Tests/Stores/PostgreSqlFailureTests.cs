@@ -242,6 +242,7 @@ public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("name", "demoted", false)]
     [InlineData("name", "demoted", true)]
     [InlineData("name", "silent", false)]
@@ -251,7 +252,6 @@ public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     [InlineData("list", "silent", true)]
     public async Task Job_AfterAFailover_HasAHolder(string hosts, string oldPrimary, bool isShared)
     {
-        NeedSlowTier();
         await using var old = await server.StartReplicaAsync();
         await old.PromoteAsync();
         await using var next = await old.StartReplicaAsync();

@@ -9,13 +9,13 @@ namespace RpcNet.Coordination.Tests.Stores;
 public sealed class ProcessTests(PostgreSqlServer server, ITestOutputHelper output) : IClassFixture<PostgreSqlServer>
 {
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("PostgreSQL", "Auto")]
     [InlineData("quorum", "Auto")]
     [InlineData("quorum", "Tcp")]
     [InlineData("quorum", "SystemNetQuic")]
     public async Task Job_UnderKillsPausesAndPartitions_HasOneWriterAtATime(string store, string engine)
     {
-        TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
         Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");
         var database = await server.CreateDatabaseAsync();
         await server.QueryAsync<object>(database, "CREATE TABLE fence AS SELECT 0::bigint AS highest; CREATE TABLE writes (id bigserial, fence bigint, process int, accepted bool)");

@@ -26,8 +26,6 @@ public abstract class StoreTestBase : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected static void NeedSlowTier() => TestRun.RequireSlowTier("It runs in the slow tier: ./run-tests.sh --all");
-
     /// <summary>Returns the first answer. Attempts get more and more time, and nothing waits for a late one.</summary>
     protected static async Task<LeaseRecord> ReadWithRetriesAsync(ILeaseStore store)
     {

@@ -141,7 +141,7 @@ public sealed class TopicTests : IAsyncDisposable
 
     /// <summary>The members choose at random in each run.</summary>
     public static MatrixTheoryData<string, bool, int> LostSeeds =>
-        new(["stops", "dies", "freezes"], TestRun.IsSlowTier ? [false, true] : [false], Enumerable.Range(0, TestRun.IsSlowTier ? 5 : 1));
+        new(["stops", "dies", "freezes"], TestRun.IsSweep ? [false, true] : [false], Enumerable.Range(0, TestRun.IsSweep ? 5 : 1));
 
     [Theory]
     [MemberData(nameof(LostSeeds))]
@@ -188,7 +188,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     public static IEnumerable<ITheoryDataRow> ShortLives => TestRun.Rows(new MatrixTheoryData<int, bool, double, bool>(
-        TestRun.IsSlowTier ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
+        TestRun.IsSweep ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
 
     [Theory]
     [MemberData(nameof(ShortLives))]

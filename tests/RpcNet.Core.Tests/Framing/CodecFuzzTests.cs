@@ -6,7 +6,7 @@ namespace RpcNet.Core.Tests.Framing;
 
 public sealed class CodecFuzzTests(ITestOutputHelper output)
 {
-    private static int Rounds => TestRun.IsSlowTier ? 1_000_000 : 30_000;
+    private static int Rounds => TestRun.IsSweep ? 1_000_000 : 30_000;
 
     [Fact]
     public void Extension_Random_ReadsBackEqual()

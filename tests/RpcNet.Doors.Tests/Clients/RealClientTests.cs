@@ -5,6 +5,7 @@ using Grpc.Core;
 namespace Doors.Tests.Clients;
 
 /// <summary>Clients of other languages, which eng/setup/clients.sh fetches.</summary>
+[Tier(Tier.System)]
 public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFixture>, IAsyncLifetime
 {
     private const int Limit = 180_000;
@@ -24,7 +25,6 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     {
         if (TestContext.Current.TestMethod!.MethodName != nameof(GrpcJs_MakesEveryKindOfCall))
         {
-            TestRun.RequireSlowTier();
             Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "conda")), "Run RPCNET_TESTS=all eng/setup/clients.sh.");
         }
 
@@ -52,6 +52,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
+    [Tier(Tier.Sweep)]
     public async Task Grpcurl_NeedsNoProtoFile()
     {
         var grpcurl = Path.Combine(Clients, "conda/bin/grpcurl");
@@ -63,6 +64,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
+    [Tier(Tier.Sweep)]
     public async Task Grpcio_MakesEveryKindOfCall()
     {
         var python = Path.Combine(Clients, "conda/bin/python");
@@ -75,6 +77,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     public async Task GrpcJs_MakesEveryKindOfCall() => Assert.Equal(Expected, await RunAsync("node", "client.cjs", Gateway));
 
     [Fact(Timeout = Limit)]
+    [Tier(Tier.Sweep)]
     public async Task OpenApiTypeScript_CompilesAndKeepsALong()
     {
         var site = store.Deployment.Front.Http;
@@ -86,6 +89,7 @@ public sealed class RealClientTests(StoreFixture store) : IClassFixture<StoreFix
     }
 
     [Fact(Timeout = Limit)]
+    [Tier(Tier.Sweep)]
     public async Task Curl_CallsStreamsAndUploads()
     {
         var service = $"{store.Deployment.Front.Http.BaseAddress}doors.v1.Store";

@@ -31,7 +31,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     /// <summary>One process gets all requests, so what one of them leaves behind counts.</summary>
     [Theory(Timeout = 300_000)]
     [InlineData(false)]
-    [SlowData(true)]
+    [TierData(Tier.Sweep, true)]
     public Task Requests_ThatExpand_AreRefusedEarly_AndLeaveNothingBehind(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {
         foreach (var shape in Shapes)
@@ -44,7 +44,7 @@ public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output)
     });
 
     [Theory(Timeout = 300_000)]
-    [SlowData(false)]
+    [TierData(Tier.Sweep, false)]
     [InlineData(true)]
     public Task ShortRequests_ThatExpandAtTheSameTime_LeaveRoomForUsers(bool isForwarded) => CappedProcess.RunAsync(256, async () =>
     {

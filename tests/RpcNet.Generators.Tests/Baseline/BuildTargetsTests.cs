@@ -10,13 +10,13 @@ public sealed class BuildTargetsTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("", "", "Contracts/rpc.contract.json")]
     [InlineData("..\\api\\Bob's (v1).txt", "", "api/Bob's (v1).txt")]
     [InlineData("", "orders.contract.json", "Contracts/orders.contract.json")]
     [InlineData("other.json", "ROOT/orders.json", "orders.json")]
     public async Task File_Named_IsWrittenAndCompared(string inProject, string onCommandLine, string path)
     {
-        TestRun.RequireSlowTier("Runs four builds: RPCNET_TESTS=all.");
         string[] named = onCommandLine.Length == 0 ? [] : ["-p:RpcNetContractFile=" + onCommandLine.Replace("ROOT", _root, StringComparison.Ordinal)];
         WriteProject("Contracts", $"<PropertyGroup><RpcNetContractFile>{inProject}</RpcNetContractFile></PropertyGroup>");
         WriteProject("App", "<ItemGroup><ProjectReference Include=\"../Contracts/Contracts.csproj\" /></ItemGroup>");

@@ -31,9 +31,9 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public void Value_SentBetweenVersions_ArrivesExactlyIfTheChangeIsAccepted()
     {
-        TestRun.RequireSlowTier("Compiles every change twice: RPCNET_TESTS=all.");
         Assembly[] versions = [Load(isNew: false), Load(isNew: true)];
         var sparse = new MessagePackRpcSerializer(new MessagePackSerializer { SerializeDefaultValues = SerializeDefaultValuesPolicy.Required });
         Assert.All(Changes.All.Index().Where(static c => c.Item.Value is not null), change =>

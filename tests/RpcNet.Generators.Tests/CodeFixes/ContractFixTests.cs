@@ -27,7 +27,7 @@ public sealed class ContractFixTests
     {
         var workspace = new FixWorkspace([Contract(before)]);
         Assert.Equal(Contract(after), (await workspace.FixAsync(scope: null))[0]);
-        if (TestRun.IsSlowTier)
+        if (TestRun.IsSweep)
         {
             await workspace.AssertReportsAsync();
         }
@@ -44,9 +44,9 @@ public sealed class ContractFixTests
         Assert.Contains(expected, (await new FixWorkspace([Contract(members)]).FixAsync())[0], StringComparison.Ordinal);
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Overloads_OfEveryForm_Build()
     {
-        Assert.SkipUnless(TestRun.IsSlowTier, "Slow tier only.");
         string[] returns = ["void", "int", "Task", "ValueTask<int>"];
         string[] lists =
         [
@@ -64,15 +64,14 @@ public sealed class ContractFixTests
     }
 
     [Theory]
-    [InlineData("RPCNET001")]
-    [InlineData("RPCNET002")]
-    [InlineData("RPCNET003")]
+    [TierData(Tier.Sweep, "RPCNET001")]
+    [TierData(Tier.Sweep, "RPCNET002")]
+    [TierData(Tier.Sweep, "RPCNET003")]
     [InlineData("RPCNET004")]
-    [InlineData("RPCNET006")]
-    [InlineData("RPCNET007")]
+    [TierData(Tier.Sweep, "RPCNET006")]
+    [TierData(Tier.Sweep, "RPCNET007")]
     public async Task PartialAndInherited_FixedFromAnyRule_Build(string rule)
     {
-        Assert.SkipUnless(TestRun.IsSlowTier || rule == "RPCNET004", "Slow tier only.");
         var workspace = new FixWorkspace([
             Contract("Task A(); Task AAsync(); new Task Same();", bases: " : IBase<int>"),
             "public partial interface IA { void B(in int a); }",

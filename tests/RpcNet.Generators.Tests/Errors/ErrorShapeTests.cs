@@ -71,7 +71,7 @@ public sealed class ErrorShapeTests
     [InlineData(true)]
     public async Task Exception_OfAnyShape_ArrivesEqualOrHasAWarning(bool isForeign)
     {
-        var isAll = TestRun.IsSlowTier;
+        var isAll = TestRun.IsSweep;
         var cases = States.SelectMany((s, i) => Messages.Where((_, j) => isAll || i % Messages.Length == j).Select(m =>
             (Code: $"E(string sku, int count) : {m.Base} {{ public int Count {{ get; }} = count; {s.Code} {m.Code} }}", New: "new E(\"tea\", 3)", s.Warns)))
             .Concat(Classes).ToList();

@@ -18,10 +18,10 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
             name => name.Contains(Environment.GetEnvironmentVariable("RPCNET_PACKAGE") ?? "", StringComparison.Ordinal))];
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Names))]
     public async Task TypeOfAPackage_Sent_ArrivesWholeOrHasADiagnostic(string package)
     {
-        TestRun.RequireSlowTier("Restores packages: RPCNET_TESTS=all.");
         var names = await Packages.TypesAsync(package, TypesPerPackage);
         Assert.NotEmpty(names);
         var failures = new List<string>();

@@ -9,10 +9,9 @@ namespace RpcNet.Generators.Tests.Libraries;
 public sealed class ReadingTests
 {
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task AnyMethod_OfAPackageOrOfSourceWithErrors_IsFollowedWithoutAnException()
     {
-        TestRun.RequireSlowTier("Restores packages: RPCNET_TESTS=all.");
-
         // Without their global usings, these files have errors, as code has while it's typed.
         var files = Directory.GetFiles(Path.Combine(Repository.Root, "src/RpcNet.Abstractions/Messages"), "*.cs");
         var source = GeneratorHarness.Compile(files.Select(f => GeneratorHarness.Parse(File.ReadAllText(f), f)));

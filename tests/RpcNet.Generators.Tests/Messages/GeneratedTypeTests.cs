@@ -9,7 +9,7 @@ public sealed class GeneratedTypeTests(ITestOutputHelper output)
 
     public static MatrixTheoryData<Home, int> Homes => new([Home.Source, Home.OtherAssembly], AllSeeds);
 
-    private static IEnumerable<int> AllSeeds => Enumerable.Range(1, TestRun.IsSlowTier ? 10 : 1);
+    private static IEnumerable<int> AllSeeds => Enumerable.Range(1, TestRun.IsSweep ? 10 : 1);
 
     [Theory]
     [MemberData(nameof(Homes))]

@@ -20,7 +20,7 @@ public sealed class MisplacedSecretsTests
 
     public static TheoryData<string> Forms => [.. PastedSecret.All.Keys];
 
-    public static TheoryData<string> FormsOfTier => TestRun.IsSlowTier ? Forms : ["PEM", "Base64, PFX", "URL"];
+    public static TheoryData<string> FormsOfTier => TestRun.IsSweep ? Forms : ["PEM", "Base64, PFX", "URL"];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -42,7 +42,7 @@ public sealed class MisplacedSecretsTests
     public async Task Secret_InEachSettingAlone_IsRefusedAtTheStart(string form)
     {
         var secret = PastedSecret.All[form];
-        foreach (var key in TestRun.IsSlowTier ? Refused : ["RpcNet:Certificates:Directory"])
+        foreach (var key in TestRun.IsSweep ? Refused : ["RpcNet:Certificates:Directory"])
         {
             _log.Clear();
             var output = await FailAsync(builder => builder.Configuration[key] = secret.Text);

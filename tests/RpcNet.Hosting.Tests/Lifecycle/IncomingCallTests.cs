@@ -19,15 +19,10 @@ public sealed class IncomingCallTests
     public static TheoryData<TargetKind> Kinds => [.. Enum.GetValues<TargetKind>()];
 
     [Theory]
+    [OneStartForEachTarget]
     [MemberData(nameof(Balanced))]
     public async Task Worker_ThatStartsAndStopsSlowly_GetsCallsOnlyInBetween(TargetKind kind, bool isServiceFirst, bool isConcurrent)
     {
-        // Three targets leave one way over.
-        if ((kind, isServiceFirst, isConcurrent) != (TargetKind.Service, true, false))
-        {
-            FastTier.SelectOneStart((int)kind, isServiceFirst, isConcurrent);
-        }
-
         await using var app = new Application(kind) { IsServiceFirst = isServiceFirst, IsConcurrent = isConcurrent };
         var (isUp, isDone, served) = (false, false, 0);
         app.Add("worker1");

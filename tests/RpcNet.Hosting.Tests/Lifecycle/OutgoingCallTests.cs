@@ -13,10 +13,10 @@ public sealed class OutgoingCallTests
     public static MatrixTheoryData<TargetKind, string> Callees => new(Enum.GetValues<TargetKind>(), ["app", "other"]);
 
     [Theory]
+    [OneStartForEachTarget]
     [MemberData(nameof(Hosts))]
     public async Task Call_InEveryPhase_IsAnswered(TargetKind kind, bool isServiceFirst, bool isConcurrent, string callee)
     {
-        FastTier.SelectOneStart((int)kind + (callee == "app" ? 0 : 2), isServiceFirst, isConcurrent);
         await using var app = new Application(kind) { IsServiceFirst = isServiceFirst, IsConcurrent = isConcurrent };
 
         // The host's own port closes in the last phase of the stop.

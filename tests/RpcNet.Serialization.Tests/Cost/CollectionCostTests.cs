@@ -62,7 +62,7 @@ public sealed class CollectionCostTests
     private static void AssertCheap<T>(IRpcSerializer serializer, Keys keys) => Assert.All(typeof(T).GetProperties(), member =>
     {
         AssertCheap<T>(serializer, keys, member, Count);
-        if (TestRun.IsSlowTier)
+        if (TestRun.IsSweep)
         {
             AssertCheap<T>(serializer, keys, member, 10 * Count);
         }

@@ -17,7 +17,7 @@ public sealed class TutorialFailoverTests
     public async Task Story_PlayedOftenOnABusyMachine_IsTheSameEachTime()
     {
         using var load = new BusyThreads(2);
-        var runs = TestRun.IsSlowTier ? 500 : 10;
+        var runs = TestRun.IsSweep ? 500 : 10;
         for (var run = 0; run < runs; run++)
         {
             await PlayAsync();

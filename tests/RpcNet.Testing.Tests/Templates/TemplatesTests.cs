@@ -69,9 +69,9 @@ public sealed class TemplatesTests
 
     /// <summary>Both generated, built and run from packages: minutes.</summary>
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Templates_Generated_BuildAndRun()
     {
-        TestRun.RequireSlowTier("Packs and builds for minutes: RPCNET_TESTS=all.");
         Needs.Scripts();
         await Shell.RunAsync(
             "env",

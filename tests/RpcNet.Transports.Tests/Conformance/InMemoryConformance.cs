@@ -3,6 +3,11 @@ using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Transports.Tests.Conformance;
 
+[NotApplicable(nameof(Process_Killed_ConnectionIsDeadWithinTheIdleTimeout), "The peer program doesn't have this engine.")]
+[NotApplicable(nameof(Path_Rebinding_ConnectionGoesOn), "A connection of this engine can't change its address.")]
+[NotApplicable(
+    nameof(ClientCertificate_ValidatorNeverReturns_ThatHandshakeEndsInTimeAndOthersAreServed),
+    "This engine asks validators on the caller's thread.")]
 public sealed class InMemoryConformance : TransportConformance
 {
     private readonly InMemoryNetwork _network = new();
@@ -13,8 +18,6 @@ public sealed class InMemoryConformance : TransportConformance
     protected override string? UnsupportedReason => null;
 
     // Virtual time is to find nothing under way elsewhere.
-    protected override string? WhyNoValidatorHangs => "this engine asks validators on the caller's thread";
-
     protected override ITransport CreateTransport() => _network.CreateTransport($"host-{_transports++}");
 
     protected override BreakablePath CreatePath(IPEndPoint target) =>

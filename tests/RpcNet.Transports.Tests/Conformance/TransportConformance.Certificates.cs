@@ -242,7 +242,6 @@ public abstract partial class TransportConformance
     [Fact]
     public async Task ClientCertificate_ValidatorNeverReturns_ThatHandshakeEndsInTimeAndOthersAreServed()
     {
-        Assert.SkipWhen(WhyNoValidatorHangs is not null, WhyNoValidatorHangs ?? "");
         using var release = new ManualResetEventSlim();
         var asked = 0;
         var settings = new Settings { ClientIdentity = () => Certificates.Client };
@@ -290,9 +289,6 @@ public abstract partial class TransportConformance
 
         Assert.Equal(current.Certificate.Thumbprint, after.Server.RemoteCertificate?.Thumbprint);
     }
-
-    /// <summary>Why a validator that never returns can't be tested; null if it keeps nobody but its own peer waiting.</summary>
-    protected virtual string? WhyNoValidatorHangs => null;
 
     /// <summary>What a client sees of a server that has no certificate for the name.</summary>
     protected virtual TransportError[] RefusalForWantOfAnIdentity => [TransportError.AuthenticationFailed];

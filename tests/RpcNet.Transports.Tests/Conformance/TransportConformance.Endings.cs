@@ -10,9 +10,9 @@ public abstract partial class TransportConformance
     protected virtual string? ProcessEngine => null;
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Process_Killed_ConnectionIsDeadWithinTheIdleTimeout()
     {
-        Assert.SkipWhen(ProcessEngine is null, "this engine does not leave the process");
         var idle = TimeSpan.FromSeconds(2);
         using var process = StartPeer();
         var port = await process.ReadLineAsync(Timeout.InfiniteTimeSpan);
@@ -49,7 +49,6 @@ public abstract partial class TransportConformance
     {
         var listener = await ListenAsync();
         var path = Own(CreatePath(listener.LocalEndPoint));
-        Assert.SkipUnless(path is ProxiedPath, "this engine has no addresses to change");
         var pair = await ConnectPairAsync(listener, path.EndPoint);
         await EchoOnceAsync(pair);
 

@@ -29,15 +29,25 @@ public abstract partial class TransportConformance
         await serving;
     }
 
-    [Fact]
-    public async Task Load_ConnectionsComeAndGo_MemoryStaysFlat()
-    {
-        var count = TestRun.IsSlowTier ? 10_000 : 300;
-        if (TestRun.IsSlowTier)
-        {
-            _limit.CancelAfter(TimeSpan.FromMinutes(10));
-        }
+    [Fact(DisableParallelization = true)]
+    [Tier(Tier.System)]
+    public Task Load_ConnectionsComeAndGo_MemoryStaysFlat() => AssertConnectionsLeaveNothingAsync(300);
 
+    [Fact(DisableParallelization = true)]
+    [Tier(Tier.System)]
+    public Task Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn() => AssertFailedConnectsLeaveNothingAsync(60);
+
+    [Fact(DisableParallelization = true)]
+    [SoakIn(typeof(InMemoryConformance), typeof(Ngtcp2.Ngtcp2Conformance), typeof(TcpConformance), typeof(SystemNetQuicConformance))]
+    public async Task Load_ThousandsOfConnects_MemoryStaysFlat()
+    {
+        _limit.CancelAfter(TimeSpan.FromMinutes(20));
+        await AssertConnectionsLeaveNothingAsync(10_000);
+        await AssertFailedConnectsLeaveNothingAsync(1000);
+    }
+
+    private async Task AssertConnectionsLeaveNothingAsync(int count)
+    {
         var listener = await ListenAsync();
         await ChurnAsync(count / 3);
         var before = GC.GetTotalMemory(forceFullCollection: true);
@@ -79,15 +89,8 @@ public abstract partial class TransportConformance
         }
     }
 
-    [Fact]
-    public async Task Load_FailedConnects_MemoryStaysFlatAndTheListenerGoesOn()
+    private async Task AssertFailedConnectsLeaveNothingAsync(int count)
     {
-        var count = TestRun.IsSlowTier ? 1000 : 60;
-        if (TestRun.IsSlowTier)
-        {
-            _limit.CancelAfter(TimeSpan.FromMinutes(10));
-        }
-
         var listener = await ListenAsync(new Settings { Backlog = 16 }); // failed handshakes must not fill it
         await FailAsync(count / 3);
         var before = GC.GetTotalMemory(forceFullCollection: true);

@@ -15,9 +15,9 @@ public sealed class LongPathTests
     private static readonly TimeSpan s_delay = TimeSpan.FromMilliseconds(25);
 
     [Fact]
+    [Tier(Tier.Sweep)]
     public async Task Stream_OverARoundTripOf50Milliseconds_CarriesSeveralTimesItsFirstWindow()
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all to measure a rate");
         Assert.SkipWhen(Ngtcp2Transport.UnsupportedReason is not null, Ngtcp2Transport.UnsupportedReason ?? "");
         var transport = new Ngtcp2Transport(new Ngtcp2TransportOptions());
         await using var listener = await transport.ListenAsync(new TransportListenerOptions

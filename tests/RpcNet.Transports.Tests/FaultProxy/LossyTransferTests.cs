@@ -11,6 +11,7 @@ namespace RpcNet.Transports.Tests.FaultProxy;
 /// Bulk over a path of 20 ms each way that loses datagrams in both directions: intact, and within twice the time that the
 /// congestion control's formula predicts, √(3/(2p)) segments in flight (docs/internals/transports.md). Minutes each, so in the slow tier.
 /// </summary>
+[Tier(Tier.Soak)]
 public sealed class LossyTransferTests
 {
     private const double SegmentPayload = 1400;
@@ -50,7 +51,6 @@ public sealed class LossyTransferTests
 
     private static async Task<TimeSpan> TransferAsync(string subject, double loss, int mebibytes)
     {
-        TestRun.RequireSlowTier("set RPCNET_TESTS=all for transfers of minutes");
         var transport = Create(subject);
         await using var listener = await transport.ListenAsync(new TransportListenerOptions
         {

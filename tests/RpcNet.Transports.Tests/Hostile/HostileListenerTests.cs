@@ -18,7 +18,7 @@ public abstract class HostileListenerTests : IAsyncLifetime
     private ITransportListener? _listener;
 
     /// <summary>The slow tier sends two hundred times as much.</summary>
-    protected static int Scale { get; } = TestRun.IsSlowTier ? 200 : 1;
+    protected static int Scale { get; } = TestRun.IsSweep ? 200 : 1;
 
     protected abstract string? UnsupportedReason { get; }
 

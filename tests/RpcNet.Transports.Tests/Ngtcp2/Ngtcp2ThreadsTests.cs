@@ -172,13 +172,13 @@ public sealed class Ngtcp2ThreadsTests
 }
 
 /// <summary>The conformance suite with several I/O threads on both sides.</summary>
+[Tier(Tier.Sweep)]
+[NotApplicable(nameof(Process_Killed_ConnectionIsDeadWithinTheIdleTimeout), "The peer program doesn't have this engine.")]
 public sealed class Ngtcp2ThreadsConformance : Conformance.TransportConformance
 {
     protected override string Engine => "Ngtcp2 with four threads";
 
-    protected override string? UnsupportedReason =>
-        Ngtcp2Transport.UnsupportedReason
-        ?? (TestRun.IsSlowTier ? null : "part of the slow tier (RPCNET_TESTS=all)");
+    protected override string? UnsupportedReason => Ngtcp2Transport.UnsupportedReason;
 
     protected override ITransport CreateTransport() => new Ngtcp2Transport(new Ngtcp2TransportOptions { IoThreads = 4 });
 }

@@ -105,14 +105,14 @@ public sealed class PathChangeTests
     // The fast tier has each change once for each engine, with varying kinds of call.
     private static IEnumerable<(string, string, string)> CreateCases()
     {
-        var isSlowTier = TestRun.IsSlowTier;
+        var isSweep = TestRun.IsSweep;
         string[] engines = ["Ngtcp2+Tcp", "SystemNetQuic+Tcp", "Tcp"];
         return
             from engine in engines
             from change in s_changes.Keys.Index()
             where engine != "Tcp" || !change.Item.Contains("udp", StringComparison.Ordinal)
             from kind in s_kinds.Index()
-            where isSlowTier || kind.Index == change.Index % s_kinds.Length
+            where isSweep || kind.Index == change.Index % s_kinds.Length
             select (engine, change.Item, kind.Item);
     }
 

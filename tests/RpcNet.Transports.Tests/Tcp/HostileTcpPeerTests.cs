@@ -101,7 +101,7 @@ public sealed class HostileTcpPeerTests : IAsyncLifetime
     {
         var random = new Random(3);
         var ends = new Dictionary<TransportError, int>();
-        var rounds = TestRun.IsSlowTier ? 200 : 50;
+        var rounds = TestRun.IsSweep ? 200 : 50;
         for (var i = 0; i < rounds; i++)
         {
             var (peer, accepted) = await ConnectRawAsync();

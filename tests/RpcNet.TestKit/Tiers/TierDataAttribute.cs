@@ -4,14 +4,14 @@ using Xunit.v3;
 
 namespace RpcNet.TestKit;
 
-/// <summary>A row of a theory that the fast tier skips.</summary>
+/// <summary>Like <see cref="InlineDataAttribute"/>, for a row that belongs to a later tier than its theory.</summary>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
-public sealed class SlowDataAttribute(params object?[] data) : DataAttribute
+public sealed class TierDataAttribute(Tier tier, params object?[] data) : DataAttribute
 {
-    public object?[] Data => data;
+    internal const string Trait = nameof(Tier);
 
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
-        new([new TheoryDataRow(data) { Skip = TestRun.IsSlowTier ? null : "set RPCNET_TESTS=all for the slow tier" }]);
+        new([new TheoryDataRow(data).WithTrait(Trait, $"{tier}")]);
 
     public override bool SupportsDiscoveryEnumeration() => true;
 }
