@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'EOF'
-usage: eng/build-release.sh 0.1|0.2|0.3 PROJECT [CONFIGURATION]
+usage: eng/build-release.sh 0.1|0.2|0.3|0.4 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
 EOF
@@ -15,6 +15,7 @@ case ${1:-} in
   0.1) commit=55d545a8ece0b9b153083600f0552fc2e2335e29 ;;
   0.2) commit=8d1df2838187bbe5a1ac44f4cf86c950e79054a7 ;;
   0.3) commit=f43d2140ae166b7c7b4012859565f667c83fd7e6 ;;
+  0.4) commit=7820d0f459b772306a1c510eb7893c6fb17138bd ;;
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
@@ -35,6 +36,8 @@ exec 9>"$folder/lock"
 
 if [[ ! -f $folder/unpacked ]]; then
   git archive "$commit" | tar -xf - -C "$folder"
+  # It saves a download, if the release asks for the same library.
+  [[ ! -d artifacts/ngtcp2/files ]] || tar -cf - artifacts/ngtcp2/files | tar -xf - -C "$folder"
   touch "$folder/unpacked"
 fi
 

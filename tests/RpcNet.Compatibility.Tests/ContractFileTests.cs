@@ -18,11 +18,13 @@ public sealed class ContractFileTests(Versions versions)
     public async Task Contracts_UnchangedSince02_OnlyGetTheHintToUpgrade() => Assert.Equal(
         [("RPCNET025", DiagnosticSeverity.Info)], (await AnalyzeAsync("0.2", static source => source)).Select(static d => (d.Id, d.Severity)).Distinct());
 
-    [Fact]
-    public async Task Contracts_UnchangedSince03_MatchTheFileOfVersion2()
+    [Theory]
+    [InlineData("0.3")]
+    [InlineData("0.4")]
+    public async Task Contracts_UnchangedSince03_MatchTheFileOfVersion2(string release)
     {
-        Assert.Contains("\"version\": 2,", File.ReadAllText(Path.Combine(GetProject("0.3"), "rpc.contract.json")));
-        Assert.Empty(await AnalyzeAsync("0.3", static source => source));
+        Assert.Contains("\"version\": 2,", File.ReadAllText(Path.Combine(GetProject(release), "rpc.contract.json")));
+        Assert.Empty(await AnalyzeAsync(release, static source => source));
     }
 
     [Theory]
@@ -34,6 +36,12 @@ public sealed class ContractFileTests(Versions versions)
     [InlineData("0.3", "Tag = 2", "Tag = 3", "RPCNET021")]
     [InlineData("0.3", "[RpcError<SoldOutException>]", "", "RPCNET021")]
     [InlineData("0.3", "string? Note = null", "string? Note = null, string? Gift = null", "RPCNET022")]
+    [InlineData("0.4", "ClearAsync", "EmptyAsync", "RPCNET020")]
+    [InlineData("0.4", "int status", "string status", "RPCNET021")]
+    [InlineData("0.4", "decimal Money", "string Money", "RPCNET021")]
+    [InlineData("0.4", "Tag = 2", "Tag = 3", "RPCNET021")]
+    [InlineData("0.4", "[RpcError<SoldOutException>]", "", "RPCNET021")]
+    [InlineData("0.4", "string? Note = null", "string? Note = null, string? Gift = null", "RPCNET022")]
     public async Task Contracts_Changed_AreReported(string release, string before, string after, string id) => Assert.Contains(
         await AnalyzeAsync(release, source => source.Replace(before, after, StringComparison.Ordinal)), diagnostic => diagnostic.Id == id);
 
@@ -42,7 +50,12 @@ public sealed class ContractFileTests(Versions versions)
     private async Task<IEnumerable<Diagnostic>> AnalyzeAsync(string release, Func<string, string> edit)
     {
         var project = GetProject(release);
-        string[] folders = release == "0.2" ? ["Contracts"] : ["Contracts", "Since03/Contracts"];
+        string[] folders = release switch
+        {
+            "0.2" => ["Contracts"],
+            "0.3" => ["Contracts", "Since03/Contracts"],
+            _ => ["Contracts", "Since03/Contracts", "Since04/Contracts"],
+        };
         var sources = folders.SelectMany(folder => Directory.GetFiles(Path.Combine(project, folder)))
             .Select(File.ReadAllText).Select(edit).Append(Usings);
         string[] libraries = ["RpcNet.Abstractions.dll", "PolyType.dll", "Nerdbank.MessagePack.dll"];

@@ -20,12 +20,14 @@ public sealed class ForwardedCallsTests(Versions versions)
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task ForwardedCalls_Between03AndTheWorkingTree_AreAnswered(bool releaseForwards)
+    [InlineData("0.3", true)]
+    [InlineData("0.3", false)]
+    [InlineData("0.4", true)]
+    [InlineData("0.4", false)]
+    public async Task ForwardedCalls_BetweenAReleaseAndTheWorkingTree_AreAnswered(string version, bool releaseForwards)
     {
-        var gateway = releaseForwards ? versions["0.3"].Released : versions.Rebuilt;
-        var server = releaseForwards ? versions.Rebuilt : versions["0.3"].Released;
+        var gateway = releaseForwards ? versions[version].Released : versions.Rebuilt;
+        var server = releaseForwards ? versions.Rebuilt : versions[version].Released;
         var folder = gateway.CreateFolder();
 
         var facts = await Task.WhenAll(gateway.RunAsync("forwarding-caller", folder), server.RunAsync("optional-server", folder));
@@ -33,9 +35,9 @@ public sealed class ForwardedCallsTests(Versions versions)
         Assert.Equal(["a/b"], facts[0]["unary"]);
         Assert.Equal(["8"], facts[0]["stream"]);
 
-        // A server of 0.3 would give a call for a user the member's rights.
+        // A server of 0.3 would give a call for a user the member's rights. A gateway of 0.3 makes no such calls.
         Assert.Equal(
-            releaseForwards ? 0 : 2,
+            releaseForwards && version == "0.3" ? 0 : 2,
             facts[0]["user"].Concat(facts[0]["users"]).Count(static f => f.Contains("AcceptForwardedUsers()", StringComparison.Ordinal)));
     }
 }

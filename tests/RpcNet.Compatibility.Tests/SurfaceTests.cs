@@ -21,9 +21,9 @@ public sealed class SurfaceTests(Versions versions)
     {
         var released = versions[release].Released;
 
-        // The tool has no API, and the generators are part of RpcNet.Abstractions.
+        // The tool and the native package have no API, and the generators are part of RpcNet.Abstractions.
         var packages = Directory.GetDirectories(Path.Combine(released.Sources, "src")).Select(Path.GetFileName)
-            .Except(["RpcNet.Cli", "RpcNet.Generators", "RpcNet.Generators.CodeFixes"]);
+            .Except(["RpcNet.Cli", "RpcNet.Generators", "RpcNet.Generators.CodeFixes", "RpcNet.Transports.Ngtcp2.Native"]);
         var libraries = Directory.GetFiles(released.Binaries, "RpcNet.*.dll").Select(Path.GetFileNameWithoutExtension)
             .Except([Installation.App]);
 
@@ -51,6 +51,16 @@ public sealed class SurfaceTests(Versions versions)
     [InlineData("0.3", "tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
     [InlineData("0.3", "cluster", "route", "POST /rpcnet/actions")]
     [InlineData("0.3", "cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
+    [InlineData("0.4", "declarations", "api", "users of RpcNet.Cluster.ILeaseStore must implement [ReadAsync, TryWriteAsync]")]
+    [InlineData("0.4", "declarations", "option", "WORKER_ADDR sets RpcNet:Listen:Address of a worker")]
+    [InlineData("0.4", "declarations", "event", "6200 is LogDropped at Information")]
+    [InlineData("0.4", "help", "command", "rpcnet certs issue needs 1 arguments")]
+    [InlineData("0.4", "help", "flag", "rpcnet call --timeout VALUE [default: 10]")]
+    [InlineData("0.4", "tool", "json", "members --json $.members[].roundTripMs = 1500")]
+    [InlineData("0.4", "tool", "json", "events --json $.kind = \"99\"")]
+    [InlineData("0.4", "tool", "exit code", "rpcnet call SERVER shop.v1.Orders/Fail 5 = 69")]
+    [InlineData("0.4", "cluster", "route", "POST /rpcnet/actions")]
+    [InlineData("0.4", "cluster", "metric", "rpcnet.cluster.phi has the tag rpcnet.peer")]
     public async Task Facts_OfTheRelease_StillHold(string release, string probe, string kind, string example)
     {
         var facts = await Task.WhenAll(

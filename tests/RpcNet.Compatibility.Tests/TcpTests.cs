@@ -11,6 +11,8 @@ public sealed class TcpTests(Versions versions)
     [InlineData("0.2", false)]
     [InlineData("0.3", true)]
     [InlineData("0.3", false)]
+    [InlineData("0.4", true)]
+    [InlineData("0.4", false)]
     public async Task Calls_BetweenAReleaseAndTheWorkingTree_AreAnswered(string release, bool releaseCalls)
     {
         var caller = releaseCalls ? versions[release].Released : versions.Rebuilt;

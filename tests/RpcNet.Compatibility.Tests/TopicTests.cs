@@ -8,11 +8,13 @@ public sealed class TopicTests(Versions versions)
     private const int FailedInvalidation = 6201;
 
     [Theory]
-    [InlineData("Auto", false)]
-    [InlineData("Tcp", true)]
-    public async Task MessagesAndInvalidations_BetweenTheVersions_ArriveBothWays(string engine, bool isRebuilt)
+    [InlineData("0.3", "Auto", false)]
+    [InlineData("0.3", "Tcp", true)]
+    [InlineData("0.4", "Auto", false)]
+    [TierData(Tier.Sweep, "0.4", "Tcp", true)]
+    public async Task MessagesAndInvalidations_BetweenTheVersions_ArriveBothWays(string version, string engine, bool isRebuilt)
     {
-        var release = versions["0.3"];
+        var release = versions[version];
         var folder = release.Released.CreateFolder();
         var transport = $"Transport:Engine={engine}";
         using var old = new Member(release.Released, folder, [transport]);

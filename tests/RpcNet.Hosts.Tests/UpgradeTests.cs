@@ -19,6 +19,7 @@ public sealed class UpgradeTests
     [InlineData("0.1")]
     [InlineData("0.2")]
     [InlineData("0.3")]
+    [InlineData("0.4")]
     public async Task Pods_ReplacedOneByOneByTheNextVersionAndBack_NoCallerSeesAnError(string release)
     {
         await UpgradeAndRollBackAsync(release, pods: 4, NewSettings);
@@ -26,7 +27,7 @@ public sealed class UpgradeTests
 
     [Fact]
     public Task Pods_OfTheLastRelease_ReplacedWithTheSameSettingsAndBack_NoCallerSeesAnError() =>
-        UpgradeAndRollBackAsync("0.3", pods: 3, []);
+        UpgradeAndRollBackAsync("0.4", pods: 3, []);
 
     /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
     private static async Task UpgradeAndRollBackAsync(string release, int pods, Dictionary<string, string> newSettings)

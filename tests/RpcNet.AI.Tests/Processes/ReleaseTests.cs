@@ -3,13 +3,14 @@ using RpcNet.AI.Worker;
 
 namespace RpcNet.AI.Tests.Processes;
 
-/// <summary>Callers and workers of 0.2 and 0.3 work with today's, also when a worker is lost. The slow tier builds those versions.</summary>
+/// <summary>Callers and workers of 0.2 and later work with today's, also when a worker is lost.</summary>
 [Tier(Tier.Sweep)]
 public sealed class ReleaseTests
 {
     [Theory]
     [InlineData("0.2")]
     [InlineData("0.3")]
+    [InlineData("0.4")]
     public async Task Answers_OfWorkersOfTheRelease_SurviveOne(string release)
     {
         await using var cluster = await ProcessCluster.StartAsync(2, $"{WorkerProcess.ProgramSetting}={await BuildAsync(release)}");
@@ -24,6 +25,7 @@ public sealed class ReleaseTests
     [Theory]
     [InlineData("0.2")]
     [InlineData("0.3")]
+    [InlineData("0.4")]
     public async Task Answers_ForACallerOfTheRelease_SurviveAWorker(string release)
     {
         var program = await BuildAsync(release);

@@ -21,5 +21,10 @@ await (args.Take(1).ToArray() switch
     ["http"] => HttpProbe.RunAsync(),
     ["member"] => MemberProbe.RunAsync(),
 #endif
-    _ => throw new ArgumentException("Name a probe: declarations, help, tool, cluster, slow-start-caller, slow-start-worker, optional-caller, optional-server, forwarding-caller, write-files, open-files, http or member."),
+#if !RELEASE_0_2 && !RELEASE_0_3
+    ["agent-files"] => AgentProbe.IssueAsync(),
+    ["agent-caller"] => AgentProbe.CallAsync(),
+    ["agent"] => AgentProbe.ServeAsync(),
+#endif
+    _ => throw new ArgumentException("Name one of the probes in Program.cs."),
 });

@@ -13,23 +13,21 @@ internal static class OptionalParametersProbe
     {
         var service = new Grown();
         var node = await Node.StartAsync(rpc => rpc.AddService<IGrown>(service).AddService<IOriginal>(service));
-        await File.WriteAllTextAsync("server.new", node.Address);
-        File.Move("server.new", "server");
-        await WaitForFileAsync("done");
+        await Mailbox.PostAsync("server", node.Address);
+        await Mailbox.ReceiveAsync("done");
         Facts.Add("runs", $"{service.Runs}");
     }
 
     public static async Task CallAsync()
     {
         var channels = (await Node.StartAsync()).Get<IRpcChannelFactory>();
-        await WaitForFileAsync("server");
-        var channel = channels.Create(await File.ReadAllTextAsync("server"));
+        var channel = channels.Create(await Mailbox.ReceiveAsync("server"));
         var (original, grown) = (OriginalContract.Instance.ServiceName, GrownContract.Instance.ServiceName);
         await ReportAsync("same", async () => $"{await SendGrownAsync(grown)} {await new GrownClient(channel).SumAsync(AsyncEnumerable.Range(1, 2), 5)}");
         await ReportAsync("old server", () => SendGrownAsync(original));
         await ReportAsync("old caller", async () =>
             $"{await SendAsync(grown, OriginalContract.CountMethod, default)} {await SendAsync(grown, OriginalContract.JoinMethod, ["a", "b"])}");
-        await File.WriteAllTextAsync("done", "");
+        await Mailbox.PostAsync("done");
 
         async Task<string> SendGrownAsync(string service) => string.Join(
             ' ',
@@ -47,8 +45,7 @@ internal static class OptionalParametersProbe
     public static async Task ForwardAsync()
     {
         var channels = (await Node.StartAsync()).Get<IRpcChannelFactory>();
-        await WaitForFileAsync("server");
-        var (channel, options) = (channels.Create(await File.ReadAllTextAsync("server")), new RpcCallOptions());
+        var (channel, options) = (channels.Create(await Mailbox.ReceiveAsync("server")), new RpcCallOptions());
         typeof(RpcCallOptions).GetProperty("IsForwarded", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(options, true);
         await ReportAsync("unary", () => channel.CreateClient<IOriginal>(options).JoinAsync(["a", "b"]).AsTask());
         await ReportAsync("stream", () => channel.CreateClient<IGrown>(options).SumAsync(AsyncEnumerable.Range(1, 2), 5).AsTask());
@@ -61,7 +58,7 @@ internal static class OptionalParametersProbe
         }
 
         await ReportAsync("own", () => channel.CreateClient<IOriginal>().JoinAsync(["a", "b"]).AsTask());
-        await File.WriteAllTextAsync("done", "");
+        await Mailbox.PostAsync("done");
     }
 
     private static async Task ReportAsync(string kind, Func<Task<string>> call)
@@ -73,14 +70,6 @@ internal static class OptionalParametersProbe
         catch (RpcFaultException fault)
         {
             Facts.Add(kind, fault.Message);
-        }
-    }
-
-    private static async Task WaitForFileAsync(string name)
-    {
-        while (!File.Exists(name))
-        {
-            await Task.Delay(20);
         }
     }
 
