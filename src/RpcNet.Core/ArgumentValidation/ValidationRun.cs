@@ -15,7 +15,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     private const int MaxTextLength = 500;
     private const int MaxKeyLength = 64;
 
-    private readonly List<Step> _path = [];
+    private readonly List<PathStep> _path = [];
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
     private readonly List<ValidationResult> _results = [];
     private readonly List<(string Path, string Message)> _errors = [];
@@ -59,7 +59,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
         };
     }
 
-    private void Visit(object? value, Step step)
+    private void Visit(object? value, PathStep step)
     {
         _path.Add(step);
         Visit(value);
@@ -145,7 +145,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
             }
 
             var pair = item is DictionaryEntry entry ? (entry.Key, entry.Value) : item is ValueType ? catalog.RulesOf(item.GetType()).GetPair?.Invoke(item) : null;
-            var step = new Step(Key: pair?.Key, Index: index++);
+            var step = new PathStep(Key: pair?.Key, Index: index++);
             Visit(pair?.Key, step);
             Visit(pair is null ? item : pair.Value.Value, step);
         }
@@ -209,7 +209,7 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     private static string Shorten(string text, int length) => text.Length <= length ? text : text[..length] + "…";
 
     /// <summary>A part of a path: a member, a dictionary's key, or an index.</summary>
-    private readonly record struct Step(string? Member = null, object? Key = null, long Index = 0)
+    private readonly record struct PathStep(string? Member = null, object? Key = null, long Index = 0)
     {
         public override string ToString() =>
             Member is null ? $"[{Shorten(Convert.ToString(Key ?? Index, CultureInfo.InvariantCulture) ?? "", MaxKeyLength)}]" : "." + Member;

@@ -133,7 +133,7 @@ internal sealed class AttemptLoop(ClientCall call)
         RpcEndpoint[] excluded;
         lock (_gate)
         {
-            CatchUp();
+            CheckChannel();
             excluded = Failover.Excluded;
         }
 
@@ -159,7 +159,7 @@ internal sealed class AttemptLoop(ClientCall call)
         bool failsOver;
         lock (_gate)
         {
-            CatchUp();
+            CheckChannel();
             var hasJustEnded = hasWaitedForIt && !_connecting.ContainsKey(attempt.Endpoint);
             var pending = hasJustEnded ? null : attempt.Lease?.Subchannel.StartConnecting(Failover.IsUrgent);
             if (pending is { Ended: var ended })
@@ -236,7 +236,7 @@ internal sealed class AttemptLoop(ClientCall call)
     }
 
     /// <summary>Takes in what has happened to the channel and its connections.</summary>
-    private void CatchUp()
+    private void CheckChannel()
     {
         _channel.ThrowIfClosed(hasStarted: true, Failover.MayHaveExecuted);
         ReportConnections();
