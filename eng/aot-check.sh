@@ -32,7 +32,7 @@ case $kind in
   hosted) options=(-p:AllPackages=false) ;;
   packages) ;;
   trimmed) options=("${apart[@]}" -p:PublishAot=false -p:PublishTrimmed=true --self-contained) ;;
-  tutorial) project=samples/ClusterTutorial options=("${apart[@]}" -p:PublishAot=true) arguments=(--play --untimed) ;;
+  tutorial) project=samples/ClusterTutorial options=("${apart[@]}" -p:PublishAot=true) arguments=(--play) ;;
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac

@@ -45,14 +45,14 @@ jobs:
         run: dotnet build -c Release
       - name: Play the tutorial
         if: ${{ !matrix.msquic }}
-        run: dotnet run --project samples/ClusterTutorial -c Release --no-build -- --play --untimed
+        run: dotnet run --project samples/ClusterTutorial -c Release --no-build -- --play
       # macOS removes DYLD_ variables when it starts its own shells, so the step sets it itself.
       - name: Play the tutorial over QUIC
         if: matrix.msquic
         env:
           RpcNet__Transport__Engine: SystemNetQuic
         run: |
-          DYLD_FALLBACK_LIBRARY_PATH="$(brew --prefix)/lib" dotnet samples/ClusterTutorial/bin/Release/net10.0/ClusterTutorial.dll --play --untimed
+          DYLD_FALLBACK_LIBRARY_PATH="$(brew --prefix)/lib" dotnet samples/ClusterTutorial/bin/Release/net10.0/ClusterTutorial.dll --play
       - name: Pack
         if: ${{ !cancelled() && !matrix.msquic }}
         run: dotnet pack --no-build

@@ -8,27 +8,25 @@ namespace RpcNet.EndToEnd.Tests;
 public sealed class TutorialTests
 {
     [Fact]
-    public async Task Script_Played_SeesEveryEventAndLosesNoTask()
+    public async Task CommandOfTheReadme_Played_SeesEveryEventAndLosesNoTask()
     {
-        // The time that the failover takes is tested on virtual time, by TutorialFailoverTests.
-        var start = Needs.WhyNoScripts is null
-            ? new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "run-tutorial.sh"), "--no-build", "--untimed"])
-            : new ProcessStartInfo(SampleProcess.Executable, ["--play", "--untimed"]);
+        var readme = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "README.md"));
+        var command = readme.First(static line => line.Contains("--play")).Split('#')[0].Trim().Split(' ');
+        var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Repository.Root };
         start.Environment["LC_ALL"] = "de_DE.UTF-8";
-        start.Environment["CONFIGURATION"] = Repository.Configuration;
+
+        // The command then finds the sample built. A build server would keep the output open after the command has ended.
+        start.Environment["Configuration"] = Repository.Configuration;
+        start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         foreach (var name in new[] { "DIRECTOR_PORT", "WORKER_A_PORT", "WORKER_B_PORT" })
         {
             start.Environment[name] = Ports.Find().ToString(CultureInfo.InvariantCulture);
         }
 
-        var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(4));
+        var (code, printed) = await Shell.TryAsync(start, TimeSpan.FromMinutes(10));
         Assert.True(code == 0, printed);
         Assert.Contains("tasks lost / done twice      0 / 0", printed);
-
-        // On a busy machine, a connection by TCP can be ready first.
-        Assert.Matches(
-            Engine.IsAvailable ? "\nprotocol +(QUIC|TCP, because QUIC didn't connect)" : "\nprotocol +TCP, because no QUIC library",
-            printed);
+        Assert.Matches(Engine.IsAvailable ? "\nprotocol +QUIC\r?\n" : "\nprotocol +TCP, because no QUIC library", printed);
     }
 
     [Fact]

@@ -14,6 +14,9 @@ internal sealed record Line(string Text, long Timestamp)
 /// <summary>One process of the tutorial, and what it has printed.</summary>
 internal sealed class Actor : IDisposable
 {
+    /// <summary>When an event counts as missing. Even an overloaded machine needs only a fraction of this time.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
@@ -58,9 +61,9 @@ internal sealed class Actor : IDisposable
     /// <summary>Waits for a line that contains a text.</summary>
     /// <param name="since">Lines before this timestamp don't count.</param>
     /// <exception cref="PlayException">The line didn't come in time, or the process has ended.</exception>
-    public async Task<Line> WaitForAsync(string text, long since, TimeSpan limit, CancellationToken cancellationToken)
+    public async Task<Line> WaitForAsync(string text, long since, CancellationToken cancellationToken)
     {
-        var timeout = Task.Delay(limit, cancellationToken);
+        var timeout = Task.Delay(Patience, cancellationToken);
         while (true)
         {
             var (hasEnded, isLate) = (_ended.IsCompleted, timeout.IsCompleted);
@@ -79,7 +82,7 @@ internal sealed class Actor : IDisposable
             if (hasEnded || isLate)
             {
                 throw new PlayException(
-                    hasEnded ? $"MISSING: {Name} ended before it printed \"{text}\"" : $"MISSING: {Name} did not print \"{text}\" within {limit.TotalSeconds} s");
+                    hasEnded ? $"MISSING: {Name} ended before it printed \"{text}\"" : $"MISSING: {Name} did not print \"{text}\" within {Patience.TotalMinutes} minutes");
             }
 
             await Task.WhenAny(changed, _ended, timeout);
@@ -89,10 +92,13 @@ internal sealed class Actor : IDisposable
     /// <summary>Ends the process at once, as a crash would.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>Asks the process to stop (see <see cref="InputWatcher"/>), and kills it if it doesn't.</summary>
+    /// <summary>Asks the process to stop (see <see cref="InputWatcher"/>).</summary>
+    public void AskToStop() => _process.StandardInput.Close();
+
+    /// <summary>Asks the process to stop, and kills it if it doesn't.</summary>
     public async Task StopAsync()
     {
-        _process.StandardInput.Close();
+        AskToStop();
         if (await Task.WhenAny(_ended, Task.Delay(StopLimit)) != _ended)
         {
             Kill();

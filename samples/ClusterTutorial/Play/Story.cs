@@ -35,8 +35,8 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
         Console.WriteLine($"""
             protocol                     {string.Join(" | ", FindProtocols())}
             expected events seen         {_seen}, missing 0
-            client works again after     {resumed.TotalSeconds:0.000} s (limit {ResumeLimit.TotalSeconds} s)
-            director reports failure     {detected.TotalSeconds:0.000} s after the kill (limit {DetectLimit.TotalSeconds} s)
+            client works again after     {resumed.TotalSeconds:0.000} s
+            director reports failure     {detected.TotalSeconds:0.000} s after the kill
             restarted worker rejoined    {rejoined.TotalSeconds:0.000} s after its start
             tasks issued / done          {tally.Issued} / {tally.Done}
             tasks lost / done twice      {tally.Lost} / {tally.DoneTwice}
@@ -61,41 +61,41 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
     {
         Say("Starting the director, two workers and a client");
         Start("director", "director");
-        await ExpectAsync("director", 20, $"Director ready - listening on {stage.Addresses["director"]}");
+        await ExpectAsync("director", $"Director ready - listening on {stage.Addresses["director"]}");
         Start("worker-a", "worker");
         Start("worker-b", "worker");
         foreach (var worker in (string[])["worker-a", "worker-b"])
         {
-            await ExpectAsync(worker, 20, $"Worker '{worker}' is running and ready to handle requests");
-            await ExpectAsync("director", 15, $"{worker} at {stage.Addresses[worker]}");
+            await ExpectAsync(worker, $"Worker '{worker}' is running and ready to handle requests");
+            await ExpectAsync("director", $"{worker} at {stage.Addresses[worker]}");
         }
 
-        await ExpectAsync("director", 15, "Worker pool status: 2 workers available");
+        await ExpectAsync("director", "Worker pool status: 2 workers available");
         if (options.Keeps)
         {
             _actors["dashboard"] = stage.StartDashboard();
-            var line = await ExpectAsync("dashboard", 20, DashboardAddress);
+            var line = await ExpectAsync("dashboard", DashboardAddress);
             Say($"Open the dashboard to see what happens: {DashboardAddress}{line.After(DashboardAddress)}");
         }
 
         Start("client", "client");
-        await ExpectAsync("client", 20, "Connected to director");
-        await ExpectAsync("client", 10, "Director assigned worker at 127.0.0.1:");
-        await ExpectAsync("client", 10, "Direct connection established");
-        return (await ExpectAsync("client", 10, $"Task task-2 {CompletedBy}")).After(CompletedBy);
+        await ExpectAsync("client", "Connected to director");
+        await ExpectAsync("client", "Director assigned worker at 127.0.0.1:");
+        await ExpectAsync("client", "Direct connection established");
+        return (await ExpectAsync("client", $"Task task-2 {CompletedBy}")).After(CompletedBy);
     }
 
     private async Task<(TimeSpan Resumed, TimeSpan Detected)> KillAsync(string victim, string other)
     {
         Say($"Scenario 1: killing {victim} while it processes a task");
-        await ExpectAsync(victim, 10, "Processing task: ", Now);
+        await ExpectAsync(victim, "Processing task: ", Now);
         var killed = Now;
         _actors[victim].Kill();
-        await ExpectAsync("client", 10, "Worker failed", killed);
-        await ExpectAsync("client", 10, $"Director assigned worker at {stage.Addresses[other]}", killed);
-        var resumed = await ExpectAsync("client", 10, CompletedBy + other, killed);
-        var detected = await ExpectAsync("director", 15, $"Node {victim} failed", killed);
-        await ExpectAsync("director", 15, "Worker pool status: 1 workers available", killed);
+        await ExpectAsync("client", "Worker failed", killed);
+        await ExpectAsync("client", $"Director assigned worker at {stage.Addresses[other]}", killed);
+        var resumed = await ExpectAsync("client", CompletedBy + other, killed);
+        var detected = await ExpectAsync("director", $"Node {victim} failed", killed);
+        await ExpectAsync("director", "Worker pool status: 1 workers available", killed);
         return (Stopwatch.GetElapsedTime(killed, resumed.Timestamp), Stopwatch.GetElapsedTime(killed, detected.Timestamp));
     }
 
@@ -104,9 +104,9 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
         Say($"Scenario 2: restarting {victim}");
         var restarted = Now;
         Start(victim, "worker");
-        await ExpectAsync(victim, 20, $"Worker '{victim}' is running and ready to handle requests");
-        var joined = await ExpectAsync("director", 15, $"Node {victim} joined", restarted);
-        await ExpectAsync("director", 15, "Worker pool status: 2 workers available", restarted);
+        await ExpectAsync(victim, $"Worker '{victim}' is running and ready to handle requests");
+        var joined = await ExpectAsync("director", $"Node {victim} joined", restarted);
+        await ExpectAsync("director", "Worker pool status: 2 workers available", restarted);
         return Stopwatch.GetElapsedTime(restarted, joined.Timestamp);
     }
 
@@ -114,16 +114,16 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
     {
         Say($"Stopping {other} as Ctrl+C does: it leaves, and {victim} is used again");
         var stopped = Now;
-        await _actors[other].StopAsync();
-        await ExpectAsync("director", 15, $"Node {other} left", stopped);
-        await ExpectAsync("client", 20, $"Director assigned worker at {stage.Addresses[victim]}", stopped);
-        await ExpectAsync("client", 10, CompletedBy + victim, stopped);
+        _actors[other].AskToStop();
+        await ExpectAsync("director", $"Node {other} left", stopped);
+        await ExpectAsync("client", $"Director assigned worker at {stage.Addresses[victim]}", stopped);
+        await ExpectAsync("client", CompletedBy + victim, stopped);
     }
 
     private async Task<Tally> CountAsync(string worker)
     {
         // The client sends one task at a time, so none is in flight right after one is done.
-        var last = await ExpectAsync("client", 10, CompletedBy + worker, Now);
+        var last = await ExpectAsync("client", CompletedBy + worker, Now);
         if (!options.Keeps)
         {
             await _actors["client"].StopAsync();
@@ -139,6 +139,7 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
 
     private async Task KeepAsync(string stopped)
     {
+        await _actors[stopped].StopAsync();
         Start(stopped, "worker");
         stage.Silence();
         Say("The cluster goes on until Ctrl+C. Drain a worker in the dashboard, and watch where the calls go:");
@@ -151,9 +152,9 @@ internal sealed class Story(Stage stage, PlayOptions options, CancellationToken 
 
     private void Start(string name, string role) => _actors[name] = stage.Start(name, role);
 
-    private async Task<Line> ExpectAsync(string name, int seconds, string text, long since = 0)
+    private async Task<Line> ExpectAsync(string name, string text, long since = 0)
     {
-        var line = await _actors[name].WaitForAsync(text, since, TimeSpan.FromSeconds(options.IsTimed ? seconds : 60), cancellationToken);
+        var line = await _actors[name].WaitForAsync(text, since, cancellationToken);
         _seen++;
         return line;
     }
