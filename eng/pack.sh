@@ -43,7 +43,8 @@ git clone --quiet --no-hardlinks . "$clone"
 git -C "$clone" remote set-url origin "$url"
 rm -f "$output"/*.nupkg "$output"/*.snupkg "$output"/*.cdx.json
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-dotnet pack "$clone/RpcNet.sln" -o "$output" ${VERSION_SUFFIX:+-p:VersionSuffix=$VERSION_SUFFIX} --nologo -v:quiet -p:ContinuousIntegrationBuild=true \
+# MSBuild splits a property at each comma.
+dotnet pack "$clone/RpcNet.sln" -p:PackageOutputPath="${output//,/%2C}" ${VERSION_SUFFIX:+-p:VersionSuffix=$VERSION_SUFFIX} --nologo -v:quiet -p:ContinuousIntegrationBuild=true \
   -p:RequireNgtcp2=true -p:UseSharedCompilation=true
 
 cd "$clone"

@@ -11,7 +11,7 @@ public sealed class SurfaceTests(Versions versions)
         "dotnet",
         [
             "msbuild", Path.Combine(versions[release].Upgraded.Sources, "eng", "ApiCompat.proj"), "-restore", "-t:Compare", "-nologo", "-nodeReuse:false",
-            $"-p:Released={versions[release].Released.Binaries}", $"-p:Current={versions[release].Upgraded.Binaries}",
+            $"-p:Released={GetPathFromEng(versions[release].Released.Binaries)}", $"-p:Current={versions[release].Upgraded.Binaries}",
         ]), TestDefaults.ProgramLimit);
 
     /// <summary>ApiCompat compares the libraries beside the release's program, so none may be missing there.</summary>
@@ -85,6 +85,9 @@ public sealed class SurfaceTests(Versions versions)
     [InlineData("users of I must implement [A, C]", false)]
     [InlineData("users of J must implement [A]", false)]
     public void Obligation_MayOnlyShrink(string now, bool holds) => Assert.Equal(holds, AsksLess(now, "users of I must implement [A, B]"));
+
+    /// <summary>ApiCompat takes lists with commas, which the path of the clone may contain.</summary>
+    private static string GetPathFromEng(string path) => Path.GetRelativePath(Path.Combine(Repository.Root, "eng"), path);
 
     /// <summary>A member that gets a default breaks nobody.</summary>
     private static bool AsksLess(string now, string released) =>
