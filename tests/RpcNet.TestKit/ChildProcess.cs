@@ -23,6 +23,7 @@ public sealed class ChildProcess : IDisposable, IAsyncDisposable
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
         _command = Describe(start);
+        InterruptSignal.StopIgnoring();
         _process = Process.Start(start)!;
         _transcript = new Transcript(_process.StandardOutput, _process.StandardError);
         Id = _process.Id;
