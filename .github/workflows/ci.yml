@@ -58,10 +58,7 @@ jobs:
         run: dotnet pack --no-build
       - name: Test
         if: ${{ !cancelled() && !matrix.msquic }}
-        env:
-          # Some tests run hosts in the environment Production.
-          RpcNet__Transport__AllowTls12: ${{ runner.os == 'macOS' }}
-        run: dotnet test -c Release --no-build --max-parallel-test-modules 1
+        run: dotnet test -c Release --no-build
 
   # With a QUIC library, a browser, other QUIC stacks and the lint.
   scripts:

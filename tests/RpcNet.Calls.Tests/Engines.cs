@@ -50,9 +50,9 @@ public abstract class TcpCalls(TargetKind target) : CallSuite(target)
 {
     protected override string Engine => "Tcp";
 
-    protected override string? UnsupportedReason => TcpTransport.UnsupportedReason;
+    protected override string? UnsupportedReason => null;
 
-    protected override ITransport CreateTransport() => new TcpTransport();
+    protected override ITransport CreateTransport() => new TcpTransport { AllowTls12 = Needs.Tls12 };
 
     private protected override BreakablePath CreatePath(IPEndPoint target) => new TcpPath(target);
 }

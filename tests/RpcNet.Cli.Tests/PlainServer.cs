@@ -24,7 +24,7 @@ internal sealed class PlainServer : IAsyncDisposable
     {
         var identity = new TlsIdentity(certificate ?? CreateCertificate(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90)));
         return new PlainServer(await RpcListener.StartAsync(
-            new TcpTransport { AllowTls12 = TcpTransport.UnsupportedReason is not null },
+            new TcpTransport { AllowTls12 = Needs.Tls12 },
             new IPEndPoint(IPAddress.Loopback, 0),
             new TlsServerOptions { SelectIdentity = _ => identity, ClientCertificates = ClientCertificateMode.None },
             [handler ?? new RpcServer(services, new RpcServerOptions())],

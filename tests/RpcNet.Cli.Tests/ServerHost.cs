@@ -29,6 +29,7 @@ internal sealed class ServerHost : IAsyncDisposable
         [
             new("RpcNet:Listen:Address", "127.0.0.1:0"),
             new("RpcNet:Certificates:Directory", certificates),
+            new("RpcNet:Transport:AllowTls12", $"{Needs.Tls12}"),
         ]);
         builder.Configuration.AddInMemoryCollection(settings.Select(static s => new KeyValuePair<string, string?>($"RpcNet:{s.Key}", s.Value)));
         configure(builder.Services);

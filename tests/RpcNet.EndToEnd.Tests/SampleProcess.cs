@@ -33,6 +33,7 @@ internal sealed class SampleProcess : IAsyncDisposable
 
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(folder, "certs");
+        start.Environment["RpcNet__Transport__AllowTls12"] = $"{Needs.Tls12}";
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;

@@ -7,6 +7,10 @@ public static class Needs
     public static string? WhyNoScripts =>
         !OperatingSystem.IsLinux() ? "The test runs a script that needs Linux." : Has("bash") ? null : "The test runs a script that needs bash.";
 
+    /// <summary>Whether TCP needs AllowTls12 here. Only hosts in the environment Development set it by themselves.</summary>
+    public static bool Tls12 =>
+        OperatingSystem.IsMacOS() || (OperatingSystem.IsWindows() && !OperatingSystem.IsWindowsVersionAtLeast(10, 0, 20348));
+
     public static void Scripts() => Assert.SkipWhen(WhyNoScripts is not null, WhyNoScripts ?? "");
 
     public static void Linker() => Assert.SkipUnless(Has("clang") || Has("gcc"), "Native AOT needs clang or gcc.");

@@ -98,6 +98,7 @@ internal sealed class Company : IAsyncDisposable
 
     public IRpcNetBuilder Configure(IHostApplicationBuilder builder, string who, params string[] settings)
     {
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         foreach (var setting in settings.Prepend("Listen:Address=127.0.0.1:0").Prepend($"Certificates:Directory={Issue(who)}"))
         {
             builder.Configuration[$"RpcNet:{setting.Split('=')[0]}"] = setting.Split('=', 2)[1];

@@ -19,7 +19,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
 
     public static RpcTarget CreateTarget(ITransport engine, IPEndPoint hub, RpcChannelOptions options, Action<IAsyncDisposable> own)
     {
-        var directory = new AgentDirectory(new AgentAccess(engine, new TcpTransport(), TimeProvider.System, NullLogger.Instance)
+        var directory = new AgentDirectory(new AgentAccess(engine, new TcpTransport { AllowTls12 = Needs.Tls12 }, TimeProvider.System, NullLogger.Instance)
         {
             CreateOptions = found => ToHub(found.Address, options.IdleTimeout, options.ConnectTimeout),
             ValidateAgent = static (peer, name) =>
@@ -82,7 +82,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
             _agent.Start(new AgentRecord("worker", Random.Shared.Next(), 0, []), Task.CompletedTask);
 
             async Task AcceptAsync(Carrier carrier) =>
-                _ = await new TcpTransport().AcceptAsync(carrier, options, default) is { } accepted && _accepted.Writer.TryWrite(accepted);
+                _ = await new TcpTransport { AllowTls12 = Needs.Tls12 }.AcceptAsync(carrier, options, default) is { } accepted && _accepted.Writer.TryWrite(accepted);
         }
 
         public IPEndPoint LocalEndPoint => _hub.LocalEndPoint;

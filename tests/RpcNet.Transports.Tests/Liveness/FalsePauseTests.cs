@@ -11,6 +11,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Transports.Tests.Liveness;
 
 /// <summary>Silence that could be taken for a pause. Only the client's idle timeout is short enough to end a connection within a test.</summary>
+[Tier(Tier.System)]
 public sealed class FalsePauseTests : IConnectionHandler
 {
     private static readonly TimeSpan s_long = TimeSpan.FromHours(1);
@@ -103,7 +104,7 @@ public sealed class FalsePauseTests : IConnectionHandler
         TcpRoute.Of(IPEndPoint.Parse("10.0.0.1:5000"), IPEndPoint.Parse("10.0.0.2:61000"))
             .IsProxied(TcpRoute.Of(IPEndPoint.Parse(client), IPEndPoint.Parse(server))));
 
-    private static TcpTransport CreateTcp() => new() { AllowTls12 = TcpTransport.UnsupportedReason is not null };
+    private static TcpTransport CreateTcp() => new() { AllowTls12 = Needs.Tls12 };
 
     private static ITransport Create(string engine)
     {

@@ -14,7 +14,7 @@ public sealed class OtherServerTests
         server.Start();
         var answering = AnswerAsync(server);
 
-        var e = await Assert.ThrowsAsync<TransportException>(async () => await new TcpTransport { AllowTls12 = TcpTransport.UnsupportedReason is not null }.ConnectAsync(
+        var e = await Assert.ThrowsAsync<TransportException>(async () => await new TcpTransport { AllowTls12 = Needs.Tls12 }.ConnectAsync(
             new TransportConnectOptions
             {
                 EndPoint = server.LocalEndpoint,
