@@ -14,6 +14,7 @@ namespace RpcNet.Calls.Tests;
 /// <summary>A deadline doesn't need the thread pool, whatever the call is waiting for.</summary>
 [CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
 [Collection(nameof(BlockedPoolTests))]
+[Tier(Tier.System)]
 public sealed class BlockedPoolTests : IAsyncDisposable
 {
     private static readonly RpcCallOptions Brief = new() { Timeout = TimeSpan.FromSeconds(1), WaitForReady = true };
@@ -80,14 +81,7 @@ public sealed class BlockedPoolTests : IAsyncDisposable
     {
         await ServeAsync(engine);
 
-        // The client shares the pool, so it cancels only after the block. With cold code or a busy machine, that can be too late.
-        var started = await AbandonCallsAsync();
-        for (var retries = 0; retries < 3 && started.Length > 0; retries++)
-        {
-            started = await AbandonCallsAsync();
-        }
-
-        Assert.Empty(started);
+        Assert.Empty(await AbandonCallsAsync());
     }
 
     [Theory]
@@ -249,11 +243,11 @@ public sealed class BlockedPoolTests : IAsyncDisposable
         var obstacle = engine switch
         {
             "Ngtcp2" => Ngtcp2Transport.UnsupportedReason,
-            "Tcp" => TcpTransport.UnsupportedReason,
+            "Tcp" => null,
             _ => SystemNetQuicTransport.UnsupportedReason,
         };
         Assert.SkipWhen(obstacle is not null, $"{engine} can't load here: {obstacle}");
-        _transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : engine == "Tcp" ? new TcpTransport() : new SystemNetQuicTransport();
+        _transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : engine == "Tcp" ? new TcpTransport { AllowTls12 = Needs.Tls12 } : new SystemNetQuicTransport();
         var listener = await RpcListener.StartAsync(
             isAgent ? new AgentTransport(_transport) : _transport,
             new IPEndPoint(IPAddress.Loopback, 0),

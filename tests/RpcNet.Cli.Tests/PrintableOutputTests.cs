@@ -38,7 +38,19 @@ public sealed class PrintableOutputTests
         var name = new X500DistinguishedNameBuilder();
         name.AddCommonName(Hostile);
         using var certificate = new CertificateRequest(name.Build(), key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var interruption = new CancellationTokenSource();
+        var benchCalls = 0;
         var services = new RpcServiceMap()
+            .MapUnary<string, string>("a/bench", (_, _, _) =>
+            {
+                // The second call shows that the tool has seen the first fault.
+                if (Interlocked.Increment(ref benchCalls) == 2)
+                {
+                    interruption.Cancel();
+                }
+
+                throw new RpcFaultException(RpcStatusCode.NotFound, Hostile);
+            })
             .MapUnary<string, string>("a/fail", static (text, _, _) => throw new RpcFaultException(RpcStatusCode.NotFound, Hostile + text))
             .MapUnary<string, string>("a/say", static (text, _, _) => new(Hostile + text))
             .MapUnary<string, string>($"a/{Hostile}", static (text, _, _) => new(text));
@@ -49,10 +61,14 @@ public sealed class PrintableOutputTests
         string[][] commands =
         [
             ["describe", .. target], ["describe", .. target, "--json"], ["describe", .. target, $"a/{Hostile}"],
-            ["call", .. target, "a/fail", "\"\"", "--explain"], ["bench", .. target, "a/fail", "\"\"", "-s", "0.1", "-c", "1"],
+            ["call", .. target, "a/fail", "\"\"", "--explain"],
             ["doctor", server.Address], ["doctor", server.Address, "--json"], ["certs", "show", tool.PathOf("tls.crt")],
         ];
         Assert.All(await Task.WhenAll(commands.Select(RunAsync)), static r => Assert.Contains(Escaped, r.Output + r.Errors, StringComparison.Ordinal));
+
+        string[] bench = ["bench", .. target, "a/bench", "\"\"", "-s", "60", "-c", "1"];
+        var measured = await Tool.RunAsync(bench, TextReader.Null, interruption: interruption.Token);
+        Assert.Contains(Escaped, AssertPrintable(measured).Output, StringComparison.Ordinal);
 
         var data = key.ExportPkcs8PrivateKeyPem() + new string('x', 20_000);
         Assert.Equal(Hostile + data, JsonElement.Parse((await RunAsync(["call", .. target, "a/say", JsonSerializer.Serialize(data)])).Output).GetString());
@@ -91,15 +107,10 @@ public sealed class PrintableOutputTests
         .. command.Subcommands.SelectMany(c => ListPlaces(c, [.. path, c.Name])),
     ];
 
-    private static async Task<ToolResult> RunAsync(string[] arguments)
-    {
-        var result = await Tool.RunAsync(arguments);
-        while (arguments[0] == "bench" && result.Output.StartsWith("calls ", StringComparison.Ordinal) && !result.Output.Contains("failed", StringComparison.Ordinal))
-        {
-            // On a busy machine, no call may end within the measurement.
-            result = await Tool.RunAsync(arguments);
-        }
+    private static async Task<ToolResult> RunAsync(string[] arguments) => AssertPrintable(await Tool.RunAsync(arguments));
 
+    private static ToolResult AssertPrintable(ToolResult result)
+    {
         Assert.DoesNotMatch("\nforged|[\e\u009B\u2028\u202E]", result.Output + result.Errors);
         return result;
     }

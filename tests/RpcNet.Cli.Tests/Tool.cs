@@ -16,12 +16,13 @@ internal sealed class Tool : IDisposable
     public static Task<ToolResult> RunAsync(params string[] arguments) => RunAsync(arguments, input: TextReader.Null);
 
     /// <summary>Runs the tool with an input.</summary>
-    public static async Task<ToolResult> RunAsync(string[] arguments, TextReader input, bool isTerminal = false, TextWriter? output = null)
+    public static async Task<ToolResult> RunAsync(
+        string[] arguments, TextReader input, bool isTerminal = false, TextWriter? output = null, CancellationToken? interruption = null)
     {
         output ??= new StringWriter();
         var errors = new StringWriter();
         var console = new ToolConsole { Output = output, Error = errors, Input = input, IsTerminal = isTerminal, IsErrorTerminal = false };
-        var code = await Program.RunAsync(arguments, console, TestContext.Current.CancellationToken);
+        var code = await Program.RunAsync(arguments, console, interruption ?? TestContext.Current.CancellationToken);
         return new ToolResult(code, output.ToString()!, errors.ToString());
     }
 

@@ -30,9 +30,6 @@ internal sealed class NodeProcess : IAsyncDisposable
             WorkingDirectory = folder,
         };
         start.Environment["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(folder, "certs");
-
-        // Tests count failures. A member that a busy machine doesn't run for seconds isn't one.
-        start.Environment["RPCNET_NODE_SUSPICION_MULTIPLIER"] = "12";
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;

@@ -29,11 +29,17 @@ internal sealed class ShopProcess : IDisposable
 
     public IEnumerable<string> Lines => _process.Lines;
 
-    /// <summary>Resident memory, and open handles and threads together.</summary>
-    public (double MiB, double Handles) ReadUsage()
+    /// <summary>Resident memory, open handles and threads, on Linux.</summary>
+    /// <remarks>
+    /// It leaves out assemblies, which stay open from their first use, and what SQLite and the thread pool keep after a burst.
+    /// </remarks>
+    public (double MiB, int Handles, int Threads) ReadUsage()
     {
         using var process = Process.GetProcessById(_process.Id);
-        return (process.WorkingSet64 / (1024.0 * 1024), process.HandleCount + process.Threads.Count);
+        var handles = new DirectoryInfo($"/proc/{_process.Id}/fd").GetFileSystemInfos()
+            .Count(static handle => handle.LinkTarget is { } target && !Regex.IsMatch(target, @"\.(dll|pdb|db|db-\w+)$"));
+        var threads = Directory.GetDirectories($"/proc/{_process.Id}/task").Count(IsOutsideOfThePool);
+        return (process.WorkingSet64 / (1024.0 * 1024), handles, threads);
     }
 
     /// <summary>Waits for a line of the log.</summary>
@@ -48,4 +54,17 @@ internal sealed class ShopProcess : IDisposable
     }
 
     public void Dispose() => _process.Dispose();
+
+    private static bool IsOutsideOfThePool(string thread)
+    {
+        try
+        {
+            return !File.ReadAllText($"{thread}/comm").StartsWith(".NET TP Worker", StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return false;
+        }
+    }
 }

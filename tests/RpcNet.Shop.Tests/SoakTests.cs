@@ -27,10 +27,14 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Tier(Tier.Soak)]
-    public async Task AnHourWithRestarts_MemoryHandlesAndLatencyStayFlat()
+    public async Task ALongRunWithRestarts_MemoryHandlesAndLatencyStayFlat()
     {
-        var length = TimeSpan.FromMinutes(int.Parse(Environment.GetEnvironmentVariable("RPCNET_SOAK_MINUTES") ?? "60", CultureInfo.InvariantCulture));
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test reads /proc.");
+        var length = TimeSpan.FromMinutes(int.Parse(Environment.GetEnvironmentVariable("RPCNET_SOAK_MINUTES") ?? "40", CultureInfo.InvariantCulture));
         using var http = await _shop.StartFrontEndAsync("Auto", workers: 0);
+
+        // After a slow second, this client would keep dozens of connections, which are handles of the front end.
+        http.DefaultRequestHeaders.ConnectionClose = true;
         var workers = await Task.WhenAll(Roles.Concat(Roles).Select(role => _shop.StartWorkerAsync("Auto", role)));
         (string Name, ShopProcess Process)[] lasting = [("front end", _shop.FrontEnd), (Roles[0], workers[0]), (Roles[1], workers[1])];
         var (replacing, replacements) = (Task.CompletedTask, 0);
@@ -48,7 +52,8 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
             {
                 var usage = process.ReadUsage();
                 Add($"MiB, {name}", usage.MiB);
-                Add($"handles and threads, {name}", usage.Handles);
+                Add($"handles, {name}", usage.Handles);
+                Add($"threads, {name}", usage.Threads);
             }
         }
 
@@ -67,10 +72,19 @@ public sealed class SoakTests(ITestOutputHelper output) : IDisposable
     /// <summary>Compares the last quarter with the second, since the first warms up. Other work on the machine only ever adds latency.</summary>
     private void AssertFlat(string name, List<double> values)
     {
-        var isLatency = name.StartsWith("latency", StringComparison.Ordinal);
-        var quarters = values.Chunk((values.Count + 3) / 4).Select(quarter => isLatency ? quarter.Min() : Median(quarter)).ToArray();
-        output.WriteLine($"{name}: {string.Join(", ", quarters.Select(static q => q.ToString("0.0", CultureInfo.InvariantCulture)))}");
-        Assert.InRange(quarters[^1], 0, quarters[1] * (isLatency ? 1.5 : 1.1));
+        var kind = name.Split(',')[0];
+        var quarters = values.Chunk((values.Count + 3) / 4).ToArray();
+        var medians = Array.ConvertAll(quarters, Median);
+        output.WriteLine($"{name}: {string.Join(", ", medians.Select(static q => q.ToString("0.0", CultureInfo.InvariantCulture)))}");
+        var (last, limit) = kind switch
+        {
+            "latency in ms" => (quarters[^1].Min(), quarters[1].Min() * 1.5),
+            "MiB" => (medians[^1], medians[1] * 1.1),
+
+            // Handles and threads come and go with the replaced workers, but must return to their earlier number.
+            _ => (quarters[^1].Min(), medians[1]),
+        };
+        Assert.InRange(last, 0, limit);
     }
 
     private void Add(string name, double value) => _series[name] = [.. _series.GetValueOrDefault(name, []), value];

@@ -70,22 +70,12 @@ internal sealed class ProcessCluster : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>Makes the first call. While many processes start on a busy machine, a worker may look failed for a moment.</summary>
+    /// <summary>Makes the first call, as soon as the cold workers say that they're ready.</summary>
     private async Task ConnectAsync()
     {
-        while (true)
-        {
-            await _caller.Services.GetRequiredService<IClusterMembership>().WaitForAsync(m => m.Length == _workers.Count + 1);
-            try
-            {
-                await Client.GetResponseAsync("1");
-                return;
-            }
-            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unavailable)
-            {
-                // It comes back.
-            }
-        }
+        var membership = _caller.Services.GetRequiredService<IClusterMembership>();
+        await membership.WaitForAsync(members => members.Count(static m => m.GetTag("starting") is null) == _workers.Count + 1);
+        await Client.GetResponseAsync("1");
     }
 
     /// <summary>Starts a member. Its owner has to dispose it.</summary>

@@ -39,10 +39,6 @@ internal sealed class Fleet(RpcTestHost caller) : IAsyncDisposable
         _workers.Add(worker);
         var members = caller.Services.GetRequiredService<IClusterMembership>();
         await Eventually.True(() => members.Members.Any(m => m.GetTag("label") == label && m.GetTag("starting") is null));
-
-        // A call waits only 2 s for a first connection before it returns to a failing worker. The caller's clients share this one.
-        await using var channel = caller.Services.GetRequiredService<IRpcChannelFactory>().Create($"cluster:label={label}");
-        await channel.ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
         return worker;
     }
 

@@ -4,6 +4,7 @@ using RpcNet.Transports.SystemNetQuic;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>Whatever a connection has learned about its path can become false. Calls must never hang on it.</summary>
+[Tier(Tier.System)]
 public sealed class PathChangeTests
 {
     private const int EthernetMtu = 1500;
@@ -47,6 +48,17 @@ public sealed class PathChangeTests
         Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
     }
 
+    /// <summary>A user's process hasn't compiled the TCP engine when it first needs it.</summary>
+    [Theory]
+    [InlineData("Ngtcp2+Tcp")]
+    [InlineData("SystemNetQuic+Tcp")]
+    public async Task Calls_OfAColdProcessThatLosesUdp_GoOn(string engine)
+    {
+        var output = await ChangePathAsync(EthernetMtu, engine, s_changes["drop-udp"], "request", start: "cold");
+
+        Assert.Matches("large: answered.*\nsmall: answered.*\nagain: answered", output);
+    }
+
     /// <summary>Both sides send keep-alives during the wait. Large ones would be lost, and small answers with them.</summary>
     [Theory]
     [InlineData("Ngtcp2+Tcp")]
@@ -72,7 +84,7 @@ public sealed class PathChangeTests
         Assert.Contains(areSmall ? "large: answered" : "large: Unavailable", output, StringComparison.Ordinal);
     }
 
-    private static async Task<string> ChangePathAsync(int mtu, string engine, string command, string kind)
+    private static async Task<string> ChangePathAsync(int mtu, string engine, string command, string kind, string start = "warm")
     {
         var lack = engine.StartsWith("Ngtcp2", StringComparison.Ordinal) ? Ngtcp2Transport.UnsupportedReason
             : engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? SystemNetQuicTransport.UnsupportedReason
@@ -85,7 +97,7 @@ public sealed class PathChangeTests
         }
 
         var peer = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
-        var (code, output, errors) = await RunInNamespaceAsync(mtu, "dotnet", peer, "change-path", engine, command, kind);
+        var (code, output, errors) = await RunInNamespaceAsync(mtu, "dotnet", peer, "change-path", engine, command, kind, start);
 
         TestContext.Current.TestOutputHelper!.WriteLine(output + errors);
         Assert.True(code == 0, $"The peer ended with {code}.");
@@ -102,7 +114,7 @@ public sealed class PathChangeTests
         _ => false,
     };
 
-    // The fast tier has each change once for each engine, with varying kinds of call.
+    // CI has each change once for each engine, with varying kinds of call.
     private static IEnumerable<(string, string, string)> CreateCases()
     {
         var isSweep = TestRun.IsSweep;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -41,9 +40,7 @@ internal sealed class Member : IAsyncDisposable
                 break;
         }
 
-        var multiplier = Environment.GetEnvironmentVariable("RPCNET_NODE_SUSPICION_MULTIPLIER");
-        builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<ISink, Sink>()
-            .AddCluster(o => o.AdjustProtocol = s => s.SuspicionMultiplier = multiplier is null ? s.SuspicionMultiplier : int.Parse(multiplier, CultureInfo.InvariantCulture));
+        builder.Services.AddRpcNet(builder.Configuration.GetSection("RpcNet")).AddService<ISink, Sink>().AddCluster();
         _host = builder.Build();
     }
 

@@ -14,7 +14,7 @@ internal static class PathChange
 {
     private const int Port = 4433;
 
-    public static async Task RunAsync(string engine, string command, string kind)
+    public static async Task RunAsync(string engine, string command, string kind, bool isCold)
     {
         await using var listener = await RpcListener.StartAsync(
             Engines.Create(engine),
@@ -33,7 +33,7 @@ internal static class PathChange
         };
 
         // On a busy machine, compiling an engine takes so long that TCP wins over QUIC, or a call stops waiting for a connection.
-        foreach (var part in engine.Split('+'))
+        foreach (var part in isCold ? [] : engine.Split('+'))
         {
             await using var warmUp = new RpcChannel(Engines.Create(part), options);
             await warmUp.CreateClient<ISizes>().ExchangeAsync([], 0);

@@ -13,7 +13,7 @@ if (args[0] == "violate")
 
 if (args[0] == "change-path")
 {
-    await PathChange.RunAsync(engine: args[1], command: args[2], kind: args[3]);
+    await PathChange.RunAsync(engine: args[1], command: args[2], kind: args[3], isCold: args[4] == "cold");
     return;
 }
 
