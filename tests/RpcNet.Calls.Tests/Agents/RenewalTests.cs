@@ -8,6 +8,7 @@ using RpcNet.Cluster.Agents;
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>Real connections that end as planned, under calls that can't be sent again.</summary>
+[Tier(Tier.System)]
 public sealed class RenewalTests : IAsyncDisposable
 {
     private readonly Company _company = new();
@@ -29,6 +30,9 @@ public sealed class RenewalTests : IAsyncDisposable
             // The old connection and the new one overlap.
             await Eventually.True(() => _company.Agents == 2);
             var other = await StartWebAsync("member other", second, $"Cluster:Seeds={_company.Address}");
+
+            // Its only seed is about to stop. A deployment would wait for the readiness probe.
+            await Eventually.True(() => other.Services.GetRequiredService<IClusterMembership>().Members.Length == 3);
             await Eventually.Soon(first.StopAsync());
             await Eventually.True(() => other.Services.GetRequiredService<AgentHub>().Agents.Count > 0);
         });
