@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# Builds everything and runs every test. The last line is "N passed, N failed", with ", N skipped" where tests were.
+# Builds everything and runs the tiers of tests. The last line is "N passed, N failed", with ", N skipped" where tests were.
 set -uo pipefail
 cd "$(dirname "$0")"
 
 usage() {
   cat <<'EOF'
-usage: ./run-tests.sh [--all] [--resume] [--no-setup] [--no-build] [PROJECT ...]
+usage: ./run-tests.sh [TIER ...] [--resume] [--no-setup] [--no-build] [PROJECT ...]
 
-  --all        also the slow tier: chaos, sweeps, fuzzing at length, real model servers (hours, not minutes)
-  --resume     skip the projects that have passed in the same tier with the same files, and count their results
+  TIER         --everyday, --system, --release, --sweep or --soak; the default is the first three, as in CI
+  --all        the sweep and the soaks, which together have every test (hours, not minutes)
+  --resume     skip the parts that have passed with the same files, and count their results
   --no-setup   do not look for the native QUIC library, the QUIC stacks to interoperate with, the programs that make hosts, a browser, and ShellCheck
   --no-build   run what was built last
   PROJECT      only test projects whose name contains this text, such as "Cluster"; "lint" is the check of new files
@@ -18,11 +19,12 @@ installs nothing. Tests that lack something are skipped, and the end of the outp
 EOF
 }
 
-setup=1 build=1 resume=0 limit=900
-projects=()
+setup=1 build=1 resume=0
+tiers=() projects=()
 for argument in "$@"; do
   case $argument in
-    --all) export RPCNET_TESTS=all; limit=14400 ;;
+    --all) tiers+=(sweep soak) ;;
+    --everyday | --system | --release | --sweep | --soak) tiers+=("${argument#--}") ;;
     --resume) resume=1 ;;
     --no-setup) setup=0 ;;
     --no-build) build=0 ;;
@@ -32,13 +34,20 @@ for argument in "$@"; do
   esac
 done
 
+if ((${#tiers[@]} == 0)); then
+  if [[ ${RPCNET_TESTS-} == all ]]; then tiers=(sweep soak); else tiers=(everyday system release); fi
+fi
+has_tier() { [[ " ${tiers[*]} " == *" $1 "* ]]; }
+
+# The scripts in eng/setup then also get what only the sweep needs.
+! has_tier sweep || export RPCNET_TESTS=all
+
 configuration=Release
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-# The compiler and the fast tier's processes end before profile-guided compilation pays off. Neither does optimizing a method after only
-# 30 calls (the value is hexadecimal). The JIT compiler also saves time if it needn't map each page of code twice.
-[[ ${RPCNET_TESTS-} == all ]] || export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0
+# Short processes end before profile-guided compilation pays off. Neither does optimizing a method after only 30 calls (the value is
+# hexadecimal). The JIT compiler also saves time if it needn't map each page of code twice.
+has_tier sweep || has_tier soak || export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0
 logs=artifacts/test-logs
-[[ ${RPCNET_TESTS-} != all ]] || logs+=/all
 mkdir -p "$logs"
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
@@ -46,6 +55,9 @@ trap 'rm -rf "$scratch"' EXIT
 # Identifies the files, committed or not. It's empty without git, so that nothing is skipped.
 state=$({ git rev-parse 'HEAD^{tree}' && git diff --binary HEAD && git ls-files --others --exclude-standard | git hash-object --stdin-paths
   } 2>/dev/null | git hash-object --stdin 2>/dev/null) || state=
+
+# shellcheck source=eng/test-jobs.sh
+source eng/test-jobs.sh
 
 phases='' phase_began=0
 end_phase() {
@@ -76,7 +88,7 @@ if ((setup)); then
   fi
   ! wanted RpcNet.AspNetCore.Tests || prepare proxies "the tests with nginx and tinyproxy"
   prepare lint "the check of new shell scripts"
-  [[ ${RPCNET_TESTS-} != all ]] || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
+  ! has_tier sweep || ! wanted RpcNet.AI.Tests || prepare model "the tests with llama.cpp and Ollama"
   ! wanted RpcNet.Doors.Tests || prepare clients "the tests with gRPC and HTTP clients of other languages"
   end_phase setup
 fi
@@ -99,19 +111,22 @@ trap stop INT TERM
 compile() {
   # One compiler process for all projects halves the build; it is ended below.
   dotnet build RpcNet.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
-  if [[ ${RPCNET_TESTS-} == all ]]; then
+  if has_tier sweep; then
     # The benchmarks use internal types, so a change can break them without breaking a test.
     dotnet build benchmarks/Benchmarks.sln -c $configuration --nologo -v:minimal -p:UseSharedCompilation=true || return
   fi
-  # The native compiler takes all cores, which would make other tests late. Its test finds the program up to date, or says why not.
-  ! wanted RpcNet.EndToEnd.Tests ||
-    dotnet publish tests/assets/RpcNet.Aot.Hosted -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true --no-restore &
-  # The releases that tests compare with, while the compiler is warm. If a build fails, those tests say why.
-  for release in 0.2 0.3; do
-    ! wanted RpcNet.Compatibility.Tests || ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration >/dev/null 2>&1 || true
+}
+
+# Builds what the release tier needs. Its tests find the programs up to date, or say why they can't be built.
+build_for_release() {
+  local release
+  for release in 0.2 0.3 0.4; do
+    ! wanted RpcNet.Compatibility.Tests || nice -n 19 ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration
   done
-  ! wanted RpcNet.Hosts.Tests || ./eng/build-release.sh 0.3 RpcNet.Hosts.Node $configuration >/dev/null 2>&1 || true
-  wait
+  ! wanted RpcNet.Hosts.Tests || nice -n 19 ./eng/build-release.sh 0.4 RpcNet.Hosts.Node $configuration
+  ! wanted RpcNet.EndToEnd.Tests || nice -n 19 dotnet publish tests/assets/RpcNet.Aot.Hosted --no-restore \
+    -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true
+  dotnet build-server shutdown --vbcscompiler
 }
 
 # It asks nothing, and waits for downloads.
@@ -139,124 +154,73 @@ fi
 wait $fetching
 end_phase build
 
-# Runs a project, or its part, at the niceness $2.
-run() {
-  local project=${1%.Simulation} filter=()
-  if ((resume)) && [[ $state && -f $logs/$1.passed && $(<"$logs/$1.passed") == "$state" ]]; then
-    echo "run-tests: $1 has passed before"
-    return
-  fi
-
-  rm -f "$logs/$1.passed"
-  # Their tests count what optimized code allocates.
-  case $1 in *.Cluster.Tests | *.Core.Tests | *.Serialization.Tests) local -x DOTNET_TC_CallCountThreshold=1E ;; esac
-  case $1 in
-    RpcNet.Cluster.Tests) filter=(-namespace- "$1.Simulation") ;;
-    *.Simulation) filter=(-namespace "$1") ;;
-  esac
-  # A job at the lowest priority may spend much of its time waiting for a core.
-  local seconds=$((${2:-0} ? 2 * limit : limit))
-  timeout --foreground --kill-after=20 $seconds nice -n "${2:-0}" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor \
-    -result-xml "$logs/$1.xml" ${filter[@]+"${filter[@]}"} </dev/null >"$logs/$1.log" 2>&1
-  local code=$?
-  echo $code >"$logs/$1.code"
-  ((code)) || echo "$state" >"$logs/$1.passed"
+# Waits for the lanes, and ends the processes that a test which ran into its limit has left behind.
+end_lanes() {
+  local lane
+  wait "$@"
+  for lane in "$@"; do kill -- "-$lane" 2>/dev/null; done
 }
 
-# Lets lanes share a list: it succeeds once for each name.
-take() { mkdir "$scratch/$1" 2>/dev/null; }
-
-# Runs a project and reports it. One that was ended at its limit may leave processes behind.
-finish() {
-  run "$1" &
-  local job=$!
-  wait $job
-  [[ $(<"$logs/$1.code") == 0 ]] || kill -- "-$job" 2>/dev/null
-  report "$1"
+# The README's command, with the runtime's default settings.
+run_dotnet_test() {
+  echo "run-tests: running dotnet test"
+  run_command everyday/RpcNet.sln env -u DOTNET_TieredPGO -u DOTNET_TC_CallCountThreshold -u DOTNET_EnableWriteXorExecute \
+    -u RPCNET_TESTS -u RPCNET_PART DOTNET_CLI_UI_LANGUAGE=en \
+    dotnet test -c $configuration --no-build --no-ansi --report-xunit-xml --results-directory "$logs/everyday" &
+  end_lanes $!
+  report everyday/RpcNet.sln
 }
 
-passed=0 failed=0 skipped=0
-report() {
-  local name=$1 log=$logs/$1.log code summary total errors bad skips idle good
-  code=$(<"$logs/$name.code")
-  summary=$(grep -E 'Total: [0-9]+, Errors: [0-9]+, Failed: [0-9]+' "$log" | tail -n 1)
-  if [[ -z $summary ]]; then
-    echo "$name: no test ran (exit code $code); the end of its log:"
-    tail -n 40 "$log"
-    failed=$((failed + 1))
-    return
-  fi
+# Runs the tier $1 in two lanes, because more would take the time that the tests' timeouts count on.
+run_tier() {
+  local clusters=() waiting=() long=() short=() folder job lane
+  for folder in tests/*.Tests; do
+    wanted "${folder#*/}" || continue
+    for job in $(list_jobs "$1" "${folder#*/}"); do
+      case $job in
+        *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$job") ;;
+        *.Interop.* | *.Samples.* | *.Transports.*) waiting+=("$job") ;;
+        *.Calls.* | *.Compatibility.* | *.Coordination.* | *.Doors.*) long+=("$job") ;;
+        *) short+=("$job") ;;
+      esac
+    done
+  done
 
-  number() { sed -E "s/.*$1: ([0-9]+).*/\1/" <<<"$summary"; }
-  total=$(number Total) errors=$(number Errors) bad=$(number Failed) skips=$(number Skipped) idle=$(number 'Not Run')
-  good=$((total - bad - skips - idle))
-  bad=$((bad + errors))
-  # A crash after the summary, or a code that the counts do not explain, is a failure as well.
-  if ((code != 0 && bad == 0)); then
-    echo "$name: exit code $code although no test failed; the end of its log:"
-    tail -n 20 "$log"
-    bad=1
+  # Only one lane starts clusters of processes, while the other one runs tests that mostly wait. The chaos tests and the soaks get the
+  # machine to themselves. Short jobs come last, so that the lanes end together.
+  if [[ $1 == sweep || $1 == soak ]]; then
+    run_lane ${clusters[*]-} &
+    end_lanes $!
   fi
-  passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + skips))
-  printf '%-34s %5d passed, %d failed, %d skipped (%s)\n' "$name" "$good" "$bad" "$skips" "${summary##*Time: }"
-  ((bad)) && grep -E -A 30 '\[FAIL\]|\[ERROR\]' "$log" | head -n 120
-  grep -E '^transport conformance: .*: exercised' "$log" | sed 's/^/  /'
-  # Which classes were skipped, and why they say so.
-  awk '/\[SKIP\]/ { sub(/\(.*/, "", $1); sub(/\.[^.]*$/, "", $1); class = $1; getline; sub(/^ +/, ""); count[class ": " $0]++ }
-       END { for (line in count) printf "  skipped %4d  %s\n", count[line], line }' "$log" | sort | cut -c1-170 | head -n 12
+  run_lane ${clusters[*]-} ${long[*]-} ${short[*]-} &
+  lane=$!
+  run_lane ${waiting[*]-} ${long[*]-} ${short[*]-} &
+  end_lanes $lane $!
+  for job in ${clusters[*]-} ${waiting[*]-} ${long[*]-} ${short[*]-}; do report "$job"; done
 }
 
-# At most two projects run at normal priority, because more would take the time that their timeouts count on. The rest of the cores' time
-# goes to jobs at the lowest priority.
-#   others     run first, in two lanes; the longest start first, so that the lanes end together
-#   clusters   start many processes; they run next, one at a time
-#   serial     run one test at a time and often wait, so they can run beside the clusters
-#   computing  have only generous time limits; they run beside the clusters, at the lowest priority
-#   untimed    have none, so they can wait for idle time from the start; so can the linter
-others=() clusters=() serial=() computing=() untimed=()
-for folder in tests/*.Tests; do
-  name=$(basename "$folder")
-  wanted "$name" || continue
-  case $name in
-    *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$name") ;;
-    # The slow tier's chaos tests get the machine to themselves.
-    *.Interop.* | *.Samples.* | *.Transports.*) if [[ ${RPCNET_TESTS-} == all ]]; then others+=("$name"); else serial+=("$name"); fi ;;
-    *.Generators.* | *.Serialization.* | *.Testing.*) computing+=("$name") ;;
-    *.Architecture.*) if [[ ${RPCNET_TESTS-} == all ]]; then computing+=("$name"); else untimed+=("$name"); fi ;;
-    *.Calls.* | *.Compatibility.* | *.Coordination.* | *.Core.* | *.Doors.*) others=("$name" ${others[@]+"${others[@]}"}) ;;
-    RpcNet.Cluster.Tests) others+=("$name") untimed+=("$name.Simulation") ;;
-    *) others+=("$name") ;;
-  esac
+# This work has the lowest priority, so it uses the time in which tests wait.
+{
+  ! has_tier release || build_for_release >"$logs/build-for-release.log" 2>&1
+  ! wanted lint || nice -n 19 ./eng/lint.sh >"$logs/lint.log" 2>&1
+  echo $? >"$logs/lint.code"
+} </dev/null &
+
+for tier in "${tiers[@]}"; do
+  ((resume)) || rm -f "$logs/$tier"/*.xml
+  mkdir -p "$logs/$tier"
+  if [[ $tier == release ]]; then
+    wait
+    end_phase "build for release and lint"
+  fi
+
+  if [[ $tier == everyday ]] && ((${#projects[@]} == 0)); then run_dotnet_test; else run_tier "$tier"; fi
+  end_phase "$tier"
 done
 
-{
-  ! wanted lint || nice -n 19 ./eng/lint.sh </dev/null >"$logs/lint.log" 2>&1
-  linted=$?
-  for name in ${untimed[*]-}; do run "$name" 19; done
-  exit $linted
-} &
-idle_lane=$!
-
-for name in ${others[*]-}; do take "$name" && run "$name" && echo "$name" >>"$scratch/unreported"; done &
-lane=$!
-for name in ${others[*]-}; do take "$name" && finish "$name"; done
-wait $lane
-for name in $(cat "$scratch/unreported" 2>/dev/null); do report "$name"; done
-end_phase "tests in two lanes"
-
-for name in ${serial[*]-}; do run "$name"; done &
-for name in ${computing[*]-}; do take "$name" && run "$name" 19; done &
-for name in ${clusters[*]-}; do finish "$name"; done
-end_phase "tests of clusters"
-
-for name in ${computing[*]-}; do take "$name" && run "$name" 19; done &
-wait $idle_lane
-linted=$?
 wait
-for name in ${serial[*]-} ${computing[*]-} ${untimed[*]-}; do report "$name"; done
-end_phase "other tests and lint"
 if wanted lint; then
-  if ((linted == 0)); then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+  if [[ $(<"$logs/lint.code") == 0 ]]; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
   tail -n 60 "$logs/lint.log"
 fi
 

@@ -5,7 +5,7 @@ using RpcNet.AI.Tests.Support;
 
 namespace RpcNet.AI.Tests;
 
-/// <summary>The main cases with llama.cpp and Ollama, in the slow tier.</summary>
+/// <summary>The main cases with llama.cpp and Ollama, in the sweep.</summary>
 [Tier(Tier.Sweep)]
 public sealed class RealServerTests
 {

@@ -8,6 +8,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RpcNet.AspNetCore.Tests;
 
 /// <summary>How the page shows and calls agents.</summary>
+[Tier(Tier.System)]
 public sealed class AgentTests(Browser browser)
 {
     [Fact(Timeout = 120_000)]

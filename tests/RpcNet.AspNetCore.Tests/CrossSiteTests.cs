@@ -15,6 +15,7 @@ public interface IAccount
 }
 
 /// <summary>A real browser tries every way to send a POST from a page to the shop.</summary>
+[Tier(Tier.System)]
 public sealed class CrossSiteTests(Browser browser)
 {
     private const string EveryWay = """

@@ -7,6 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace RpcNet.AspNetCore.Tests;
 
 /// <summary>The page in a real browser, against a running cluster.</summary>
+[Tier(Tier.System)]
 public sealed class PageTests(Browser browser)
 {
     [Fact(Timeout = 120_000)]

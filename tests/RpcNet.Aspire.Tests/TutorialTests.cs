@@ -4,6 +4,7 @@ using Aspire.Hosting.ApplicationModel;
 namespace RpcNet.Aspire.Tests;
 
 /// <summary>samples/ClusterTutorial.AppHost, as "dotnet run" starts it.</summary>
+[Tier(Tier.System)]
 public sealed class TutorialTests
 {
     private const string Completed = "completed by worker: ";

@@ -4,6 +4,7 @@ using RpcNet.Transports;
 
 namespace RpcNet.Cli.Tests;
 
+[Tier(Tier.System)]
 public sealed class ClashesTests
 {
     /// <summary>The second subscription runs against the direction in which its connection was opened.</summary>

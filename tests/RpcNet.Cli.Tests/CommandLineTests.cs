@@ -54,7 +54,7 @@ public sealed class CommandLineTests(ValuesServer server) : IClassFixture<Values
         Assert.Contains(message, Assert.Single(result.Errors.TrimEnd().Split('\n')), StringComparison.Ordinal);
     }
 
-    /// <summary>Commands share options, so only the first place of each name gets all values. The fast tier gives it one, and skips the others.</summary>
+    /// <summary>Commands share options, so only the first place of each name gets all values. CI gives it one, and skips the others.</summary>
     [Fact(Timeout = 900_000)]
     public async Task AnyValue_InAnyPlace_EndsWithAnExitCodeAndAReason()
     {

@@ -9,7 +9,7 @@ public sealed class PackageVersionsTests(Versions versions)
 {
     private string Version => XDocument.Load(Path.Combine(versions.Rebuilt.Sources, "Directory.Build.props")).Descendants("VersionPrefix").Single().Value;
 
-    /// <summary>One target does it for all packages, and the slow tier looks at each.</summary>
+    /// <summary>One target does it for all packages, and the sweep looks at each.</summary>
     [Fact]
     public async Task Package_Packed_DependsOnOurExactVersion()
     {

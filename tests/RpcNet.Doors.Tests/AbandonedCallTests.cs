@@ -6,6 +6,7 @@ namespace Doors.Tests;
 
 /// <summary>The caller writes HTTP/2 to a blocking socket, so it can call and cancel while the process has no free thread.</summary>
 [Collection(nameof(OverloadTests))]
+[Tier(Tier.System)]
 public sealed class AbandonedCallTests
 {
     private const int Count = 50;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Doors.Tests;
 
 /// <summary>A body that never ends is its sender's problem, so the web server has no error to log.</summary>
+[Tier(Tier.System)]
 public sealed class BrokenBodyTests
 {
     private const int Length = 900_000;

@@ -205,6 +205,7 @@ public sealed class DoorMatrixTests
     }
 
     [Fact(Timeout = Limit)]
+    [Tier(Tier.System)]
     public async Task Worker_KilledUnderEveryDoor_NoIdempotentCallFails()
     {
         await using var deployment = await new Deployment().StartAsync();

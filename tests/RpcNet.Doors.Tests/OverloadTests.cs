@@ -2,6 +2,7 @@ namespace Doors.Tests;
 
 [CollectionDefinition(nameof(OverloadTests), DisableParallelization = true)]
 [Collection(nameof(OverloadTests))]
+[Tier(Tier.System)]
 public sealed class OverloadTests
 {
     [Fact(Timeout = 180_000)]

@@ -11,6 +11,7 @@ using RpcNet.Server;
 namespace Doors.Tests;
 
 /// <summary>Strangers get bounded resources, and users are served beside them.</summary>
+[Tier(Tier.System)]
 public sealed class StrangerTests
 {
     private const int Limit = 120_000;

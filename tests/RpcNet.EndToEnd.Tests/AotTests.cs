@@ -4,6 +4,7 @@ using RpcNet.Coordination.Tests.Stores;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>The programs of eng/aot-check.sh publish without a warning, and pass their checks.</summary>
+[Tier(Tier.Release)]
 public sealed class AotTests
 {
     [Fact]

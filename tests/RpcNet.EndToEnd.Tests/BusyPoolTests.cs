@@ -1,6 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>A process whose thread pool is blocked keeps its connections.</summary>
+[Tier(Tier.System)]
 public sealed class BusyPoolTests
 {
     public static MatrixTheoryData<string, string> Cases { get; } = new(["Tcp", "Ngtcp2", "SystemNetQuic"], ["server", "client"]);

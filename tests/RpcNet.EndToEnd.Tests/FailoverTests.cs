@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>Worker processes that die or are replaced under load, over real QUIC; the program itself judges the run.</summary>
+[Tier(Tier.System)]
 public sealed class FailoverTests
 {
     [Theory]

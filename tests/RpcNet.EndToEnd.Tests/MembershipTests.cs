@@ -1,6 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>SIGKILL and restarts among five processes.</summary>
+[Tier(Tier.System)]
 public sealed class MembershipCrashTests
 {
     [Fact]
@@ -36,6 +37,7 @@ public sealed class MembershipCrashTests
 }
 
 /// <summary>SIGSTOP and SIGCONT among five processes.</summary>
+[Tier(Tier.System)]
 public sealed class MembershipPauseTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>SIGSTOP for a process with calls in flight. The processes run in Development, where nothing but a failure ends the wait.</summary>
+[Tier(Tier.System)]
 public sealed class PauseTests
 {
     private static readonly string[] s_engines = ["Auto", "Tcp", "Ngtcp2", "SystemNetQuic"];

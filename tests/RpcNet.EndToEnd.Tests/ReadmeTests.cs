@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.EndToEnd.Tests;
 
 /// <summary>The README's example as a reader runs it: from the packages and with its commands, but on free ports.</summary>
+[Tier(Tier.Release)]
 public sealed class ReadmeTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

@@ -30,6 +30,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Worker_StartedBeforeDirector_JoinsWhenItAppears()
     {
         Engine.Require();
@@ -46,6 +47,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Production_WithIssuedIdentities_ServesTheClient()
     {
         Engine.Require();
@@ -72,6 +74,7 @@ public sealed class TutorialTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Worker_Interrupted_LeavesGracefully()
     {
         Engine.Require();

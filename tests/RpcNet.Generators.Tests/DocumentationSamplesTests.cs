@@ -12,6 +12,7 @@ namespace RpcNet.Generators.Tests;
 /// <c>&lt;!-- given: IOrders orders --&gt;</c>. Code that readers don't need is in a comment that starts with <c>&lt;!-- csharp</c>.
 /// A block below <c>&lt;!-- not compiled: reason --&gt;</c> is left out.
 /// </remarks>
+[Tier(Tier.System)]
 public sealed partial class DocumentationSamplesTests
 {
     private const string Usings = """

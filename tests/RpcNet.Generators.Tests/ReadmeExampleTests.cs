@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace RpcNet.Generators.Tests;
 
 /// <summary>The code in the README. RpcNet.EndToEnd.Tests runs it from the packages.</summary>
+[Tier(Tier.System)]
 public sealed partial class ReadmeExampleTests
 {
     [Fact]

@@ -16,6 +16,7 @@ public interface IPrices
 }
 
 /// <summary>What docs/call-services/recipes.md says.</summary>
+[Tier(Tier.System)]
 public sealed class RecipeTests
 {
     [Theory(Timeout = 60_000)]

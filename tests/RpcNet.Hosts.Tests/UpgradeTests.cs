@@ -3,6 +3,7 @@ using RpcNet.Hosts.Tests.Bed;
 namespace RpcNet.Hosts.Tests;
 
 /// <summary>A rolling upgrade, and the way back, while every pod calls the others.</summary>
+[Tier(Tier.Release)]
 public sealed class UpgradeTests
 {
     /// <summary>The next version of the application comes with other settings, as it does in practice.</summary>

@@ -103,6 +103,7 @@ public sealed class UntrustedInputTests
 
     /// <summary>Any input results in a value or an <see cref="RpcSerializationException"/>.</summary>
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Codecs))]
     public void Message_Mutated_IsReadOrRefused(string codec)
     {

@@ -5,12 +5,10 @@ namespace RpcNet.Shop.Tests;
 
 /// <summary>The shop's page in a real browser, with real processes behind it.</summary>
 [Tier(Tier.Sweep)]
-public sealed class PageTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class PageTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private readonly ShopDeployment _shop = new(output);
     private readonly Browser _browser = new();
-
-    public ValueTask InitializeAsync() => _browser.InitializeAsync();
 
     [Fact]
     public async Task Page_ListsTheProducts_Orders_AndShowsErrors()

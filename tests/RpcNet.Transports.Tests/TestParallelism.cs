@@ -1,5 +1,5 @@
 using Xunit.Sdk;
 using Xunit.v3;
 
-// Some tests measure the process's memory: nothing else may run beside them.
-[assembly: Parallelization(Mode = ParallelMode.None)]
+// Most tests wait. Those that measure the process's memory or threads set DisableParallelization.
+[assembly: Parallelization(Mode = ParallelMode.All, MaxThreads = 3)]

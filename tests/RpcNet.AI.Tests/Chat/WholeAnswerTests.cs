@@ -8,6 +8,7 @@ using RpcNet.AI.Tests.Support;
 namespace RpcNet.AI.Tests.Chat;
 
 /// <summary>The worker is lost after each update of each kind of answer. The caller gets a whole answer or Aborted, and no tool runs twice.</summary>
+[Tier(Tier.System)]
 public sealed class WholeAnswerTests
 {
     private const int Limit = 7;
@@ -26,7 +27,7 @@ public sealed class WholeAnswerTests
         Reasoning,
     }
 
-    /// <summary>The fast tier has each client once. The slow tier has all combinations.</summary>
+    /// <summary>CI has each client once. The sweep has all combinations.</summary>
     public static TheoryData<Api, Prefill, bool> Servers => TestRun.IsSweep
         ? [.. from api in Enum.GetValues<Api>() from prefill in Enum.GetValues<Prefill>() from samples in new[] { true, false } select (api, prefill, samples)]
         : [(Api.OpenAI, Prefill.StartsOver, false), (Api.Anthropic, Prefill.Continues, true), (Api.Ollama, Prefill.Ends, true)];

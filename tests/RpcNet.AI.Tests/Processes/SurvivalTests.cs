@@ -5,11 +5,12 @@ using RpcNet.AI.Worker;
 namespace RpcNet.AI.Tests.Processes;
 
 /// <summary>Answers from real processes that are killed.</summary>
+[Tier(Tier.System)]
 public sealed class SurvivalTests
 {
     public static TheoryData<string> Determinism => TestRun.IsSweep ? ["true", "false"] : ["false"];
 
-    /// <summary>In the slow tier, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
+    /// <summary>In the sweep, 200 answers at a time for two minutes, and a worker is killed every ten seconds.</summary>
     [Theory]
     [MemberData(nameof(Determinism))]
     public async Task Answers_WhileWorkersAreKilled_AreComplete(string isDeterministic)

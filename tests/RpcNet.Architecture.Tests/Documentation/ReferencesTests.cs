@@ -75,6 +75,7 @@ public sealed partial class ReferencesTests
         CheckAll(TestClass(), static (_, test) =>
         {
             var sources = TestSources.Select(File.ReadAllText)
+                .Where(text => text.Contains(test.Groups["class"].Value, StringComparison.Ordinal))
                 .Where(text => Class().Matches(text).Any(c => c.Groups["name"].Value == test.Groups["class"].Value)).ToList();
             return sources.Count > 0
                 && (!test.Groups["method"].Success || sources.Exists(text => text.Contains($" {test.Groups["method"].Value}", StringComparison.Ordinal)));

@@ -7,9 +7,8 @@ using System.Xml.Linq;
 
 namespace RpcNet.Architecture.Tests.Packages;
 
-/// <summary>
-/// What is in the packages that eng/pack.sh makes: looked at in the slow tier, or in the folder that RPCNET_PACKAGES names.
-/// </summary>
+/// <summary>What is in the packages: those of the working tree, or those in the folder that RPCNET_PACKAGES names.</summary>
+[Tier(Tier.Release)]
 public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : IClassFixture<PackagesTests.PackagesFixture>
 {
     private static readonly Guid SourceLinkKind = new("CC110556-A091-4D38-9FEC-25AB9A351A6A");
@@ -45,6 +44,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     }
 
     [Theory]
+    [Tier(Tier.Sweep)]
     [MemberData(nameof(Libraries))]
     public void Library_ItsSymbols_LeadToTheSourcesAndAreTheSameOnEveryMachine(string name)
     {
@@ -133,16 +133,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
     {
         private static readonly Lazy<string> Packed = new(Pack);
 
-        public string Folder
-        {
-            get
-            {
-                Assert.SkipUnless(
-                    TestRun.IsSweep || Environment.GetEnvironmentVariable("RPCNET_PACKAGES") is not null,
-                    "Packing takes minutes: RPCNET_TESTS=all, or RPCNET_PACKAGES=folder after eng/pack.sh.");
-                return Packed.Value;
-            }
-        }
+        public string Folder => Packed.Value;
 
         public ZipArchive Open(string name, string extension) =>
             ZipFile.OpenRead(Assert.Single(Directory.GetFiles(Folder, $"{name}.?.*.{extension}"), f => char.IsAsciiDigit(Path.GetFileName(f)[name.Length + 1])));
@@ -155,9 +146,24 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
             }
 
             var folder = Path.Combine(AppContext.BaseDirectory, "packages");
-            Needs.Scripts();
-            Shell.RunAsync("bash", [Path.Combine(Repository.Root, "eng", "pack.sh"), folder]).GetAwaiter().GetResult();
+            (TestRun.IsSweep ? PackAsForAReleaseAsync(folder) : PackTheBuildAsync(folder)).GetAwaiter().GetResult();
             return folder;
+        }
+
+        private static Task PackAsForAReleaseAsync(string folder)
+        {
+            Needs.Scripts();
+            return Shell.RunAsync("bash", [Path.Combine(Repository.Root, "eng", "pack.sh"), folder]);
+        }
+
+        private static Task PackTheBuildAsync(string folder)
+        {
+            Directory.CreateDirectory(folder).Delete(recursive: true);
+            return Shell.RunAsync("dotnet",
+            [
+                "pack", Repository.Solution, "--no-build", "-c", Repository.Configuration, "-m:1",
+                $"-p:PackageOutputPath={folder.Replace(",", "%2C")}", "-p:RepositoryUrl=https://example.test/rpcnet.git",
+            ]);
         }
     }
 }

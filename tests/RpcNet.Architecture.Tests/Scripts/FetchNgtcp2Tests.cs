@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace RpcNet.Architecture.Tests.Scripts;
 
 /// <summary>eng/fetch-ngtcp2.sh with the real apt, and a mirror in a folder.</summary>
+[Tier(Tier.System)]
 public sealed class FetchNgtcp2Tests : IDisposable
 {
     // $1 is the version of the packages, and $2 the options of the source.

@@ -1,5 +1,6 @@
 namespace RpcNet.Architecture.Tests.Scripts;
 
+[Tier(Tier.System)]
 public sealed class ResumeTests
 {
     private const string Run = "./run-tests.sh --no-setup --no-build Fake";

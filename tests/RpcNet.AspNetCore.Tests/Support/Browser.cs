@@ -2,15 +2,18 @@ using Microsoft.Playwright;
 
 namespace RpcNet.AspNetCore.Tests.Support;
 
-/// <summary>A real browser. eng/setup/browser.sh installs it.</summary>
-public sealed class Browser : IAsyncLifetime
+/// <summary>A real browser, which starts with its first page. eng/setup/browser.sh installs it.</summary>
+public sealed class Browser : IAsyncDisposable
 {
     private static readonly string? s_program = new[] { Environment.GetEnvironmentVariable("RPCNET_BROWSER"), "/usr/bin/chromium", "/usr/bin/google-chrome" }.FirstOrDefault(File.Exists);
 
+    private readonly Lazy<Task> _launch;
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
-    public async ValueTask InitializeAsync()
+    public Browser() => _launch = new(LaunchAsync);
+
+    private async Task LaunchAsync()
     {
         if (s_program is not null)
         {
@@ -35,6 +38,7 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>Opens a page in a browser without history, and fails the test at its end if the page reported an error.</summary>
     internal async Task<Tab> OpenAsync(string address, BrowserNewContextOptions? options = null)
     {
+        await _launch.Value;
         Assert.SkipWhen(_browser is null, "There's no browser. Run eng/setup/browser.sh, or name one in RPCNET_BROWSER.");
         var context = await _browser.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1440, Height = 900 } });
         var tab = new Tab(context, await context.NewPageAsync());

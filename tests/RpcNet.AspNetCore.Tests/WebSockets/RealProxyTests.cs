@@ -8,6 +8,7 @@ using RpcNet.Testing;
 namespace RpcNet.AspNetCore.Tests.WebSockets;
 
 /// <summary>The system's proxy and authorities belong to a process, so the rpcnet tool is the client where they matter.</summary>
+[Tier(Tier.System)]
 public sealed class RealProxyTests : WebSocketTest
 {
     private const string Method = "test.Front/Caller";

@@ -5,6 +5,7 @@ using RpcNet.Client;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A server is ejected only if others do better with the same calls.</summary>
+[Tier(Tier.System)]
 public sealed class EjectionTests : TargetTests
 {
     [Theory]

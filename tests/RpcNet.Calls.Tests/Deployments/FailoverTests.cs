@@ -40,6 +40,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Several))]
     public async Task Worker_DownWhenTheCallsBegan_TakesThemWhenTheOtherIsLost(TargetKind kind)
     {
@@ -67,6 +68,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(All))]
     public async Task LongCall_ServerDrainsForLonger_Finishes(TargetKind kind)
     {
@@ -79,6 +81,7 @@ public sealed class FailoverTests : TargetTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Several))]
     public async Task NewMethod_ServersUpgradedInPlace_IsSharedEvenly(TargetKind kind)
     {

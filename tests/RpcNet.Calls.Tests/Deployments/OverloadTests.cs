@@ -12,6 +12,7 @@ public sealed class OverloadTests : TargetTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(JobKind.Write, false)]
     [TierData(Tier.Sweep, JobKind.Read, true)]
     [TierData(Tier.Sweep, JobKind.Download, false)]
@@ -44,6 +45,7 @@ public sealed class OverloadTests : TargetTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task OverloadControl_TurnedOff_RefusesNothing()
     {
         await using var d = await StartAsync("OverloadControl", "false");

@@ -18,6 +18,7 @@ public sealed class RefusalTests : TargetTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Several))]
     public async Task BatchQueue_FullOnOneWorker_CallsMoveOnUnlessTheHandlerHasWorkedFirst(TargetKind kind)
     {

@@ -8,6 +8,7 @@ using RpcNet.Server;
 namespace RpcNet.Calls.Tests.Deployments;
 
 /// <summary>A call gets the first slot that becomes free at any worker, and callers share the slots.</summary>
+[Tier(Tier.System)]
 public sealed class SlotTests : TargetTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

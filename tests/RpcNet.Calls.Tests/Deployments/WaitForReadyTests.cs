@@ -2,6 +2,7 @@ using RpcNet.Calls.Tests.Support;
 
 namespace RpcNet.Calls.Tests.Deployments;
 
+[Tier(Tier.System)]
 public sealed class WaitForReadyTests : TargetTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Cluster.Tests.Routing;
 
+[Tier(Tier.System)]
 public sealed class RefusalTests
 {
     [Theory]

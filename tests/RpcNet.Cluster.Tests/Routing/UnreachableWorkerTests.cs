@@ -3,6 +3,7 @@ using RpcNet.Testing.InMemory;
 
 namespace RpcNet.Cluster.Tests.Routing;
 
+[Tier(Tier.System)]
 public sealed class UnreachableWorkerTests
 {
     [Theory]

@@ -5,14 +5,17 @@ namespace RpcNet.Cluster.Tests.Simulation;
 public class FaultSweepTests
 {
     [Fact]
+    [Tier(Tier.System)]
     public void Sweep_AFewSeeds_BreaksNoInvariant() => Sweep(seeds: 40, ticks: 4000);
 
-    [Fact]
+    /// <summary>The first seeds of 16 blocks, which the parts of a sweep can share.</summary>
+    public static TheoryData<int> Blocks => [.. Enumerable.Range(0, 16).Select(static block => (256 * block) + 1)];
+
+    [Theory]
     [Tier(Tier.Sweep)]
-    public void Sweep_AllSeeds_BreaksNoInvariant()
-    {
-        Sweep(seeds: 4096, ticks: 5000);
-    }
+    [MemberData(nameof(Blocks))]
+    public void Sweep_AllSeeds_BreaksNoInvariant(int firstSeed) =>
+        Sweep(seeds: 256, ticks: 5000, firstSeed);
 
     /// <summary>The only seed leaves when the faults end. Without it, the others would never meet.</summary>
     [Fact]
@@ -28,10 +31,10 @@ public class FaultSweepTests
     public void Sweep_SameSeed_SameTraceHash() =>
         Assert.Equal(FaultSweep.Run(3, 1500).TraceHash, FaultSweep.Run(3, 1500).TraceHash);
 
-    private static void Sweep(int seeds, int ticks)
+    private static void Sweep(int seeds, int ticks, int firstSeed = 1)
     {
         var violations = new List<string>();
-        Parallel.For(1, seeds + 1, seed =>
+        Parallel.For(firstSeed, firstSeed + seeds, seed =>
         {
             var result = FaultSweep.Run(seed, ticks);
             lock (violations)

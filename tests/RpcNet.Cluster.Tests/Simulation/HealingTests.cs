@@ -2,6 +2,7 @@ using RpcNet.Testing.Simulation;
 
 namespace RpcNet.Cluster.Tests.Simulation;
 
+[Tier(Tier.System)]
 public class HealingTests
 {
     /// <summary>No seed is left, so the two sides only know each other from before.</summary>

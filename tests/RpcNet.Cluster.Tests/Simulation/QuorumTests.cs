@@ -138,18 +138,18 @@ public class QuorumTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(16, 1, 40)]
     [InlineData(16, 2433, 2433)]
     [InlineData(80, 48, 51)]
     public void HostsChangeSidesWhileNodesComeAndGo_TwoSidesNeverHaveTheQuorumAtOnce(int mostNodes, int firstSeed, int lastSeed) =>
         Sweep(mostNodes, firstSeed, lastSeed);
 
-    [Fact]
+    [Theory]
     [Tier(Tier.Sweep)]
-    public void HostsChangeSidesWhileNodesComeAndGo_ThousandsOfSeeds_TwoSidesNeverHaveTheQuorumAtOnce()
-    {
-        Sweep(16, 1, 4096);
-    }
+    [MemberData(nameof(FaultSweepTests.Blocks), MemberType = typeof(FaultSweepTests))]
+    public void HostsChangeSidesWhileNodesComeAndGo_ThousandsOfSeeds_TwoSidesNeverHaveTheQuorumAtOnce(int firstSeed) =>
+        Sweep(16, firstSeed, firstSeed + 255);
 
     /// <summary>It receives the others' messages, so only they can tell it.</summary>
     [Fact]

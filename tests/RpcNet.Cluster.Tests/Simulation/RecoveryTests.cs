@@ -5,6 +5,7 @@ using RpcNet.Testing.Simulation.Scenarios;
 namespace RpcNet.Cluster.Tests.Simulation;
 
 /// <summary>Member lists are true soon after a fault, however many members it took and whatever happened before.</summary>
+[Tier(Tier.System)]
 public class RecoveryTests
 {
     public static MatrixTheoryData<QuorumRule, bool> Histories { get; } = new(Enum.GetValues<QuorumRule>(), [false, true]);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RpcNet.Compatibility.Tests.Support;
 
-/// <summary>Stands in for the API server of Kubernetes in the fast tier: it gets, creates and updates Lease objects.</summary>
+/// <summary>Stands in for the API server of Kubernetes in CI: it gets, creates and updates Lease objects.</summary>
 internal sealed class LeaseObjectServer : IAsyncDisposable
 {
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";

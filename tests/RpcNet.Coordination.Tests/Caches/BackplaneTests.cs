@@ -23,6 +23,7 @@ public enum Change
     SyncSet,
 }
 
+[Tier(Tier.System)]
 public sealed class BackplaneTests : IAsyncDisposable
 {
     private static readonly string[] All = ["a", "b", "c"];

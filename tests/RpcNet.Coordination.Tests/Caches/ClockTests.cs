@@ -86,6 +86,13 @@ public sealed class ClockTests
             OvertakenLoadTests.Steps.Select(static row => row.Data),
             row => OvertakenLoadTests.OvertakeInAllWaysAsync(row.Item1, row.Item2, row.Item3, clocks));
     }
+
+    /// <summary>Such a test exists only in the process that the test with libfaketime starts.</summary>
+    private sealed class OnlyWithLibfaketimeAttribute : TierAttribute
+    {
+        public override Tier? Choose(FoundTest test) =>
+            Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null ? null : Tier.Sweep;
+    }
 }
 
 /// <summary>Gives the process the clock of the member whose turn it is. The offsets are in seconds.</summary>
@@ -113,11 +120,4 @@ internal sealed class Clocks(int readerBefore, int readerAfter, int othersAfter)
 
     [DllImport("libc", EntryPoint = "setenv")]
     private static extern int SetVariable(byte[] name, byte[] value, int overwrite);
-
-    /// <summary>Such a test exists only in the process that the test with libfaketime starts.</summary>
-    private sealed class OnlyWithLibfaketimeAttribute : TierAttribute
-    {
-        public override Tier? Choose(FoundTest test) =>
-            Environment.GetEnvironmentVariable("FAKETIME_NO_CACHE") is null ? null : Tier.Sweep;
-    }
 }

@@ -48,6 +48,7 @@ public sealed class OvertakenLoadTests
     ];
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Steps))]
     public Task Change_AtAnyStepOfALoad_IsNotUndoneByIt(Way way, Step step, bool hasSecondLevel) =>
         OvertakeInAllWaysAsync(way, step, hasSecondLevel);

@@ -1,6 +1,7 @@
 namespace RpcNet.Coordination.Tests.Singletons;
 
 /// <summary>Holders and voters that have missed or forgotten what happened to a lease.</summary>
+[Tier(Tier.System)]
 public sealed class ForgottenLeaseTests
 {
     /// <summary>Without c, the member a is a majority on its own. A clock that's set back hides the suspension.</summary>

@@ -7,6 +7,7 @@ using RpcNet.Hosting;
 namespace RpcNet.Coordination.Tests.Stores;
 
 [Collection(nameof(Kubeconfig))]
+[Tier(Tier.System)]
 public sealed class KubernetesFailureTests : StoreTestBase
 {
     [Theory]

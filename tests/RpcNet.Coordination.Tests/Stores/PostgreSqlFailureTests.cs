@@ -7,6 +7,7 @@ using RpcNet.Hosting;
 
 namespace RpcNet.Coordination.Tests.Stores;
 
+[Tier(Tier.System)]
 public sealed class PostgreSqlFailureTests(PostgreSqlServer server)
     : StoreTestBase, IClassFixture<PostgreSqlServer>, IAsyncLifetime
 {

@@ -123,6 +123,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Sender_ThatFallsSilentJustAfterJoining_IsAGap(bool isPaused)
@@ -144,6 +145,7 @@ public sealed class TopicTests : IAsyncDisposable
         new(["stops", "dies", "freezes"], TestRun.IsSweep ? [false, true] : [false], Enumerable.Range(0, TestRun.IsSweep ? 5 : 1));
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(LostSeeds))]
     public async Task Sender_ThatDiesJustAfterJoining_IsAGapWithoutItsSeed(string seedEnd, bool seedHasTopic, int run)
     {
@@ -172,6 +174,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Seed_ThatStopsJustAfterAJoin_IsNoGap()
     {
         await StartAsync(12);
@@ -191,6 +194,7 @@ public sealed class TopicTests : IAsyncDisposable
         TestRun.IsSweep ? [4, 12, 24] : [12], [false, true], [0, 3, double.PositiveInfinity], [false, true]));
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(ShortLives))]
     public async Task Sender_ThatDiesBeforeTheOthersHaveHeardOfIt_IsAGap(int members, bool ranBefore, double downtime, bool moves)
     {
@@ -278,6 +282,7 @@ public sealed class TopicTests : IAsyncDisposable
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(false, 0.5)]
     [InlineData(false, 12)]
     [InlineData(false, 90)]

@@ -195,6 +195,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task CallsThatBeginWhileItIsMade_ShareOneConnection()
     {
         for (var round = 0; round < 200; round++)

@@ -90,6 +90,7 @@ public sealed class RetryTests
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Server_LostForGood_TheCallFailsSoon()
     {
         await using var fixture = await RpcFixture.StartAsync(services: static map => map.AddService<IWhere>(new Here { Gate = new TaskCompletionSource<string>().Task }));

@@ -4,6 +4,7 @@ using RpcNet.Serialization;
 
 namespace RpcNet.Core.Tests.Framing;
 
+[Tier(Tier.System)]
 public sealed class CodecFuzzTests(ITestOutputHelper output)
 {
     private static int Rounds => TestRun.IsSweep ? 1_000_000 : 30_000;

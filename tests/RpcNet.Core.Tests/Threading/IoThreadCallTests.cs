@@ -4,6 +4,7 @@ using RpcNet.Core.Tests.Support;
 namespace RpcNet.Core.Tests.Threading;
 
 /// <summary>Application code may run on an I/O thread of ngtcp2. Whatever it does there, other calls go on.</summary>
+[Tier(Tier.System)]
 public sealed class IoThreadCallTests
 {
     private static readonly AsyncLocal<string?> Ambient = new();

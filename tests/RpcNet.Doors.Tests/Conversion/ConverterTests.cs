@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Doors.Tests.Conversion;
 
+[Tier(Tier.System)]
 public sealed class ConverterTests(ShelfFixture shelf) : IClassFixture<ShelfFixture>
 {
     /// <summary>The defaults of ASP.NET Core, with the documented differences that are options.</summary>

@@ -5,6 +5,7 @@ namespace Doors.Tests.Conversion;
 /// <summary>The tests count what the whole process allocates, so no others run beside them.</summary>
 [Collection(nameof(ExpansionTests))]
 [CollectionDefinition(nameof(ExpansionTests), DisableParallelization = true)]
+[Tier(Tier.System)]
 public sealed class ExpansionTests(ShelfFixture shelf, ITestOutputHelper output) : IClassFixture<ShelfFixture>
 {
     private const int MaxMessageBytes = 4 << 20;

@@ -2,6 +2,7 @@ namespace Doors.Tests.GrpcCode;
 
 [CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
 [Collection(nameof(BlockedPoolTests))]
+[Tier(Tier.System)]
 public sealed class BlockedPoolTests
 {
     [Fact(Timeout = 90_000)]

@@ -17,6 +17,7 @@ namespace Doors.Tests.GrpcCode;
 /// One class with the platform's middleware and endpoint conventions, on Kestrel, on RpcNet and through the gateway. Each outcome that
 /// differs from Kestrel's has a row in docs/reference/grpc.md.
 /// </summary>
+[Tier(Tier.System)]
 public sealed class ConventionTests
 {
     private const int Limit = 90_000;

@@ -9,6 +9,7 @@ using RpcNet.Server;
 namespace Doors.Tests.GrpcCode;
 
 /// <summary>A failure never looks like a success or like the end of a stream, to the caller or to the handler.</summary>
+[Tier(Tier.System)]
 public sealed class EndingTests
 {
     private const int Limit = 90_000;

@@ -122,6 +122,7 @@ public sealed class ContractAnalyzerTests
     };
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Losses))]
     public async Task Message_ThatWouldLoseValues_IsDiagnosed(string types, string expected)
     {
@@ -130,6 +131,7 @@ public sealed class ContractAnalyzerTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(OfMessagePack))]
     public async Task Message_WithMessagePacksAttributes_IsDiagnosed(string types, bool isReferenced, string expected)
     {

@@ -9,6 +9,7 @@ using RpcNet.Generators.CodeFixes;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
+[Tier(Tier.System)]
 public sealed class CodeFixTests
 {
     private const string Usings = """

@@ -3,6 +3,7 @@ using static RpcNet.Generators.Tests.CodeFixes.FixWorkspace;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
+[Tier(Tier.System)]
 public sealed class ContractFixTests
 {
     private const string Token = "CancellationToken cancellationToken = default";

@@ -11,6 +11,7 @@ using RpcNet.Generators.Tests.Analysis;
 
 namespace RpcNet.Generators.Tests.CodeFixes;
 
+[Tier(Tier.System)]
 public sealed class SendAsJsonFixTests
 {
     private const string Source = """

@@ -35,6 +35,7 @@ public sealed class GeneratedCodeTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Names))]
     public void Output_WithEveryWarningOn_CompilesWithoutOne(string name)
     {

@@ -10,6 +10,7 @@ using RpcNet.Testing;
 namespace RpcNet.Generators.Tests.Errors;
 
 /// <summary>An exception arrives with its message and data, or the build says that it won't.</summary>
+[Tier(Tier.System)]
 public sealed class ErrorShapeTests
 {
     private const string Head = "#pragma warning disable CS1591, CS9107, CS9113, CS9124\n" + AnalyzerHarness.Usings;

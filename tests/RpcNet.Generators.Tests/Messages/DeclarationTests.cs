@@ -7,6 +7,7 @@ using RpcNet.Generators.Tests.Analysis;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>Whole declarations that the random ones don't cover. X is the message, and X1, X2 and so on are its parts.</summary>
+[Tier(Tier.System)]
 public sealed class DeclarationTests
 {
     /// <summary>The declaration and a value. With [GenerateShape], the bytes are also compared with the library's.</summary>

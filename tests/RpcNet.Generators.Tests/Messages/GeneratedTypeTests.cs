@@ -3,6 +3,7 @@ using RpcNet.Serialization;
 namespace RpcNet.Generators.Tests.Messages;
 
 /// <summary>Declares random types, compiles them and sends random values.</summary>
+[Tier(Tier.System)]
 public sealed class GeneratedTypeTests(ITestOutputHelper output)
 {
     public static TheoryData<int> Seeds => [.. AllSeeds];

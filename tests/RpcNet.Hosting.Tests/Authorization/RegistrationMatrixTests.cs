@@ -77,7 +77,7 @@ public sealed class RegistrationMatrixTests
             from hasFilter in (bool[])[false, true]
             select (type, lifetime, hasFilter);
 
-        // The fast tier takes other cases for each way.
+        // CI takes other cases for each way.
         var step = TestRun.IsSweep ? 1 : 29;
         var offset = 5 * Ways.Keys.ToList().IndexOf(way);
         foreach (var (type, lifetime, hasFilter) in cases.Where((_, i) => (i + offset) % step == 0))

@@ -228,6 +228,7 @@ public sealed class AdmissionTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task RevocationList_ThatExpiresWhileInUse_StaysInUseAndIsReported()
     {
         var stolen = _identities.Issue(Node);

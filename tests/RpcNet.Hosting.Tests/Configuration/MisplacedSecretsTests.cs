@@ -27,6 +27,7 @@ public sealed class MisplacedSecretsTests
     private string Logged => string.Join('\n', _log.Entries.Select(static e => e.Text).Concat(_log.Exceptions));
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Forms))]
     public async Task Secret_InAllSettings_IsRefusedAtTheStart(string form)
     {

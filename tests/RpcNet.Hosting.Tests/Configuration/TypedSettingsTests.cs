@@ -116,7 +116,7 @@ public sealed class TypedSettingsTests : IAsyncDisposable
         Assert.All(_log.Entries.Where(static e => e.Id.Id == 3011), static e => Assert.Matches("'orders'.*'billing'|'billing'.*'orders'", e.Text));
     }
 
-    /// <summary>The fast tier takes a seeded sample of the pairs.</summary>
+    /// <summary>CI takes a seeded sample of the pairs.</summary>
     [Fact]
     public async Task AnySetting_AnyText_StartsOrNamesTheSetting()
     {

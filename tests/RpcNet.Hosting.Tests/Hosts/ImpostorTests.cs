@@ -12,6 +12,7 @@ using RpcNet.Transports.Ngtcp2;
 namespace RpcNet.Hosting.Tests.Hosts;
 
 /// <summary>Processes with valid certificates that aren't who they say they are, over real QUIC. They accept everyone and hide their own mistakes.</summary>
+[Tier(Tier.System)]
 public sealed class ImpostorTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();

@@ -5,6 +5,7 @@ using Nerdbank.MessagePack;
 namespace RpcNet.Serialization.Tests.Cost;
 
 /// <summary>Whatever keys a sender chooses, a collection is read in n log n steps or refused.</summary>
+[Tier(Tier.System)]
 public sealed class CollectionCostTests
 {
     private const int Count = 600;

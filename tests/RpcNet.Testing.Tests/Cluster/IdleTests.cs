@@ -15,6 +15,7 @@ public sealed class IdleTests
     ];
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Ways))]
     public async Task Advance_WhileWorkGoesFromThreadToThread_WaitsForItsEnd(string way)
     {

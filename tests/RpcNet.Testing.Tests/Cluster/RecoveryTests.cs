@@ -5,6 +5,7 @@ using RpcNet.Cluster;
 namespace RpcNet.Testing.Tests.Cluster;
 
 /// <summary>What the simulator shows for the protocol, with whole hosts and their connections.</summary>
+[Tier(Tier.System)]
 public sealed class RecoveryTests
 {
     public static TheoryData<int, int> Outages => TestRun.IsSweep

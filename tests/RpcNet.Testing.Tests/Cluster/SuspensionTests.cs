@@ -7,6 +7,7 @@ using RpcNet.Testing.Tests.Support;
 namespace RpcNet.Testing.Tests.Cluster;
 
 /// <summary>A machine that is suspended, and one whose time of day is set.</summary>
+[Tier(Tier.System)]
 public sealed class SuspensionTests
 {
     private static readonly string[] Names = ["a", "b", "c", "d", "e"];

@@ -14,6 +14,7 @@ public sealed class TutorialFailoverTests
 
     /// <summary>The same again and again while two threads keep the machine busy: what the cluster sees must not depend on it.</summary>
     [Fact]
+    [Tier(Tier.System)]
     public async Task Story_PlayedOftenOnABusyMachine_IsTheSameEachTime()
     {
         using var load = new BusyThreads(2);

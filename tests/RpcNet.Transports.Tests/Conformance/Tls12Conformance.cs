@@ -16,5 +16,5 @@ public sealed class Tls12Conformance : TcpConformance
     protected override ITransport CreateTransport() => new TcpTransport { Platform = Platform, AllowTls12 = true };
 
     /// <summary>On a system with TLS 1.3, the handshakes in Tls12Tests are enough for CI.</summary>
-    private sealed class InTheSweepBesideTls13Attribute() : TierAttribute(SystemTls.Current.HasTls13 ? Tier.Sweep : Tier.Everyday);
+    private sealed class InTheSweepBesideTls13Attribute() : TierAttribute(SystemTls.Current.HasTls13 ? Tier.Sweep : Tier.System);
 }

@@ -9,6 +9,7 @@ public abstract partial class TransportConformance
     private const int ChunkBytes = 64 * 1024;
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(20, 64)]
     [InlineData(200, 16)]
     public async Task Calls_MadeWhileReadingStreams_AllFinish(int tasks, int chunks)
@@ -44,6 +45,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Calls_ResponseStreamsLeftUnread_DoNotHoldUpOthers()
     {
         const int Streams = 100;
@@ -73,6 +75,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Calls_RequestStreamsLeftUnread_DoNotHoldUpOthers()
     {
         const int Streams = 100;
@@ -102,6 +105,7 @@ public abstract partial class TransportConformance
     }
 
     [Theory]
+    [Tier(Tier.System)]
     [InlineData(1024)]
     [InlineData(8)]
     public async Task Calls_MoreThanAConnectionTakes_WaitWhateverTheirSize(int callsPerConnection)

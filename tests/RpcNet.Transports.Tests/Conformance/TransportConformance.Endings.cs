@@ -69,6 +69,7 @@ public abstract partial class TransportConformance
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Load_ThousandsOfStreamsAtOnce_EachCarriesItsOwn()
     {
         const int Count = 3000;

@@ -5,6 +5,7 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Hostile;
 
+[TestClass(DisableParallelization = true)]
 public sealed class Ngtcp2HostileListenerTests : HostileListenerTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);

@@ -107,7 +107,7 @@ public sealed class Ngtcp2EngineTests
         await Ngtcp2PacketTests.EchoAsync(client, server);
     }
 
-    [Fact]
+    [Fact(DisableParallelization = true)]
     public async Task Client_ManyConnections_ShareOneThreadThatEndsWithThem()
     {
         await using var pair = await Ngtcp2Pair.StartAsync();

@@ -4,6 +4,7 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
+[Tier(Tier.System)]
 public sealed class Ngtcp2LossTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);

@@ -9,6 +9,7 @@ using RpcNet.Transports.Peer;
 namespace RpcNet.Transports.Tests.Paths;
 
 /// <summary>With real losses, the side whose packets are lost leaves the lanes.</summary>
+[Tier(Tier.System)]
 public sealed class LossyPathTests
 {
     [Theory]

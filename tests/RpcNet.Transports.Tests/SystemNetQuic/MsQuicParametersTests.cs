@@ -17,6 +17,7 @@ namespace RpcNet.Transports.Tests.SystemNetQuic;
 [SupportedOSPlatform("windows")]
 [CollectionDefinition(nameof(MsQuicParametersTests), DisableParallelization = true)]
 [Collection(nameof(MsQuicParametersTests))]
+[Tier(Tier.System)]
 public sealed class MsQuicParametersTests
 {
     private const int RetryPacket = 0xf0;

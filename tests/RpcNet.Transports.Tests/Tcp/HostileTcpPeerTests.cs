@@ -7,6 +7,8 @@ using RpcNet.Transports.Tcp;
 namespace RpcNet.Transports.Tests.Tcp;
 
 /// <summary>Peers that break the framing, or send much and read nothing. The listener serves others meanwhile.</summary>
+[TestClass(DisableParallelization = true)]
+[Tier(Tier.System)]
 public sealed class HostileTcpPeerTests : IAsyncLifetime
 {
     private const int StreamLimit = 4;

@@ -3,6 +3,7 @@ using RpcNet.Server.Internal;
 namespace RpcNet.Core.Tests.Server.Overload;
 
 /// <summary>The controller decides by statistics, so some bounds hold for a share of the seeds.</summary>
+[Tier(Tier.System)]
 public sealed class OverloadControllerTests
 {
     private static readonly int[] Seeds = TestRun.Seeds(fast: 6, slow: 100);

@@ -8,6 +8,7 @@ namespace Doors.Tests.Http.SideBySide;
 /// <summary>
 /// A mapped contract answers as a minimal API does. Each difference that a case states is a row in docs/reference/http.md.
 /// </summary>
+[Tier(Tier.System)]
 public sealed class MinimalApiTests(TwinFixture twin) : IClassFixture<TwinFixture>
 {
     private const int Limit = 90_000;

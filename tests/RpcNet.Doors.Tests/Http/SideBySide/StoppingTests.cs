@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Doors.Tests.Http.SideBySide;
 
+[Tier(Tier.System)]
 public sealed class StoppingTests
 {
     [Theory(Timeout = 90_000)]

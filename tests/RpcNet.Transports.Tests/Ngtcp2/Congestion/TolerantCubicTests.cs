@@ -11,6 +11,7 @@ public sealed class TolerantCubicTests
     public static TheoryData<int> Seeds { get; } = [1, 2, 3, 4, 5];
 
     [Theory]
+    [Tier(Tier.System)]
     [MemberData(nameof(Seeds))]
     public void Window_WithRandomLoss_FillsThePathForGood(int seed)
     {

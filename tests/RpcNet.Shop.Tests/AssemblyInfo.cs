@@ -1,0 +1,1 @@
+[assembly: Tier(Tier.System)]
