@@ -11,6 +11,7 @@ namespace RpcNet.AspNetCore.Tests;
 /// <summary>
 /// The page fits into windows of all sizes, light and dark. RPCNET_UPDATE_FILES=1 writes the documentation's pictures.
 /// </summary>
+[Tier(Tier.System)]
 public sealed class PicturesTests(Browser browser)
 {
     private const int Interval = 3;
@@ -81,15 +82,30 @@ public sealed class PicturesTests(Browser browser)
         await Expect(tab.Page.Locator("#capacity td")).ToHaveTextAsync(["2", "2", "5", "160"]);
         await Expect(tab.Page.Locator("#canary td")).ToHaveTextAsync(["240", "67 %", "882 ms", "2.5 s", "0", "", "", ""]);
         await Expect(tab.Row("heavy-1").Locator(".p99")).ToHaveTextAsync("2.5 s");
-        foreach (var width in (int[])[1360, 900, 700, 390, 320])
+
+        // Few machines have Inter. DejaVu Sans, the default on many Linux systems, is as wide as Verdana.
+        List<string> cut = [];
+        foreach (var font in (string[])["Inter", "system-ui", "DejaVu Sans", "Arial"])
         {
-            await tab.Page.SetViewportSizeAsync(width, 900);
-            Assert.Empty(await tab.Page.EvaluateAsync<string[]>("""
-                [...document.querySelectorAll("html, th, td")].filter(e => e.scrollWidth > e.clientWidth)
-                    .map(e => `${innerWidth}: ${e.innerText}`)
-                """));
+            await tab.Page.EvaluateAsync("font => document.documentElement.style.fontFamily = font", $"{font}, sans-serif");
+            foreach (var width in (int[])[1360, 900, 700, 390, 320])
+            {
+                await tab.Page.SetViewportSizeAsync(width, 900);
+
+                // The heading of the sorted column also has an arrow.
+                var texts = await tab.Page.EvaluateAsync<string[]>("""
+                    [...document.querySelectorAll("#table thead button")].flatMap(sort => {
+                        sort.click();
+                        return [...document.querySelectorAll("html, th, td")]
+                            .filter(e => e.scrollWidth > e.clientWidth).map(e => e.innerText);
+                    })
+                    """);
+                cut.AddRange(texts.Distinct().Select(text => $"{font} at {width}: {text}"));
+            }
         }
 
+        Assert.True(cut.Count == 0, string.Join('\n', cut));
+        await Expect(tab.Page.Locator("#table .version[aria-sort]")).ToHaveCountAsync(1);
         tab.AssertNoErrors();
     }
 
