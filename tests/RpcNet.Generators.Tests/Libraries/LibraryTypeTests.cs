@@ -12,6 +12,8 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
     private const int TypesPerPackage = 60;
     private const int ValuesPerType = 12;
 
+    private readonly HashSet<string> _arrived = [];
+
     /// <summary>RPCNET_PACKAGE chooses packages by a part of their name.</summary>
     public static TheoryData<string> Names =>
         [.. Packages.All.Keys.Where(
@@ -26,6 +28,7 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         Assert.NotEmpty(names);
         var failures = new List<string>();
         var advice = SendAll("", await Packages.Files, names, failures);
+        var withoutAdvice = _arrived.Count;
         if (advice.Count > 0)
         {
             output.WriteLine("With the lines that the diagnostics advise:");
@@ -35,6 +38,9 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
         }
 
         Assert.True(failures.Count == 0, string.Join("\n", failures));
+
+        // A diagnostic for every type would leave no failure either.
+        Assert.Equal(Packages.All[package][1], $"{withoutAdvice}+{_arrived.Count - withoutAdvice}");
     }
 
     /// <summary>
@@ -54,6 +60,10 @@ public sealed class LibraryTypeTests(ITestOutputHelper output)
                 .ToLookup(e => lines.Length > 0 && e is RpcSerializationException && e.Message.Contains("(writing "));
             output.WriteLine($"{name}: {values.Count} values, {errors[true].Count()} refused, {diagnostics[name].Count} diagnostics");
             failures.AddRange(errors[false].Take(1).Select(e => $"{name}: {e.Message}"));
+            if (values.Count > errors[true].Count())
+            {
+                _arrived.Add(name);
+            }
         }
 
         foreach (var name in names.Except(clean))
