@@ -76,7 +76,7 @@ wanted() {
 prepare() {
   local log=$logs/setup-$1.log
   "./eng/setup/$1.sh" 2>&1 | tee "$log" ||
-    echo "run-tests: skipped $2: $(sed -n "s/^setup/$1: //p" "$log" | tail -n 1)" >>"$scratch/omissions"
+    echo "run-tests: skipped $2: $(sed -n "s|^setup/$1: ||p" "$log" | tail -n 1)" >>"$scratch/omissions"
 }
 
 if ((setup)); then

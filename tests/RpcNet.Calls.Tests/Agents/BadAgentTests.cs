@@ -7,7 +7,7 @@ using RpcNet.Transports;
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>An agent that misbehaves beside one that doesn't.</summary>
-[Tier(Tier.System)]
+[Tier(TestKit.Tier.System)]
 public sealed class BadAgentTests
 {
     private static readonly KeyValuePair<string, string> Tier = new("tier", Deployment.Role);
