@@ -45,6 +45,11 @@ internal static class TestHosting
         services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
         services.Replace(ServiceDescriptor.Singleton(time));
         services.AddSingleton(new TestHostMarker(Port));
+        if (TcpTransport.UnsupportedReason is not null)
+        {
+            // Calls to agents use real TLS even in memory, and this system has no TLS 1.3.
+            services.PostConfigure<RpcNetOptions>(static options => options.Transport.AllowTls12 ??= true);
+        }
     }
 
     /// <summary>Creates a channel with a certificate that test hosts trust.</summary>

@@ -161,6 +161,7 @@ public sealed class MisplacedSecretsTests
     private async Task<string> FailAsync(Action<HostApplicationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         Register(builder);
         builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
         configure(builder);

@@ -59,6 +59,7 @@ public sealed class ClientTests : IAsyncLifetime
     {
         var address = _server.EndPoint!.ToString();
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         builder.Services.AddSingleton<ITransport>(_network.CreateTransport("early"));
         builder.Services.AddRpcClient<IGreeter>(address);
         using var host = builder.Build();
@@ -71,6 +72,7 @@ public sealed class ClientTests : IAsyncLifetime
     public void Client_OfAServiceWithTheRealTransport_IsCreated()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         builder.Services.AddRpcServiceDiscovery().AddRpcClient<IGreeter>("service:orders");
         using var host = builder.Build();
         Assert.NotNull(host.Services.GetRequiredService<IGreeter>());

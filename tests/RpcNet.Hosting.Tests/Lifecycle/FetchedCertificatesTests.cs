@@ -13,6 +13,7 @@ public sealed class FetchedCertificatesTests
     {
         using var folder = new TempFolder();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = "Production", ContentRootPath = folder.Path });
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
         builder.Configuration["RpcNet:Certificates:Path"] = fetches ? "cert.pem" : "other.pem";
         builder.Configuration["RpcNet:Certificates:KeyPath"] = "key.pem";

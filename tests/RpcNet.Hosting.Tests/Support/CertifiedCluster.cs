@@ -60,6 +60,7 @@ internal sealed class CertifiedCluster : IAsyncDisposable
     {
         Write(id, identity);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment, ContentRootPath = Folder.Path });
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
         builder.Logging.AddProvider(Log);
         builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
         builder.Configuration["RpcNet:Clients:IGreeter:Target"] = "cluster:id=b";
