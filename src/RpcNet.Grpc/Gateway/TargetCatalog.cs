@@ -156,15 +156,7 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
             var text = await channel.ForEndpoint(server).InvokeUnaryAsync(ServiceListing.Method, "", Question, CancellationToken.None).ConfigureAwait(false);
             var listing = _listings[server] = _listings.Values.FirstOrDefault(l => l.Text == text) ?? new Listing(text);
             ReportHttpRules(listing);
-            foreach (var entry in listing.Methods)
-            {
-                // Connections know a method by its object, so that stays as long as it can.
-                if (!_methods.TryGetValue((entry.Service, entry.Name), out var known) || Replaces(entry, known))
-                {
-                    _methods[(entry.Service, entry.Name)] = GrpcMethods.CreateRaw(entry.Service, entry.Name, entry.Kind, IsIdempotentEverywhere(entry));
-                }
-            }
-
+            UpdateMethods(listing);
             Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             return true;
         }
@@ -180,6 +172,22 @@ internal sealed class TargetCatalog(RpcChannel channel, string[] expected, TimeP
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return Report(server.Name, e);
+        }
+    }
+
+    private void UpdateMethods(Listing listing)
+    {
+        // Servers answer at the same time, and a decision that saw fewer answers must not overwrite a later one.
+        lock (_gate)
+        {
+            foreach (var entry in listing.Methods)
+            {
+                // Connections know a method by its object, so that stays as long as it can.
+                if (!_methods.TryGetValue((entry.Service, entry.Name), out var known) || Replaces(entry, known))
+                {
+                    _methods[(entry.Service, entry.Name)] = GrpcMethods.CreateRaw(entry.Service, entry.Name, entry.Kind, IsIdempotentEverywhere(entry));
+                }
+            }
         }
     }
 

@@ -33,6 +33,11 @@ public sealed class CatalogTests
         await using var deployment = await new Deployment().StartAsync();
         await deployment.AddWorkerAsync();
         await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<OtherProbe>());
+        var membership = deployment.Front.Services.GetRequiredService<RpcNet.Cluster.IClusterMembership>();
+        await Eventually.True(() => membership.Members.Count(static m => m.HasTag("role", "worker") && m.GetTag("starting") is null) == 3);
+
+        // There's no majority until all three workers have answered, which a call to an unknown method waits for.
+        await FailsAsync(StatusCode.Unimplemented, new Shelf.ShelfClient(deployment.Front.Grpc).GetAsync(new Note()).ResponseAsync);
         List<bool> outcomes = [];
 
         for (var i = 0; i < 30; i++)
