@@ -9,7 +9,7 @@ public class ProfileTests
     [InlineData(ClusterProfile.Local, 0.1, 0.5, 0, 0.5, 4)]
     [InlineData(ClusterProfile.Lan, 0.5, 5, 0.01, 2, 8)]
     [InlineData(ClusterProfile.Wan, 120, 60, 0.02, 10, 60)]
-    public void Crash_IsReportedByAllInTime_AndNobodyElseFails(ClusterProfile profile, double delay, double jitter, double loss, int earliest, int latest)
+    public void Crash_IsReportedByAllInTime_AndNobodyElseFails(ClusterProfile profile, double delay, double jitter, double loss, double earliest, int latest)
     {
         var simulation = Create(profile, delay, jitter, loss);
         Assert.True(simulation.Run(TimeSpan.FromMinutes(2), simulation.IsConverged), simulation.Divergence());
