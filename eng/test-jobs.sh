@@ -8,7 +8,8 @@ passed=0 failed=0 skipped=0
 list_jobs() {
   local parts=1 part
   case $1/$2 in
-    sweep/RpcNet.Calls.Tests | sweep/RpcNet.Cluster.Tests) parts=4 ;;
+    sweep/RpcNet.Calls.Tests) parts=6 ;;
+    sweep/RpcNet.Cluster.Tests) parts=4 ;;
     sweep/RpcNet.EndToEnd.Tests | sweep/RpcNet.Hosts.Tests | sweep/RpcNet.Transports.Tests) parts=2 ;;
     # Few projects have these tiers, and starting a project takes seconds.
     release/*) grep -rqE --include='*.cs' 'Tier\.Release' "tests/$2" || return 0 ;;
