@@ -1,3 +1,5 @@
+using System.Security.Claims;
+
 namespace RpcNet;
 
 /// <summary>Options for calls. Immutable.</summary>
@@ -37,6 +39,9 @@ public sealed record RpcCallOptions
     /// <summary>The user whose rights the call has instead of this process's, encoded; empty for an anonymous one.</summary>
     internal byte[]? User { get; init; }
 
+    /// <summary>The user that the application has named. The channel encodes it as <see cref="User"/>, or fails the call.</summary>
+    internal ClaimsPrincipal? NamedUser { get; init; }
+
     /// <summary>Returns the services of the caller's scope, for the client's filters; null once that scope has ended.</summary>
     internal Func<IServiceProvider?>? Scope { get; init; }
 
@@ -57,14 +62,56 @@ public interface IRpcClient<out TService>
 }
 
 /// <summary>Sets call options for clients.</summary>
-/// <remarks>An object that isn't a generated client, such as a mock in a test, has no call options and is returned as it is.</remarks>
+/// <remarks>An object that isn't a generated client, such as a mock in a test, has no call options and is returned as it is.
+/// Only <see cref="WithUser{TService}"/> refuses such an object.</remarks>
 public static class RpcClientExtensions
 {
-    /// <summary>Returns the same client with other call options. They replace all existing ones.</summary>
+    /// <summary>Returns the same client with other call options. They replace all existing ones, but the user stays.</summary>
     /// <exception cref="ArgumentNullException">The client is null.</exception>
     public static TService WithCallOptions<TService>(this TService client, RpcCallOptions? options)
-        where TService : class =>
-        AsClient(client)?.WithCallOptions(options) ?? client;
+        where TService : class
+    {
+        var generated = AsClient(client);
+        if (generated?.CallOptions?.NamedUser is { } user && options?.NamedUser is null)
+        {
+            options = (options ?? new RpcCallOptions()).WithUser(user);
+        }
+
+        return generated?.WithCallOptions(options) ?? client;
+    }
+
+    /// <summary>
+    /// Returns the same client, which makes each call with the rights of a user, and never with this process's rights. Use it where no
+    /// request says who the user is, as in a background job.
+    /// </summary>
+    /// <remarks>
+    /// The rules of ForwardUser apply: this process must be a member of the server's cluster, and the server must call
+    /// AcceptForwardedUsers. The call carries the claims that the client's ForwardUser names, or else the name, the id and the roles.
+    /// </remarks>
+    /// <param name="client">The client.</param>
+    /// <param name="user">The user. If it isn't authenticated, the calls are anonymous.</param>
+    /// <exception cref="ArgumentNullException">The client or the user is null.</exception>
+    /// <exception cref="ArgumentException">
+    /// The client doesn't implement <see cref="IRpcClient{TService}"/>, so its calls would have other rights than the user's.
+    /// </exception>
+    public static TService WithUser<TService>(this TService client, ClaimsPrincipal user)
+        where TService : class
+    {
+        var generated = AsClient(client) ?? throw new ArgumentException(
+            $"{client.GetType().Name} isn't a generated client of a contract, so it can't call as a user. "
+            + $"A decorator or a mock must implement IRpcClient<{typeof(TService).Name}>.",
+            nameof(client));
+        return generated.WithCallOptions((generated.CallOptions ?? new RpcCallOptions()).WithUser(user));
+    }
+
+    /// <summary>Returns the same options for calls with the rights of a user. See <see cref="WithUser{TService}"/>.</summary>
+    /// <exception cref="ArgumentNullException">The options or the user is null.</exception>
+    public static RpcCallOptions WithUser(this RpcCallOptions options, ClaimsPrincipal user)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(user);
+        return options with { NamedUser = user };
+    }
 
     /// <summary>Returns the same client with another timeout for each call.</summary>
     /// <exception cref="ArgumentNullException">The client is null.</exception>

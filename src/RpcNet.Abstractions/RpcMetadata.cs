@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace RpcNet;
@@ -13,6 +14,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
 {
     private readonly List<KeyValuePair<string, RpcMetadataValue>> _entries;
     private readonly bool _frozen;
+    private RpcMetadata? _snapshot;
 
     /// <summary>Creates an empty collection.</summary>
     public RpcMetadata()
@@ -31,6 +33,9 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
 
     /// <inheritdoc/>
     public int Count => _entries.Count;
+
+    /// <summary>The keys that a server leaves out when it sends a fault with these trailers; null for none.</summary>
+    internal HashSet<string>? WithheldKeys { get; set; }
 
     /// <summary>The first value of a key; null if there is none, or if it's binary.</summary>
     public string? this[string key] => TryGet(key, out var value) ? value.Text : null;
@@ -79,6 +84,37 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
     public IEnumerator<KeyValuePair<string, RpcMetadataValue>> GetEnumerator() => _entries.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>Returns the entries as they are now. The result must not be changed.</summary>
+    internal RpcMetadata TakeSnapshot()
+    {
+        if (Count == 0)
+        {
+            return Empty;
+        }
+
+        // Entries are only ever added, so the count shows a change.
+        if (_snapshot is { } last && last.Count == Count)
+        {
+            return last;
+        }
+
+        var snapshot = new RpcMetadata();
+        snapshot._entries.AddRange(_entries);
+        var hasBytes = false;
+        foreach (ref var entry in CollectionsMarshal.AsSpan(snapshot._entries))
+        {
+            if (entry.Value.IsBinary)
+            {
+                entry = new(entry.Key, new RpcMetadataValue(entry.Value.Bytes.ToArray()));
+                hasBytes = true;
+            }
+        }
+
+        // Bytes can change in place.
+        _snapshot = hasBytes ? null : snapshot;
+        return snapshot;
+    }
 
     private void Add(string key, RpcMetadataValue value)
     {

@@ -37,7 +37,7 @@ public static partial class RpcNetServiceCollectionExtensions
         var builder = RegisterClient(services, typeof(TService), target, name);
         var factory = new ClientFactory(typeof(TService), builder.Name, name, static i => RpcContracts.Get<TService>().CreateClient(i));
         services.TryAddSingleton<ChannelLookup>(static p => p.GetRequiredService<ClientChannels>().GetChannel);
-        services.TryAdd(factory.Describe(ServiceLifetime.Singleton));
+        services.TryAdd(factory.Describe(services));
         return builder;
     }
 

@@ -154,6 +154,10 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton(CreateCarriedListener);
         services.AddSingleton<CanarySetting>();
         services.AddSingleton<AgentTargets>();
+        services.AddSingleton<AmbientWork>();
+        services.AddSingleton<BlazorPages>();
+        services.AddSingleton<RequestScopes>();
+        services.AddScoped<ScopeOwner>();
         services.AddSingleton(static p => ActivatorUtilities.CreateInstance<ClientChannels>(p, p.GetClock()));
         services.TryAddSingleton<IRpcChannelFactory>(static p => p.GetRequiredService<ClientChannels>());
         services.AddSingleton<PeerVerdicts>();
@@ -215,6 +219,7 @@ public static partial class RpcNetServiceCollectionExtensions
         var serving = options.GetServer(registration.Name);
         var scopes = provider.GetRequiredService<IServiceScopeFactory>();
         var peers = provider.GetRequiredService<PeerVerdicts>();
+        var forwards = provider.GetRequiredService<RpcNetSettings>().HasForwardingClient;
         var map = new RpcServiceMap { Limits = null };
         foreach (var add in registration.Services)
         {
@@ -244,6 +249,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 AllowsAgents = options.Authorization.AllowAgents,
                 CreateGuard = authorization.CreateGuard,
                 CreateScope = () => ServiceScope.Create(scopes),
+                OnCallStarting = forwards ? static call => ScopeOwner.Claim(call.Services) : null,
             },
             provider.GetRequiredService<ILoggerFactory>(),
             provider.GetClock())

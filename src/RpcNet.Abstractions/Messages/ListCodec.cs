@@ -60,7 +60,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
     {
         null or ImmutableArray<TItem> or ArraySegment<TItem> => default,
         HashSet<TItem> set => Copy(set.GetEnumerator(), set.Count),
-        _ => Copy(((IEnumerable<TItem>)value).GetEnumerator(), 0),
+        _ => Copy(IteratorItems.Of((IEnumerable<TItem>)value).GetEnumerator(), 0),
     };
 
     public override T Create(MessageItems<TItem> items, T initial)
@@ -92,7 +92,7 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         {
             Memory<TItem> memory => MemoryMarshal.ToEnumerable<TItem>(memory),
             ReadOnlyMemory<TItem> memory => MemoryMarshal.ToEnumerable(memory),
-            _ => (IEnumerable<TItem>)value!,
+            _ => IteratorItems.Of((IEnumerable<TItem>)value!),
         },
         SupportedComparer = _factory.Comparison,
         ConstructionStrategy = CollectionConstructionStrategy.Parameterized,

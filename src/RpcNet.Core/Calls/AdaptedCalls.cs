@@ -1,3 +1,5 @@
+using System.Security.Claims;
+
 namespace RpcNet;
 
 /// <summary>Creates the methods and options of calls that don't come from a C# contract, such as those of gRPC code.</summary>
@@ -26,6 +28,9 @@ internal static class AdaptedCalls
 
     /// <inheritdoc cref="RpcCallOptions.User"/>
     public static RpcCallOptions WithUser(this RpcCallOptions options, byte[]? user) => options with { User = user };
+
+    /// <inheritdoc cref="RpcCallOptions.NamedUser"/>
+    public static ClaimsPrincipal? NamedUserOf(RpcCallOptions? options) => options?.NamedUser;
 
     /// <summary>Reports headers as soon as they arrive, also ahead of the response. The callbacks must not block or throw.</summary>
     public static RpcCallOptions Observe(RpcCallOptions options, Action<RpcMetadata> onHeaders, Action<RpcMetadata> onTrailers) =>

@@ -28,7 +28,8 @@ internal static class DeclaredErrors
         {
             // Another service's error keeps its status, like any fault of a nested call. Its name and data aren't part of this contract.
             var fault = RpcFaultException.Of(exception);
-            return fault?.SerializedError is null ? fault : Copy(fault, fault.Message, exception, error: null);
+            var staysAsItIs = fault is null or { SerializedError: null, Trailers.WithheldKeys: null };
+            return staysAsItIs ? fault : PassOn(fault!, fault!.Message, exception, error: null);
         }
 
         var (error, message, serialized) = (ErrorIn(exception), declared.Name, new SerializedError(declared.Name));
@@ -44,7 +45,7 @@ internal static class DeclaredErrors
         }
 
         return error is RpcFaultException derived
-            ? Copy(derived, message, problem, serialized)
+            ? PassOn(derived, message, problem, serialized)
             : new RpcFaultException(declared.Status, message, innerException: problem) { SerializedError = serialized };
     }
 
@@ -71,17 +72,21 @@ internal static class DeclaredErrors
 
     /// <summary>Returns an ordinary fault instead of an error with a part of its data.</summary>
     public static RpcFaultException Unreadable(RpcFaultException fault, Exception cause) =>
-        Copy(fault, $"{fault.Message} (the error's data can't be read)", cause, fault.SerializedError);
+        Copy(fault, $"{fault.Message} (the error's data can't be read)", cause, fault.SerializedError, fault.Trailers);
 
     /// <summary>A batch gives each of its calls a marked wrapper of one exception. An application's wrappers stay closed.</summary>
     private static Exception ErrorIn(Exception exception) => (exception as RpcFaultException)?.Error
         ?? (exception.InnerException is { } cause && exception.Data.Contains("RpcNet.IsWrapper") ? cause : exception);
 
-    private static RpcFaultException Copy(RpcFaultException fault, string message, Exception? cause, SerializedError? error) =>
+    private static RpcFaultException PassOn(RpcFaultException fault, string message, Exception? cause, SerializedError? error) =>
+        Copy(fault, message, cause, error, fault.Trailers.Only(fault.MayPassOn));
+
+    private static RpcFaultException Copy(
+        RpcFaultException fault, string message, Exception? cause, SerializedError? error, RpcMetadata trailers) =>
         new(fault.Status, message, fault.Details, cause)
         {
             MayHaveExecuted = fault.MayHaveExecuted,
-            Trailers = fault.Trailers,
+            Trailers = trailers,
             ValidationErrors = fault.ValidationErrors,
             Origin = fault.Origin,
             SerializedError = error,

@@ -2,6 +2,17 @@ namespace RpcNet;
 
 internal static class MetadataExtensions
 {
+    /// <summary>Returns a collection with the entries of some keys.</summary>
+    public static RpcMetadata Only(this RpcMetadata metadata, Func<string, bool> hasKey)
+    {
+        var kept = new RpcMetadata();
+        kept.AddAll(metadata.Where(e => hasKey(e.Key)));
+        return kept;
+    }
+
+    /// <summary>Whether this process may pass on a trailer of a fault. See <see cref="AgentBorder.Mark"/>.</summary>
+    public static bool MayPassOn(this RpcFaultException fault, string key) => fault.Trailers.WithheldKeys?.Contains(key) != true;
+
     /// <summary>Adds all entries of another collection.</summary>
     public static void AddAll(this RpcMetadata metadata, IEnumerable<KeyValuePair<string, RpcMetadataValue>> added)
     {

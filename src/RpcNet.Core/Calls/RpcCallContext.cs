@@ -70,6 +70,7 @@ public abstract class RpcCallContext
     /// The argument, a tuple of several arguments, or <see cref="RpcEmpty"/>. A filter can replace it with a value of the same type before it
     /// calls the next delegate.
     /// </summary>
+    /// <remarks>On a client, it's a copy of the arguments as they were when the call started. All attempts have the same copy.</remarks>
     /// <exception cref="InvalidCastException">The new value has another type.</exception>
     public abstract object? Request { get; set; }
 
@@ -107,6 +108,9 @@ public abstract class RpcCallContext
     /// <summary>Whether the caller is outside, and reaches the server through a gateway or a web server.</summary>
     internal virtual bool IsForwarded => false;
 
+    /// <summary>Whether the call is over, so that only code that outlives it can have this context.</summary>
+    internal virtual bool HasEnded => false;
+
     internal RpcMetadata? RequestMetadataOrNull => _requestMetadata;
 
     internal RpcMetadata? ResponseMetadataOrNull => _responseMetadata;
@@ -119,10 +123,8 @@ public abstract class RpcCallContext
         _trailers = null;
     }
 
-    /// <summary>Called when the code that handles this call makes a call of its own.</summary>
-    internal virtual void OnNestedCall()
-    {
-    }
+    /// <summary>Called when the code that handles this call makes a call of its own. Returns the time that this call has left.</summary>
+    internal virtual TimeSpan? StartNestedCall() => RemainingTime;
 }
 
 /// <summary>Runs the next filter, or the call itself after the last one.</summary>
@@ -150,7 +152,8 @@ public sealed class RpcInlineFilter(Func<RpcCallContext, RpcFilterDelegate, Valu
 /// <summary>Gives access to the context of the call that is being handled.</summary>
 public interface IRpcContextAccessor
 {
-    /// <summary>The context of the current call; null outside of a handler. Also available in async methods that the handler calls.</summary>
+    /// <summary>The context of the current call; null outside of a handler, and after the call has ended.</summary>
+    /// <remarks>It's also available in async methods that the handler calls.</remarks>
     RpcCallContext? Context { get; }
 }
 
@@ -160,7 +163,7 @@ public sealed class RpcContextAccessor : IRpcContextAccessor
     private static readonly AsyncLocal<RpcCallContext?> CurrentContext = new();
 
     /// <inheritdoc/>
-    public RpcCallContext? Context => CurrentContext.Value;
+    public RpcCallContext? Context => CurrentContext.Value is { HasEnded: false } context ? context : null;
 
     internal static RpcCallContext? Current
     {

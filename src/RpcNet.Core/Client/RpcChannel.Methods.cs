@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
-using RpcNet.Framing;
 
 namespace RpcNet.Client;
 
@@ -49,7 +48,7 @@ public sealed partial class RpcChannel
     /// Calls every server of the target and returns the outcome at each, including failures. Drained servers are called too. The outcome at a
     /// server that is still starting is Unavailable. Doesn't retry.
     /// </summary>
-    /// <param name="call">Makes the call with a client of one server.</param>
+    /// <param name="call">Makes the call with a client of one server. Arguments that all of its runs share are read only once.</param>
     /// <param name="options">The options of each call.</param>
     /// <param name="maxParallelCalls">How many servers are called at the same time.</param>
     /// <param name="cancellationToken">Cancels all calls.</param>
@@ -77,28 +76,7 @@ public sealed partial class RpcChannel
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxParallelCalls, 1);
         var endpoints = await _context.ListAsync(options, cancellationToken).ConfigureAwait(false);
-        var outcomes = new RpcEndpointOutcome<TResult>[endpoints.Length];
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = maxParallelCalls, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, endpoints.Length, parallel, async (i, token) =>
-        {
-            var time = _selector.Pool.Time;
-            var started = time.GetTimestamp();
-            try
-            {
-                if (endpoints[i] is { State: RpcEndpointState.Starting, IsStandby: false })
-                {
-                    throw Faults.Unreachable($"{endpoints[i].Name} is starting.");
-                }
-
-                var result = await call(ForEndpoint(endpoints[i]), token).ConfigureAwait(false);
-                outcomes[i] = new(endpoints[i], result, fault: null, time.GetElapsedTime(started));
-            }
-            catch (Exception e) when (RpcFaultException.Of(e) is { } fault)
-            {
-                outcomes[i] = new(endpoints[i], default, fault, time.GetElapsedTime(started));
-            }
-        }).ConfigureAwait(false);
-        return ImmutableArray.Create(outcomes);
+        return await new CallToAll<TResult>(_context, endpoints, call).RunAsync(maxParallelCalls, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Returns an invoker that calls one of the target's servers (<see cref="Endpoints"/>). It doesn't retry.</summary>

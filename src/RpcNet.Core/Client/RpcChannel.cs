@@ -156,7 +156,10 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
             }
         },
         time,
-        logger);
+        logger)
+    {
+        Options = options.OfServer is null ? options : null,
+    };
 
     /// <returns>Why a server that this channel is connected to isn't a certain member; null if nothing speaks against it.</returns>
     internal string? FindMismatch(ExpectedMember member) => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? [])

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
 using RpcNet.Resolvers;
+using RpcNet.Serialization;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
@@ -139,11 +140,23 @@ public sealed class RpcChannelOptions
     /// <summary>Adds what a call takes from its caller's context. Runs once for each call.</summary>
     internal Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; init; }
 
+    /// <summary>Null unless the target's servers are agents.</summary>
+    internal AgentBorder? AgentBorder { get; init; }
+
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;
 
     /// <summary>What the resolver knows about the server.</summary>
     internal ResolvedEndpoint? Resolved { get; private set; }
+
+    /// <summary>The serializer for a method's calls. RpcNet's built-in services always use the default one.</summary>
+    internal IRpcSerializer SerializerOf(RpcMethod method)
+    {
+        var serializer = method.Serializer ?? Serializer;
+        return ReferenceEquals(serializer, MessagePackRpcSerializer.Default) || !BuiltInServices.Contains(method)
+            ? serializer
+            : MessagePackRpcSerializer.Default;
+    }
 
     /// <summary>Copies these options for one of the target's servers.</summary>
     internal RpcChannelOptions For(EndPoint server, ResolvedEndpoint? resolved = null)

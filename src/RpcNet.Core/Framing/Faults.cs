@@ -134,6 +134,14 @@ internal static class Faults
         Origin = FaultOrigin.Withheld,
     };
 
+    public static RpcFaultException CannotCallAsUser() => new(
+        RpcStatusCode.Unauthenticated,
+        "WithUser needs the client of a host with AddCluster, because servers believe only members. Others can send a token.")
+    {
+        MayHaveExecuted = false,
+        Origin = FaultOrigin.Local,
+    };
+
     /// <summary>There's no connection to the server, so nothing was sent.</summary>
     public static RpcFaultException Unreachable(string message, Exception? inner = null) =>
         new(RpcStatusCode.Unavailable, message, innerException: inner) { MayHaveExecuted = false, Origin = FaultOrigin.Connecting };

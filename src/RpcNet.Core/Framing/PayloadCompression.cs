@@ -45,6 +45,9 @@ internal sealed class PayloadCompression
     /// <summary>Sends payloads as they are.</summary>
     public static PayloadCompression None { get; } = new(new RpcCompressionOptions(), agreed: 0, NullLogger.Instance);
 
+    /// <summary>The form that most peers accept, for payloads that are written before their peer is known. See <see cref="Append"/>.</summary>
+    public static PayloadCompression WithoutNames { get; } = new(new RpcCompressionOptions(), Bit(Names), NullLogger.Instance);
+
     /// <summary>Creates the compression that both sides support according to their SETTINGS.</summary>
     public static PayloadCompression Negotiate(RpcCompressionOptions options, in PeerSettings peer, ILogger logger) =>
         new(options, peer.Decompresses & GetSetting(options), logger);
@@ -65,6 +68,22 @@ internal sealed class PayloadCompression
         var length = int.CreateSaturating(buffer.Count - start + (names?.SavedBytes ?? 0));
         var flags = length > maxBytes ? FrameFlags.None : names is null ? Compress(buffer, start) : AddTable(buffer, start, length, names);
         return (length, flags);
+    }
+
+    /// <summary>Appends a payload that <see cref="WithoutNames"/> has written, in the smallest form that the peer accepts.</summary>
+    /// <returns>The flags for the payload's frame.</returns>
+    public FrameFlags Append(ReadOnlyMemory<byte> payload, int length, FrameFlags flags, PooledBufferWriter buffer)
+    {
+        var start = buffer.Count;
+        if (flags == FrameFlags.None || _omitsNames)
+        {
+            buffer.Write(payload.Span);
+            return flags == FrameFlags.None ? Compress(buffer, start) : flags;
+        }
+
+        Decompress(payload, buffer.GetSpan(length)[..length]);
+        buffer.Advance(length);
+        return Compress(buffer, start);
     }
 
     /// <summary>Compresses a payload at the end of <paramref name="buffer"/> in place, if the peer accepts this and it reduces the size.</summary>

@@ -82,6 +82,9 @@ public sealed class RpcServerOptions
     /// <summary>A host's replacement for <see cref="Authorize"/>, which can also check the object of a call.</summary>
     internal Func<Internal.ServerMethod, Internal.CallGuard>? CreateGuard { get; init; }
 
+    /// <summary>Runs before the application's code, once a call has its scope and is the ambient one.</summary>
+    internal Action<RpcCallContext>? OnCallStarting { get; init; }
+
     /// <summary>Whether the guards read the users that members forward.</summary>
     internal bool AcceptsUsers { get; init; }
 

@@ -16,6 +16,10 @@ internal static class MetadataConversions
         return metadata;
     }
 
+    /// <summary>The trailers of an error that this process may pass on to its own caller. An agent's fault withholds some.</summary>
+    public static IEnumerable<Metadata.Entry> ListPassedTrailers(this RpcException error) =>
+        error.Trailers.Where(e => error.Status.DebugException is not RpcFaultException fault || fault.MayPassOn(e.Key));
+
     public static RpcMetadata AddAll(this RpcMetadata target, Metadata source)
     {
         foreach (var entry in source)

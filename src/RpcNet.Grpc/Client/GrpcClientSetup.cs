@@ -39,11 +39,13 @@ internal sealed class GrpcClientSetup(string name)
                 await authenticate(context, metadata, services).ConfigureAwait(false);
             }
         });
-        var invoker = new RpcCallInvoker(services.GetRequiredService<ClientChannels>().GetChannel(name), credentials, TimeProvider.System)
+        var channels = services.GetRequiredService<ClientChannels>();
+        var invoker = new RpcCallInvoker(channels.GetChannel(name), credentials, TimeProvider.System)
         {
             Scope = CallerScope.Of(services),
         };
-        return invoker.Intercept([.. Interceptors.Select(create => create(services))]);
+        var intercepted = invoker.Intercept([.. Interceptors.Select(create => create(services))]);
+        return channels.FindFlowOf(services) is { } findFlow ? intercepted.Intercept(new FlowInterceptor(findFlow)) : intercepted;
     }
 
     private static GrpcClientSetup? Find(IRpcClientBuilder builder)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Grpc.Core;
+using RpcNet.Grpc.Calls;
 using RpcNet.Grpc.Client;
 using Payload = System.ReadOnlyMemory<byte>;
 
@@ -27,7 +28,7 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     private static byte[] ToArray(Payload payload) =>
         MemoryMarshal.TryGetArray(payload, out var segment) && segment.Count == segment.Array!.Length ? segment.Array : payload.ToArray();
 
-    private static Metadata ToOutside(Metadata metadata) =>
+    private static Metadata ToOutside(IEnumerable<Metadata.Entry> metadata) =>
     [
         .. metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)).Select(static e => e.IsBinary ? e : new Metadata.Entry(e.Key, OutsideHeaders.ToHeaderValue(e.Value))),
     ];
@@ -78,7 +79,7 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
         await _reads.EndAsync(static end => end.Cancel(), _inputEnd).ConfigureAwait(false);
         await headers.ConfigureAwait(false);
         context.CancellationToken.ThrowIfCancellationRequested();
-        foreach (var trailer in ToOutside(call.GetTrailers()))
+        foreach (var trailer in ToOutside(call.Failure?.ListPassedTrailers() ?? call.GetTrailers()))
         {
             context.ResponseTrailers.Add(trailer);
         }

@@ -77,7 +77,7 @@ internal sealed class GrpcServerCallContext : ServerCallContext
     public void Fail(RpcException error)
     {
         StatusCore = error.Status;
-        foreach (var entry in error.Trailers == _trailers ? [] : error.Trailers)
+        foreach (var entry in error.Trailers == _trailers ? [] : error.ListPassedTrailers())
         {
             ResponseTrailersCore.Add(entry);
         }

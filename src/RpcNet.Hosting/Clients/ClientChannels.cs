@@ -28,6 +28,8 @@ internal sealed class ClientChannels(
     CanarySetting canary,
     PeerVerdicts peers,
     AgentTargets agents,
+    AmbientWork ambient,
+    BlazorPages pages,
     IServiceProvider services,
     ILoggerFactory loggers,
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable
@@ -41,15 +43,22 @@ internal sealed class ClientChannels(
     // Channels to directors are created late, perhaps while the container is being disposed.
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
     private readonly TcpTransport _carrierEngine = services.GetRequiredService<CarriedListener>().Engine;
+
+    // Microsoft's container has one provider for the root. Others can have several, which share their scoped services.
+    private readonly ScopeOwner? _rootOwner = services.GetService<IServiceProvider>() == services ? null : services.GetService<ScopeOwner>();
     private bool _disposed;
 
     private bool SeparatesMembers => settings.Options.Certificates.SeparatesMembers;
 
-    /// <summary>Returns the client of a contract. Consumers share one object, unless its filters need their scope.</summary>
+    /// <summary>Returns the client of a contract. Consumers share one object, unless its calls need their scope.</summary>
     public object GetClient(ClientFactory factory, IServiceProvider scope) =>
-        scope != services && settings.Clients[factory.Name].Filters.Count > 0
-            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name), CallerScope.Of(scope)))
+        settings.Clients[factory.Name].NeedsScope && FindFlowOf(scope) is { } findFlow
+            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name), CallerScope.Of(scope), findFlow))
             : _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name)), this);
+
+    /// <summary>Returns <see cref="ScopeOwner.FindFlow"/> of a scope; null for the root, which has no owner.</summary>
+    public Func<ExecutionContext?>? FindFlowOf(IServiceProvider scope) =>
+        scope != services && scope.GetRequiredService<ScopeOwner>() is var owner && owner != _rootOwner ? owner.FindFlow : null;
 
     /// <summary>Returns the channel of a client, which this object disposes.</summary>
     /// <param name="name">The client's name.</param>
@@ -159,7 +168,8 @@ internal sealed class ClientChannels(
                 .First(p => p.Scheme.Equals(text.Scheme, StringComparison.OrdinalIgnoreCase)).Create(text.Value),
         };
         var callsAsMember = client is { ForwardsUser: true, HasCertificate: false };
-        var options = Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director, callsAsMember);
+        var border = TargetRules.IsOfAgents(text, Schemes()) ? new AgentBorder(client.ForwardedKeys) : null;
+        var options = Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director, callsAsMember, border);
         return new RpcChannel(transport, options, loggers, time);
     }
 
@@ -186,8 +196,15 @@ internal sealed class ClientChannels(
     /// <param name="isMember">Whether the servers are members of the cluster, whose certificates may all have the same name.</param>
     /// <param name="isReported">Whether a director reports the members.</param>
     /// <param name="callsAsMember">Whether to present the certificate of gossip.</param>
+    /// <param name="border">Null unless the servers are agents.</param>
     private RpcChannelOptions Options(
-        RpcTarget target, RpcClientOptions client, string? name, bool isMember, bool isReported = false, bool callsAsMember = false) => new()
+        RpcTarget target,
+        RpcClientOptions client,
+        string? name,
+        bool isMember,
+        bool isReported = false,
+        bool callsAsMember = false,
+        AgentBorder? border = null) => new()
     {
         Target = target,
         Tls = new TlsClientOptions
@@ -213,7 +230,8 @@ internal sealed class ClientChannels(
         ConnectionReceiveWindow = settings.Options.Transport.ConnectionReceiveWindow,
         DefaultTimeout = client.DefaultTimeout,
         Balancing = client.Balancing,
-        ForwardContext = client.ForwardsContext ? new ContextForwarder(client, new WebRequests(services), peers).Apply : null,
+        ForwardContext = client.ForwardsContext || registration.HasCluster ? new ContextForwarder(client, ambient, pages, peers).Apply : null,
+        AgentBorder = border,
         CarrierEngine = _carrierEngine,
         FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),

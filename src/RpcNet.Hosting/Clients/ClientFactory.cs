@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace RpcNet.Hosting.Clients;
 
@@ -10,12 +11,13 @@ namespace RpcNet.Hosting.Clients;
 internal sealed record ClientFactory(Type Contract, string Name, string? Key, Func<RpcInvoker, object> Create)
 {
     /// <summary>
-    /// Registers a client that gets a filter or a token as transient, so that it learns the scope of each consumer. Other clients stay
-    /// singletons, because a decorator gets the lifetime of what it decorates.
+    /// Registers a client that gets a filter, a token or forwarding as transient, so that it learns the scope of each consumer. Other
+    /// clients stay singletons, because a decorator gets the lifetime of what it decorates.
     /// </summary>
     public static void PassScope(IRpcClientBuilder builder, Action<RpcClientOptions> configure)
     {
-        if (!MayAddFilter(configure))
+        // Code that fails may need what exists only once the host is built. It runs again then.
+        if (TryConfigure(configure) is { NeedsScope: false })
         {
             return;
         }
@@ -32,25 +34,33 @@ internal sealed record ClientFactory(Type Contract, string Name, string? Key, Fu
         }
     }
 
-    public ServiceDescriptor Describe(ServiceLifetime lifetime)
+    /// <summary>Describes the client for the container. It's transient if an earlier ConfigureAll has turned on forwarding.</summary>
+    public ServiceDescriptor Describe(IServiceCollection services)
+    {
+        var forwards = services.Where(static d => !d.IsKeyedService)
+            .Select(static d => d.ImplementationInstance).OfType<ConfigureNamedOptions<RpcClientOptions>>().ToList()
+            .Exists(static setup => setup is { Name: null, Action: { } configure } && TryConfigure(configure) is { ForwardsContext: true });
+        return Describe(forwards ? ServiceLifetime.Transient : ServiceLifetime.Singleton);
+    }
+
+    private ServiceDescriptor Describe(ServiceLifetime lifetime)
     {
         // The end of each scope would call the contract's DisposeAsync on the server.
         lifetime = Contract.IsAssignableTo(typeof(IAsyncDisposable)) ? ServiceLifetime.Singleton : lifetime;
         return Key is null ? new(Contract, Resolve, lifetime) : new(Contract, Key, Resolve, lifetime);
     }
 
-    private static bool MayAddFilter(Action<RpcClientOptions> configure)
+    private static RpcClientOptions? TryConfigure(Action<RpcClientOptions> configure)
     {
         try
         {
             var options = new RpcClientOptions();
             configure(options);
-            return options.Filters.Count > 0;
+            return options;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The code may need what exists only once the host is built. It runs again then.
-            return true;
+            return null;
         }
     }
 

@@ -1,18 +1,21 @@
+using System.Security.Claims;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Hosting.Clients;
 
 /// <summary>Gives a client's calls the metadata and the user of the call or HTTP request that is being handled.</summary>
-internal sealed class ContextForwarder(RpcClientOptions client, WebRequests web, PeerVerdicts peers)
+/// <remarks>It trusts the current flow, which <see cref="ScopeOwner"/> has chosen for a client that has a scope.</remarks>
+internal sealed class ContextForwarder(RpcClientOptions client, AmbientWork ambient, BlazorPages pages, PeerVerdicts peers)
 {
     /// <summary>The call or HTTP request that the current code handles; null once that has ended.</summary>
-    private object? Source => RpcContextAccessor.Current is { } context ? (context as ServerCallContext)?.RunningCall : web.Current;
+    private object? Source => ambient.Current;
 
     public RpcCallOptions? Apply(RpcMethod method, RpcCallOptions? options)
     {
-        // A gateway asks these for all of its callers.
-        if (method.ServiceName is "rpcnet.Describe" or "rpcnet.Health")
+        // A gateway asks for descriptions and health for all of its callers.
+        var forwards = client.ForwardsContext && method.ServiceName is not ("rpcnet.Describe" or "rpcnet.Health");
+        if (!forwards && AdaptedCalls.NamedUserOf(options) is null)
         {
             return options;
         }
@@ -22,7 +25,7 @@ internal sealed class ContextForwarder(RpcClientOptions client, WebRequests web,
         var source = Source;
         try
         {
-            var added = Add(source, options);
+            var added = Add(source is null || pages.IsStranger(source) ? null : source, options);
             return Source == source ? added : Add(source: null, options);
         }
         catch (Exception) when (Source != source)
@@ -38,10 +41,24 @@ internal sealed class ContextForwarder(RpcClientOptions client, WebRequests web,
             options = options with { Metadata = AddMetadata(source, options.Metadata) };
         }
 
-        var received = client.KeepsClaims ? (source as IncomingCall)?.Caller?.ForwardedClaims : null;
-        return client.ForwardsUser
-            ? options.WithUser(ForwardedUser.Write(FindCaller(source), [.. client.ForwardedClaims, .. received ?? []]))
-            : options;
+        if (AdaptedCalls.NamedUserOf(options) is { } named)
+        {
+            return options.WithUser(Write(named, source));
+        }
+
+        return client.ForwardsUser ? options.WithUser(WriteCaller(source)) : options;
+    }
+
+    /// <summary>If the user is that of the source, the source also knows the scheme, the expiration, and whether it's a member.</summary>
+    private byte[] Write(ClaimsPrincipal user, object? source) => source is not null && AmbientWork.UserOf(source) == user
+        ? WriteCaller(source)
+        : ForwardedUser.Write(new CallerIdentity(user), [.. client.ClaimsOfUsers]);
+
+    private byte[] WriteCaller(object? source)
+    {
+        var keepsClaims = client.KeepsClaims || !client.ForwardsUser;
+        var received = keepsClaims ? (source as IncomingCall)?.Caller?.ForwardedClaims : null;
+        return ForwardedUser.Write(FindCaller(source), [.. client.ClaimsOfUsers, .. received ?? []]);
     }
 
     private RpcMetadata AddMetadata(object source, RpcMetadata own)

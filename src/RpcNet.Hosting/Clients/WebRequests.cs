@@ -18,6 +18,7 @@ internal sealed class WebRequests(IServiceProvider services)
 
     private static readonly PropertyInfo? Context = Find(Type.GetType($"{Http}.IHttpContextAccessor{InHttp}"), "HttpContext");
     private static readonly PropertyInfo? User = Find(Type.GetType($"{Http}.HttpContext{InHttp}"), "User");
+    private static readonly PropertyInfo? Services = Find(Type.GetType($"{Http}.HttpContext{InHttp}"), "RequestServices");
     private static readonly PropertyInfo?[] Headers =
     [
         Find(Type.GetType($"{Http}.HttpContext{InHttp}"), "Request"),
@@ -55,11 +56,15 @@ internal sealed class WebRequests(IServiceProvider services)
 
     public static IDictionary<string, StringValues> ReadHeaders(object http) => (IDictionary<string, StringValues>)Get(http, Headers)!;
 
+    public static IServiceProvider? ReadServices(object http) => (IServiceProvider?)Get(http, Services);
+
+    public static ClaimsPrincipal ReadUser(object http) => (ClaimsPrincipal)Get(http, User)!;
+
     public static CallerIdentity ReadCaller(object http)
     {
         var features = (IEnumerable<KeyValuePair<Type, object>>)Get(http, Features)!;
         var ticket = Get(features.FirstOrDefault(static f => f.Key == Ticket[0]?.DeclaringType).Value, Ticket);
-        return new CallerIdentity((ClaimsPrincipal)Get(http, User)!, [(string?)Get(ticket, Scheme)], (DateTimeOffset?)Get(ticket, Expires));
+        return new CallerIdentity(ReadUser(http), [(string?)Get(ticket, Scheme)], (DateTimeOffset?)Get(ticket, Expires));
     }
 
     private static PropertyInfo? Find(
@@ -67,5 +72,7 @@ internal sealed class WebRequests(IServiceProvider services)
         type?.GetProperty(name);
 
     private static object? Get(object? value, params ReadOnlySpan<PropertyInfo?> path) =>
-        value is null || path.IsEmpty ? value : Get(path[0]!.GetValue(value), path[1..]);
+        value is null || path.IsEmpty
+            ? value
+            : Get(path[0]!.GetValue(value, BindingFlags.DoNotWrapExceptions, null, null, null), path[1..]);
 }

@@ -14,6 +14,7 @@ namespace RpcNet.Hosting;
 public sealed class RpcClientOptions
 {
     private static readonly RpcClientOptions Defaults = new();
+    private static readonly string[] DefaultClaims = [ClaimTypes.Name, ClaimTypes.NameIdentifier, "sub", ClaimTypes.Role];
 
     private IRpcSerializer _serializer = MessagePackRpcSerializer.Default;
 
@@ -82,6 +83,12 @@ public sealed class RpcClientOptions
     internal bool ForwardsUser => ForwardedClaims.Count > 0;
 
     internal bool ForwardsContext => ForwardsUser || ForwardedKeys.Count > 0;
+
+    /// <summary>The claims that a call carries, also if WithUser names its user.</summary>
+    internal IEnumerable<string> ClaimsOfUsers => ForwardsUser ? ForwardedClaims : DefaultClaims;
+
+    /// <summary>Whether a call depends on the scope that the client is injected in.</summary>
+    internal bool NeedsScope => Filters.Count > 0 || ForwardsContext;
 
     /// <summary>What makes up the target if <see cref="Target"/> isn't set.</summary>
     internal TargetParts Parts { get; private set; } = new();
@@ -166,7 +173,10 @@ public sealed class RpcClientOptions
     }
 
     /// <summary>Passes on metadata of the call that is being handled, or headers of the HTTP request.</summary>
-    /// <remarks>A call's own values win. Outside of a call or request, and after its end, nothing is passed on.</remarks>
+    /// <remarks>
+    /// A call's own values win. Outside of a call or request, and after its end, nothing is passed on. For a target "agents:", these keys
+    /// also cross between HTTP callers and the agent, in both directions.
+    /// </remarks>
     /// <param name="keys">The keys, such as "tenant".</param>
     /// <exception cref="ArgumentException">A key isn't valid.</exception>
     public RpcClientOptions ForwardMetadata(params string[] keys)
@@ -182,7 +192,10 @@ public sealed class RpcClientOptions
     /// Makes each call with the rights of the user whose call or HTTP request is being handled, and never with this process's rights.
     /// Without a user, the call is anonymous.
     /// </summary>
-    /// <remarks>The servers must call AcceptForwardedUsers, and be members of this process's cluster.</remarks>
+    /// <remarks>
+    /// The servers must call AcceptForwardedUsers, and be members of this process's cluster. A client that is injected in a scope only
+    /// forwards the user of that scope. To name a user yourself, call WithUser on the client.
+    /// </remarks>
     /// <param name="claimTypes">
     /// The claims to pass on. Without any: the name, the id, the roles, and the claims that were forwarded to this process.
     /// <see cref="ClaimTypes.Name"/> and <see cref="ClaimTypes.Role"/> also stand for the types that the user's identity has for them.
@@ -192,7 +205,7 @@ public sealed class RpcClientOptions
         ArgumentNullException.ThrowIfNull(claimTypes);
         Array.ForEach(claimTypes, static type => ArgumentException.ThrowIfNullOrEmpty(type, nameof(claimTypes)));
         KeepsClaims |= claimTypes is [];
-        ForwardedClaims.UnionWith(claimTypes is [] ? [ClaimTypes.Name, ClaimTypes.NameIdentifier, "sub", ClaimTypes.Role] : claimTypes);
+        ForwardedClaims.UnionWith(claimTypes is [] ? DefaultClaims : claimTypes);
         return this;
     }
 

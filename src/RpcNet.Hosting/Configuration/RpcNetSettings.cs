@@ -50,6 +50,8 @@ internal sealed class RpcNetSettings
 
     public Dictionary<string, RpcClientOptions> Clients { get; } = new(StringComparer.OrdinalIgnoreCase);
 
+    public bool HasForwardingClient => Clients.Values.Any(static client => client.ForwardsContext);
+
     /// <summary>
     /// Where the process's own server listens; empty where it only calls. A client may share the configuration of its server, which says
     /// where that listens.

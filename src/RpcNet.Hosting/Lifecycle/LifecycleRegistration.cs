@@ -72,6 +72,10 @@ internal static class LifecycleRegistration
 
         // The container disposes in the reverse order of creation, so the channels outlive every hosted service.
         _ = p.GetRequiredService<ClientChannels>();
+        if (parts.Settings.HasForwardingClient)
+        {
+            _ = p.GetRequiredService<RequestScopes>();
+        }
 
         // IHost.StartAsync runs this code, so the value flows into the constructors and start methods of the other hosted services.
         LocalHost.Current = parts.Servers.Any(static server => server.Serves) ? host : LocalHost.Current;

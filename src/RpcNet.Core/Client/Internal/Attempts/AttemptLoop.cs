@@ -189,6 +189,7 @@ internal sealed class AttemptLoop(ClientCall call)
         }
 
         call.Span?.Server ??= server.Address;
+        _channel.AgentBorder?.Mark(fault);
         _channel.Recorder.OnFault(call, attempt, fault);
         var isKnownServer = call.HasOneServer || server.HasAnswered || Pool.WatchesHealth;
         var failed = new FailedAttempt(server, fault, attempt.Received, isKnownServer);

@@ -17,6 +17,9 @@ internal sealed class ChannelContext
         (Retries, WaitsForBusyServers) = (filter?.Replace(options.Retries) ?? options.Retries, filter is not null);
         selector.HasQueues = true;
         ForwardContext = options.ForwardContext;
+        AgentBorder = options.AgentBorder;
+        Connections = subchannels.Options;
+        MayHaveFilters = Connections is not { Filters.Count: 0 };
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
         Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage);
@@ -41,6 +44,14 @@ internal sealed class ChannelContext
 
     /// <inheritdoc cref="RpcChannelOptions.ForwardContext"/>
     public Func<RpcMethod, RpcCallOptions?, RpcCallOptions?>? ForwardContext { get; }
+
+    /// <inheritdoc cref="RpcChannelOptions.AgentBorder"/>
+    public AgentBorder? AgentBorder { get; }
+
+    /// <inheritdoc cref="SubchannelPool.Options"/>
+    public RpcChannelOptions? Connections { get; }
+
+    public bool MayHaveFilters { get; }
 
     public RetryBudget Budget { get; }
 

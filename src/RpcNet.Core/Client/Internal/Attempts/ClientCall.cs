@@ -11,6 +11,7 @@ internal class ClientCall : ICallOwner
     private AttemptLoop? _loop;
     private CallRoute _route;
     private RpcEndpoint? _keyOwner;
+    private RpcMetadata? _metadata;
     private bool _hasDeliveredMetadata;
     private volatile bool _hasBegunStream;
 
@@ -24,6 +25,9 @@ internal class ClientCall : ICallOwner
     public RpcMethod Method { get; private set; } = null!;
 
     public RpcCallOptions? Options { get; private set; }
+
+    /// <inheritdoc cref="CallSetup.Arguments"/>
+    public MessageSnapshot? Arguments { get; set; }
 
     /// <summary>Whether there can never be another server for this call.</summary>
     public bool HasOneServer { get; private set; }
@@ -81,8 +85,7 @@ internal class ClientCall : ICallOwner
 
     public void Start(ChannelInvoker invoker, RpcMethod method, RpcCallOptions? options, CancellationToken cancellationToken)
     {
-        var handled = RpcContextAccessor.Current;
-        handled?.OnNestedCall();
+        var inherited = RpcContextAccessor.Current is { } handled && BlazorDispatcher.Current is null ? handled.StartNestedCall() : null;
         invoker.Channel.Budget.Earn();
         _invoker = invoker;
         Method = method;
@@ -93,7 +96,7 @@ internal class ClientCall : ICallOwner
         // A call that a handler makes can't take longer than the call that is being handled.
         var timeout = options?.Timeout ?? method.Timeout ?? invoker.Channel.DefaultTimeout;
         timeout = timeout == System.Threading.Timeout.InfiniteTimeSpan ? null : timeout;
-        Timeout = handled?.RemainingTime is { } inherited && !(timeout < inherited) ? inherited : timeout;
+        Timeout = inherited is not null && !(timeout < inherited) ? inherited : timeout;
         Deadline = CallDeadline.After(Timeout, invoker.Channel.Time);
     }
 
@@ -102,7 +105,17 @@ internal class ClientCall : ICallOwner
     public void Prepare(string? contractKey)
     {
         Options = Channel.ForwardContext?.Invoke(Method, Options) ?? Options;
+        if (Options is { NamedUser: not null, User: null })
+        {
+            throw Faults.CannotCallAsUser();
+        }
+
         _route = Channel.Selector.Route(Options?.AffinityKey ?? contractKey, Options?.Metadata, Method);
+        if (Options is { IsForwarded: true } && Channel.AgentBorder is { } border)
+        {
+            Options = border.Limit(Options);
+        }
+
         if (_route.Canary is { } canary && _invoker!.OnlyServer is null)
         {
             Options = canary.WriteSide(Options, _route.IsCanary);
@@ -111,6 +124,8 @@ internal class ClientCall : ICallOwner
         {
             Channel.Recorder.OnContractKey(Method);
         }
+
+        _metadata = Options?.Metadata?.TakeSnapshot();
     }
 
     public bool CanMove() => _invoker?.Channel is { } channel && Method.Idempotent && !HasOneServer && !IsCommitted
@@ -136,8 +151,9 @@ internal class ClientCall : ICallOwner
         return attempt with { Received = received, StartedAt = HasOneServer ? 0 : Channel.Recorder.OnSending(Method, attempt) };
     }
 
-    public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, Options?.Metadata, attempt.Received)
+    public CallSetup SetupOf(in Attempt attempt) => new(this, Deadline, _metadata, attempt.Received)
     {
+        Arguments = Arguments,
         IsForwarded = Options is { IsForwarded: true },
         User = Options?.User,
         Scope = Options?.Scope,
@@ -221,6 +237,8 @@ internal class ClientCall : ICallOwner
         IsFirstInLine = false;
         _hasDeliveredMetadata = false;
         Options = null;
+        Arguments = null;
+        _metadata = null;
         CancellationToken = default;
         Deadline = default;
         Span = null;

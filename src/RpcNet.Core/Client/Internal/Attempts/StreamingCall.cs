@@ -23,6 +23,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         var call = new ClientCall { Span = span };
         call.Start(invoker, method, options, callToken);
         call.Prepare(method.GetAffinityKey?.Invoke(request));
+        call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
         var items = new CommittingInput(input, call);
         var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
         return await call.FinishAsync(running).ConfigureAwait(false);
@@ -41,8 +42,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         call.Start(invoker, method, options, token);
         call.Prepare(method.GetAffinityKey?.Invoke(request));
         var items = input is null ? null : new CommittingInput(input, call);
-        var nextRequest = request;
-        var stream = new ResponseStream(call, a => a.Subchannel.InvokeStreaming(method, nextRequest, items, call.SetupOf(a), token));
+        var arguments = invoker.ReadArguments(method, method.Request, request, options);
+        call.Arguments = arguments;
+        ResumePoint<TRequest, TInput, TOutput>? point = null;
+        var stream = new ResponseStream(
+            call, a => a.Subchannel.InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
         await using var disposal = stream.ConfigureAwait(false);
         for (long count = 0; ; count++)
         {
@@ -74,9 +78,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             }
 
             var item = stream.Items!.Current;
-            if (method.Resume is { } resume)
+            if (method.Resume is not null)
             {
-                nextRequest = resume(nextRequest, item);
+                point ??= new(method, arguments is null ? request : arguments.Copy, arguments?.Serializer);
+                point.Advance(item);
+                call.Arguments = null;
             }
             else
             {

@@ -14,6 +14,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private static readonly CallPool<UnaryCall<TRequest, TResponse>> Pool = new();
 
     private readonly Action _onCompleted;
+    private readonly MessageSnapshot<TRequest> _snapshot = new(isReused: true);
     private RpcUnaryMethod<TRequest, TResponse> _method = null!;
     private string _methodName = "";
     private TRequest _request = default!;
@@ -72,7 +73,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         call._request = request;
         call.Span = span;
         var task = new ValueTask<TResponse>(call, call._completion.Version);
-        call.Await(call.BeginAsync());
+        call.Await(call.BeginAsync(invoker));
         return task;
     }
 
@@ -86,6 +87,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         finally
         {
             Reset();
+            _snapshot.Clear();
             _method = null!;
             (_request, _context) = (default!, null);
             _completion.Reset();
@@ -100,12 +102,13 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
 
     void IOnceAwaited.Resume() => _completion.Resume();
 
-    private ValueTask<TResponse> BeginAsync()
+    private ValueTask<TResponse> BeginAsync(ChannelInvoker invoker)
     {
         try
         {
             Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
             Prepare(_method.GetAffinityKey?.Invoke(_request));
+            Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);

@@ -10,6 +10,9 @@ namespace RpcNet.Client.Internal;
 internal readonly record struct CallSetup(
     ICallOwner Owner, CallDeadline Deadline, RpcMetadata? Metadata, ReceivedMetadata? Received, ClientCallContext? Context = null)
 {
+    /// <summary>What the attempt sends instead of the request object; null if only RpcNet's own code has that object.</summary>
+    public MessageSnapshot? Arguments { get; init; }
+
     /// <inheritdoc cref="RpcCallOptions.IsForwarded"/>
     public bool IsForwarded { get; init; }
 

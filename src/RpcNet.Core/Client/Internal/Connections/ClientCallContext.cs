@@ -23,6 +23,9 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     private readonly IServiceProvider? _services;
     private bool _hasResponse;
 
+    /// <summary>Whether a filter has set the request, or has got an object that it may have changed.</summary>
+    private bool _hasOwnRequest;
+
     public ClientCallContext(
         RpcMethod method,
         TRequest request,
@@ -59,8 +62,22 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 
     public override object? Request
     {
-        get => TypedRequest;
-        set => TypedRequest = (TRequest)value!;
+        get
+        {
+            if (!_hasOwnRequest && Arguments is { HasFailed: false } arguments)
+            {
+                TypedRequest = arguments.Copy;
+                _hasOwnRequest = true;
+            }
+
+            return TypedRequest;
+        }
+
+        set
+        {
+            TypedRequest = (TRequest)value!;
+            _hasOwnRequest = true;
+        }
     }
 
     public override object? Response
@@ -85,6 +102,8 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     /// <exception cref="RpcFaultException">Internal; a filter has neither called next nor set the response.</exception>
     public TResponse FinalResponse => _hasResponse || typeof(TResponse) == typeof(RpcEmpty) ? TypedResponse! : throw CreateNoResponseFault();
 
+    private MessageSnapshot<TRequest>? Arguments => (MessageSnapshot<TRequest>?)_setup.Arguments;
+
     public RpcFaultException CreateNoResponseFault()
     {
         var error = Faults.MissingResponse(Method);
@@ -95,7 +114,12 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     public CallSetup StartAttempt()
     {
         ResetAnswer();
-        return _setup with { Metadata = _setup.IsForwarded ? _setup.Metadata : RequestMetadataOrNull, Context = this };
+        return _setup with
+        {
+            Arguments = _hasOwnRequest ? Arguments?.TakeOther(TypedRequest) : Arguments,
+            Metadata = _setup.IsForwarded ? _setup.Metadata : RequestMetadataOrNull,
+            Context = this,
+        };
     }
 
     /// <summary>Keeps the metadata for the caller as the filters have left it.</summary>

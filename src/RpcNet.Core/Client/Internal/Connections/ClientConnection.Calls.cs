@@ -49,9 +49,8 @@ internal sealed partial class ClientConnection
             var serializer = SerializerOf(method);
             Extension.Write(buffer, setup, timeout, serializer, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
-            var marshaller = Parameters.Fit(method, method.Request);
             var (payloadLength, flags) =
-                Compression.Write(marshaller, serializer, buffer, request, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
+                WriteRequest(method, method.Request, request, setup.Arguments, buffer, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
             tookSlot = payloadLength <= MaxInlineBytes;
             if (!tookSlot || (_laneChoice.ShouldAvoidLanes() && HasSpareStreams))
             {
@@ -105,6 +104,24 @@ internal sealed partial class ClientConnection
         {
             Scratch.Return(buffer);
         }
+    }
+
+    /// <summary>Appends a call's arguments, in the form that the server reads.</summary>
+    /// <param name="arguments">See <see cref="CallSetup.Arguments"/>.</param>
+    /// <inheritdoc cref="PayloadCompression.Write"/>
+    public (int Length, FrameFlags Flags) WriteRequest<T>(
+        RpcMethod method, RpcMarshaller<T> marshaller, in T request, MessageSnapshot? arguments, PooledBufferWriter buffer, int maxBytes)
+    {
+        var fitted = Parameters.Fit(method, marshaller);
+        var serializer = SerializerOf(method);
+        if (arguments is not MessageSnapshot<T> snapshot)
+        {
+            return Compression.Write(fitted, serializer, buffer, request, maxBytes);
+        }
+
+        return snapshot.TryAppend(fitted, serializer, Compression, buffer, maxBytes, out var written)
+            ? written
+            : Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
     }
 
     // The limit on small calls is the same whether or not they avoid the lanes.

@@ -4,7 +4,6 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
-using RpcNet.Serialization;
 using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -305,14 +304,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         Retired?.Invoke(this);
     }
 
-    /// <summary>The serializer for a method's calls. RpcNet's built-in services always use the default one.</summary>
-    public IRpcSerializer SerializerOf(RpcMethod method)
-    {
-        var serializer = method.Serializer ?? _options.Serializer;
-        return ReferenceEquals(serializer, MessagePackRpcSerializer.Default) || !BuiltInServices.Contains(method)
-            ? serializer
-            : MessagePackRpcSerializer.Default;
-    }
+    public IRpcSerializer SerializerOf(RpcMethod method) => _options.SerializerOf(method);
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {

@@ -57,7 +57,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
             try
             {
                 // Only MessagePack is certain to refuse the probe.
-                await probe.WriteRequestAsync(RpcMarshaller.Raw, MessagePackRpcSerializer.Default, ServerParameters.Probe, FrameFlags.EndOfInput).ConfigureAwait(false);
+                using var buffer = new PooledBufferWriter();
+                buffer.Write(ServerParameters.Probe.Span);
+                await probe.WriteRequestAsync(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput)
+                    .ConfigureAwait(false);
                 await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
             }
             catch (RpcFaultException fault)
@@ -115,7 +118,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         var opening = OpenAsync(connection, method, setup, cancellationToken);
         if (!opening.IsCompleted)
         {
-            // Any number of calls may wait for a stream, so they mustn't hold a copy of their request.
+            // Any number of calls may wait for a stream, so they mustn't hold a second copy of their request.
             buffer?.Dispose();
             serialized = null;
         }
@@ -258,11 +261,31 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     /// <param name="serialized">The request, if it's serialized already. Its buffer isn't used after the method has returned its task.</param>
     private ValueTask SendRequestAsync<TRequest>(
-        RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags, SerializedMessage? serialized = null) => WriteRequestAsync(
-        _connection.Parameters.Fit(_method, marshaller), _connection.SerializerOf(_method), request, flags | _connection.Parameters.FlagsOf(_method), serialized);
+        RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
+    {
+        using var buffer = serialized is null ? new PooledBufferWriter() : null;
+        return WriteRequestAsync(
+            serialized ?? Serialize(marshaller, request, buffer!),
+            _connection.SerializerOf(_method),
+            flags | _connection.Parameters.FlagsOf(_method));
+    }
 
-    private async ValueTask WriteRequestAsync<TRequest>(
-        RpcMarshaller<TRequest> marshaller, IRpcSerializer serializer, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
+    private SerializedMessage Serialize<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, PooledBufferWriter buffer)
+    {
+        try
+        {
+            var limit = _connection.MessageLimit;
+            var (length, flags) = _connection.WriteRequest(_method, marshaller, request, _setup.Arguments, buffer, limit.Bytes);
+            limit.Check(length);
+            return new SerializedMessage(buffer, 0, flags);
+        }
+        catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
+        {
+            throw Faults.RequestFailure(_method, e);
+        }
+    }
+
+    private async ValueTask WriteRequestAsync(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
     {
         using var extension = new PooledBufferWriter();
         _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
@@ -270,16 +293,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
         flags |= _setup.Flags;
         try
         {
-            if (serialized is { } message)
-            {
-                _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
-            }
-            else
-            {
-                _writer.AppendMessage(FrameType.Request, flags, extension.WrittenSpan, marshaller, serializer, request, _connection.MessageLimit);
-            }
+            _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
         }
-        catch (Exception e) when (e is RpcFaultException or RpcSerializationException)
+        catch (OutOfMemoryException e)
         {
             throw Faults.RequestFailure(_method, e);
         }

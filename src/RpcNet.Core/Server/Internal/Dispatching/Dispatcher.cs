@@ -233,6 +233,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         RpcContextAccessor.Current = call.Context;
+        options.OnCallStarting?.Invoke(call.Context);
         return call.Context;
     }
 

@@ -58,12 +58,22 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     internal override bool IsForwarded => Call.IsForwarded;
 
-    internal override void OnNestedCall()
+    internal override bool HasEnded => _call is null;
+
+    internal override TimeSpan? StartNestedCall()
     {
-        if (_call is { Progress: CallProgress.Entered } call)
+        if (RunningCall is not { } call)
+        {
+            return null;
+        }
+
+        if (call.Progress == CallProgress.Entered)
         {
             call.Progress = CallProgress.Working;
         }
+
+        var deadline = call.Deadline;
+        return RunningCall is null ? null : deadline.Remaining;
     }
 
     public void Detach() => _call = null;

@@ -1,0 +1,148 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
+using RpcNet.Framing;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>A <see cref="MessageSnapshot{T}"/> of any type.</summary>
+internal abstract class MessageSnapshot;
+
+/// <summary>
+/// A message as it was at one moment. It's serialized once, because its owner can change it, and an iterator may give its items only once.
+/// </summary>
+/// <remarks>The attempts of a call may use it concurrently. <see cref="Take"/> and <see cref="Clear"/> need exclusive access.</remarks>
+/// <param name="isReused">Whether it keeps the bytes in pooled memory. Nothing may use them after <see cref="Clear"/>.</param>
+internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapshot
+{
+    /// <summary>The first size of a <see cref="PooledBufferWriter"/>, so that small calls don't visit the pool.</summary>
+    private const int KeptBytes = 1024;
+
+    private readonly PooledBufferWriter? _pooled = isReused ? new() : null;
+    private RpcMarshaller<T> _marshaller = null!;
+    private T _original = default!;
+    private volatile IRpcSerializer? _serializer;
+    private ReadOnlyMemory<byte> _payload;
+    private int _length;
+    private FrameFlags _flags;
+    private ExceptionDispatchInfo? _failure;
+    private StrongBox<T>? _copy;
+
+    /// <summary>Null until the message is serialized.</summary>
+    public IRpcSerializer? Serializer => _serializer;
+
+    /// <summary>Whether serializing has failed. It may have read a part of an iterator, so it must not be repeated.</summary>
+    public bool HasFailed => _failure is not null;
+
+    /// <summary>
+    /// The message as an object that its owner doesn't have; always the same one. It's the original if there are no readable bytes,
+    /// because a filter may still complete the message.
+    /// </summary>
+    public T Copy => _serializer is null ? _original : LazyInitializer.EnsureInitialized(ref _copy, () => new(ReadCopy())).Value!;
+
+    /// <summary>Serializes a message. If that isn't possible, <see cref="TryAppend"/> throws the reason.</summary>
+    /// <param name="serializer">Null if only a connection knows it. The first attempt then serializes the message.</param>
+    public MessageSnapshot<T> Take(RpcMarshaller<T> marshaller, IRpcSerializer? serializer, T message)
+    {
+        _marshaller = marshaller;
+        _original = message;
+        if (serializer is not null)
+        {
+            Serialize(serializer);
+        }
+
+        return this;
+    }
+
+    /// <summary>Returns a snapshot of another message of the same method.</summary>
+    public MessageSnapshot<T> TakeOther(T message) => new MessageSnapshot<T>().Take(_marshaller, _serializer, message);
+
+    /// <summary>Appends the bytes for a connection. Returns false if it needs another form, which must come from <see cref="Copy"/>.</summary>
+    /// <param name="written">As for <see cref="PayloadCompression.Write"/>.</param>
+    /// <exception cref="RpcSerializationException">The message can't be serialized.</exception>
+    public bool TryAppend(
+        RpcMarshaller<T> marshaller,
+        IRpcSerializer serializer,
+        PayloadCompression compression,
+        PooledBufferWriter buffer,
+        int maxBytes,
+        out (int Length, FrameFlags Flags) written)
+    {
+        if (_serializer is null)
+        {
+            SerializeOnce(serializer);
+        }
+
+        _failure?.Throw();
+        if (marshaller != _marshaller || serializer != _serializer)
+        {
+            written = default;
+            return false;
+        }
+
+        written = (_length, _length > maxBytes ? FrameFlags.None : compression.Append(_payload, _length, _flags, buffer));
+        return true;
+    }
+
+    /// <summary>Lets go of the message, so that the object can take another one.</summary>
+    public void Clear()
+    {
+        _pooled?.Reset(KeptBytes);
+        _marshaller = null!;
+        _original = default!;
+        _serializer = null;
+        _payload = default;
+        _failure = null;
+        _copy = null;
+    }
+
+    private void SerializeOnce(IRpcSerializer serializer)
+    {
+        lock (this)
+        {
+            if (_serializer is null)
+            {
+                Serialize(serializer);
+            }
+        }
+    }
+
+    private void Serialize(IRpcSerializer serializer)
+    {
+        var buffer = _pooled ?? Scratch.Rent();
+        try
+        {
+            (_length, _flags) = PayloadCompression.WithoutNames.Write(_marshaller, serializer, buffer, _original, int.MaxValue);
+            _payload = _pooled is null ? buffer.WrittenSpan.ToArray() : buffer.WrittenMemory;
+        }
+        catch (Exception e)
+        {
+            _failure = ExceptionDispatchInfo.Capture(e);
+        }
+        finally
+        {
+            if (_pooled is null)
+            {
+                Scratch.Return(buffer);
+            }
+        }
+
+        _serializer = serializer;
+    }
+
+    private T ReadCopy()
+    {
+        if (_failure is not null)
+        {
+            return _original;
+        }
+
+        try
+        {
+            return PayloadCompression.WithoutNames.Read(_marshaller, _serializer!, _payload, _flags, int.MaxValue);
+        }
+        catch (Exception e) when (!e.IsOutOfMemory())
+        {
+            return _original;
+        }
+    }
+}
