@@ -119,7 +119,7 @@ internal static class Callers
         }
     }
 
-    private static async Task<Outcome> CallAsync(IContract client, Call call)
+    public static async Task<Outcome> CallAsync(this IContract client, Call call)
     {
         var (metadata, seen) = (new RpcMetadata(), new Dictionary<string, string>());
         call.Headers.ToList().ForEach(h => metadata.Add(h.Key, h.Value));

@@ -23,6 +23,9 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>Adds the services of a worker.</summary>
     public Action<IRpcNetBuilder> Serve { get; init; } = static rpc => rpc.AddService<IContract, Contract>().AddGrpcService<GrpcProbe>();
 
+    /// <summary>Whether the workers are agents of the seed, instead of members.</summary>
+    public bool HasAgents { get; init; }
+
     public Action<WebApplicationBuilder>? ConfigureWorker { get; init; }
 
     public Action<WebApplication> MapWorker { get; init; } = static app => app.MapRpcService<IContract>();
@@ -35,6 +38,9 @@ internal sealed class Deployment : IAsyncDisposable
         app.MapRpcGrpcGateway(Target);
     };
 
+    /// <summary>A member, and a director.</summary>
+    public RpcTestHost Seed => _seed;
+
     public Site Worker { get; private set; } = null!;
 
     public Site Front { get; private set; } = null!;
@@ -42,7 +48,12 @@ internal sealed class Deployment : IAsyncDisposable
     public async Task<Deployment> StartAsync(TimeProvider? time = null)
     {
         _owned.Push(_seed = await RpcTestHost.StartAsync(
-            static builder => builder.Services.AddRpcNet().AddCluster(), new RpcTestHostOptions { Time = time }));
+            builder =>
+            {
+                var rpc = builder.Services.AddRpcNet().AddCluster().AddDirector();
+                _ = HasAgents ? rpc.AcceptAgents() : rpc;
+            },
+            new RpcTestHostOptions { Time = time }));
         Worker = await AddWorkerAsync();
         _owned.Push(Front = await Site.StartAsync(
             _seed,
@@ -66,7 +77,10 @@ internal sealed class Deployment : IAsyncDisposable
             builder =>
             {
                 builder.Services.AddSingleton(Script).AddSingleton<IRpcAuthenticator, NameAuthenticator>();
-                (serve ?? Serve)(builder.Services.AddRpcNet().AddCluster(static cluster => cluster.Tags["role"] = "worker"));
+                var rpc = builder.Services.AddRpcNet();
+                (serve ?? Serve)(HasAgents
+                    ? rpc.AddAgent($"{_seed.EndPoint}", static agent => agent.Tags["role"] = "worker")
+                    : rpc.AddCluster(static cluster => cluster.Tags["role"] = "worker"));
                 ConfigureWorker?.Invoke(builder);
             },
             serve is null ? MapWorker : static _ => { });

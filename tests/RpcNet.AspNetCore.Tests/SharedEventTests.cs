@@ -1,0 +1,117 @@
+using System.Diagnostics;
+using RpcNet.AspNetCore.Tests.Support;
+using static Microsoft.Playwright.Assertions;
+
+namespace RpcNet.AspNetCore.Tests;
+
+/// <summary>Ann raises an event, and Bob's Blazor page or hub reloads his account in her flow.</summary>
+[Tier(Tier.System)]
+public sealed class SharedEventTests(Browser browser) : IAsyncLifetime
+{
+    private const string App = "RpcNet.Blazor.App";
+    private const string RaiseInRequest = "async () => { await fetch('/raise-in-request'); }";
+    private const string RaiseInCall = "async () => { await fetch('/raise-in-call'); }";
+
+    /// <summary>SignalR's JSON protocol over a WebSocket. The page shows the last message.</summary>
+    private const string ConnectToHub = """
+        () => new Promise(connected => {
+            const socket = new WebSocket(`ws://${location.host}/hub`);
+            const send = message => socket.send(JSON.stringify(message) + '\x1e');
+            const output = document.body.appendChild(document.createElement('output'));
+            window.invoke = target => send({ type: 1, target, arguments: [] });
+            socket.onopen = () => send({ protocol: 'json', version: 1 });
+            socket.onmessage = event => {
+                connected();
+                const messages = event.data.split('\x1e').filter(Boolean).map(text => JSON.parse(text));
+                messages.filter(m => m.type === 1).forEach(m => output.textContent = m.arguments[0]);
+            };
+        })
+        """;
+
+    private ChildProcess _site = null!;
+    private string _address = "";
+
+    public async ValueTask InitializeAsync()
+    {
+        string[] arguments =
+        [
+            "--environment=Development", "--urls=http://127.0.0.1:0", "--RpcNet:Listen:Address=127.0.0.1:0", "--RpcNet:Transport:Engine=Tcp",
+        ];
+        _site = new ChildProcess(new ProcessStartInfo(Repository.Executable(Repository.Assets, App), arguments)
+        {
+            WorkingDirectory = Repository.Binaries(Repository.Assets, App),
+        });
+        _address = (await _site.ExpectAsync("Now listening on: http", TimeSpan.FromSeconds(60))).Split(' ')[^1];
+    }
+
+    [Fact(Timeout = 120_000)]
+    public async Task Component_InAStrangersFlow_NeverGetsHerAccount()
+    {
+        await using var bob = await SignInAsync("bob");
+        await using var ann = await SignInAsync("ann");
+
+        await ann.Page.EvaluateAsync(RaiseInRequest);
+        await ExpectAsync(bob, round: 1, "bob", withoutScope: "nobody");
+        await ann.Page.EvaluateAsync(RaiseInCall);
+        await ExpectAsync(bob, round: 2, "bob", withoutScope: "nobody");
+        await ann.Page.ClickAsync("#raise");
+        await ExpectAsync(bob, round: 3, "bob", withoutScope: "nobody");
+        await ExpectAsync(ann, round: 3, "ann", withoutScope: "ann");
+        bob.AssertNoErrors();
+    }
+
+    [Fact(Timeout = 120_000)]
+    public async Task Circuit_AfterAReconnect_HasItsUser()
+    {
+        await using var ann = await SignInAsync("ann");
+        await using var bob = await browser.OpenAsync("about:blank");
+        Microsoft.Playwright.IWebSocketRoute? socket = null;
+        await bob.Page.RouteWebSocketAsync(static _ => true, route => (socket = route).ConnectToServer());
+        await bob.Page.GotoAsync($"{_address}/sign-in?name=bob");
+        await ExpectAsync(bob, round: 0, "bob", withoutScope: "bob");
+
+        var lost = socket!;
+        await lost.CloseAsync(new() { Code = 4000 });
+        await Eventually.True(() => socket != lost);
+        await Expect(bob.Page.Locator("#components-reconnect-modal dialog[open]")).ToHaveCountAsync(0);
+
+        await bob.Page.ClickAsync("#raise");
+        await ExpectAsync(bob, round: 1, "bob", withoutScope: "bob");
+        await ann.Page.ClickAsync("#raise");
+        await ExpectAsync(bob, round: 2, "bob", withoutScope: "nobody");
+    }
+
+    [Fact(Timeout = 120_000)]
+    public async Task Hub_InAStrangersFlow_CallsAsNobodyOrAsTheNamedUser()
+    {
+        await using var bob = await SignInAsync("bob");
+        await using var ann = await SignInAsync("ann");
+        await bob.Page.EvaluateAsync(ConnectToHub);
+        await ann.Page.EvaluateAsync(ConnectToHub);
+        await bob.Page.EvaluateAsync("() => invoke('Watch')");
+        await Expect(bob.Page.Locator("output")).ToHaveTextAsync("bob");
+
+        foreach (var (index, raise) in ((string[])[RaiseInRequest, RaiseInCall, "() => invoke('Raise')"]).Index())
+        {
+            await ann.Page.EvaluateAsync(raise);
+            await Expect(bob.Page.Locator("output")).ToHaveTextAsync($"{index + 1}: nobody, bob");
+        }
+    }
+
+    public ValueTask DisposeAsync() => _site.DisposeAsync();
+
+    /// <param name="withoutScope">The user of the clients that don't have the circuit's scope.</param>
+    private static async Task ExpectAsync(Tab tab, int round, string user, string withoutScope)
+    {
+        await Expect(tab.Page.Locator("#accounts"))
+            .ToHaveTextAsync($"{round}: scoped {user}, singleton {withoutScope}, named {user}, plain member");
+        await Expect(tab.Page.Locator("#detail")).ToHaveTextAsync($"{round}: scoped {user}, owned {withoutScope}");
+    }
+
+    private async Task<Tab> SignInAsync(string user)
+    {
+        var tab = await browser.OpenAsync($"{_address}/sign-in?name={user}");
+        await ExpectAsync(tab, round: 0, user, withoutScope: user);
+        return tab;
+    }
+}
