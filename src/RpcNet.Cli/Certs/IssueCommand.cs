@@ -16,6 +16,10 @@ internal static class IssueCommand
             AllowMultipleArgumentsPerToken = true,
         };
         hosts.AcceptLists();
+        var member = new Option<bool>("--member")
+        {
+            Description = "For a process that joins the cluster, and can act for any user. The default for a new name.",
+        };
         var client = new Option<bool>("--client") { Description = "For a process that calls the members but must not join the cluster." };
         var admin = new Option<bool>("--operator")
         {
@@ -32,7 +36,7 @@ internal static class IssueCommand
         var force = new Option<bool>("--force")
         {
             Description = "Replaces the identity in the folder. Running processes use it at once. "
-                + "With the same name, it keeps its role and hosts unless you give others.",
+                + "A name keeps its role in any folder, and its hosts in the same folder, unless you give others.",
         };
         var cluster = AuthoritiesOption.CreateClusterOption();
         var command = new Command(
@@ -42,7 +46,7 @@ internal static class IssueCommand
             If several processes have the same content root, use --output and set RpcNet:Certificates:Directory to that folder.
             """)
         {
-            node, hosts, client, admin, agent, output, days, force, cluster,
+            node, hosts, member, client, admin, agent, output, days, force, cluster,
         };
         command.Validators.Add(result =>
         {
@@ -57,6 +61,11 @@ internal static class IssueCommand
                 result.AddError("--host is for members: nobody calls a client.");
             }
 
+            if (result.GetValue(member) && (isCaller || result.GetValue(agent)))
+            {
+                result.AddError("An identity has one role. Use --member without --client, --operator and --agent.");
+            }
+
             if (result.GetValue(client) && result.GetValue(admin))
             {
                 result.AddError("An operator can also make calls. Use --operator without --client.");
@@ -67,15 +76,11 @@ internal static class IssueCommand
             var (name, folder) = (result.GetValue(node)!, result.GetValue(output)!);
             var validity = days.GetDuration(result);
             using var authority = authorities.Open(result, result.GetValue(cluster));
-            var kind = result.GetValue(admin) ? "operator" : result.GetValue(client) ? "client" : result.GetValue(agent) ? "agent" : "node";
+            (Option<bool> Flag, string? Kind)[] flags =
+                [(member, IssuedRole.Member), (client, "client"), (admin, "operator"), (agent, "agent")];
+            var kind = Array.Find(flags, f => result.GetValue(f.Flag)).Kind;
             var replace = result.GetValue(force);
-            var role = new IssuedRole(kind, result.GetValue(hosts) ?? []);
-            if (replace && role is ("node", []))
-            {
-                // A renewal must not let a client join the cluster.
-                role = IssuedRole.Find(folder, name) ?? role;
-            }
-
+            var role = new RoleChoice(name, folder, kind, result.GetValue(hosts) ?? [], replace).Choose(authority);
             using var certificate = role.Kind switch
             {
                 "operator" => authority.IssueOperator(folder, name, validity, replace),

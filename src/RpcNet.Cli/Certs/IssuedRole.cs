@@ -10,11 +10,12 @@ namespace RpcNet.Cli.Certs;
 /// <param name="Hosts">The names and addresses at which clients call a node.</param>
 internal sealed record IssuedRole(string Kind, string[] Hosts)
 {
-    /// <summary>Returns the role of the identity in a folder; null if the folder has no identity with that name.</summary>
+    public const string Member = "node";
+
+    /// <summary>Returns the role in a certificate's file; null if there's no such file, or the certificate has another name.</summary>
     /// <exception cref="IOException">The certificate can't be read, so its role is unknown.</exception>
-    public static IssuedRole? Find(string folder, string name)
+    public static IssuedRole? Find(string path, string name)
     {
-        var path = Path.Combine(folder, "tls.crt");
         if (!File.Exists(path))
         {
             return null;
@@ -27,7 +28,7 @@ internal sealed record IssuedRole(string Kind, string[] Hosts)
             return null;
         }
 
-        return kind is "client" or "operator" or "agent" ? new(kind, []) : new("node", ReadHosts(certificate));
+        return kind is "client" or "operator" or "agent" ? new(kind, []) : new(Member, ReadHosts(certificate));
     }
 
     public static string[] ReadHosts(X509Certificate2 certificate) =>

@@ -116,7 +116,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
                 problems.Add(
                     $"{Key}:Path = '{options.Path}': the certificate '{identity.Certificate.Subject}' lacks the server authentication usage, as those of clients "
                     + "and operators do. A member needs both usages. "
-                    + "Delete the certificate, and run `rpcnet certs issue` without --agent, --client and --operator.");
+                    + "To make it a member, run `rpcnet certs issue NAME --member --force`.");
                 return;
             }
 

@@ -17,7 +17,6 @@ namespace RpcNet.Hosting;
 public sealed class ClusterAuthority : IDisposable
 {
     internal const string Organization = "RpcNet cluster authority";
-    private const string Issued = "issued";
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(3650);
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(5);
@@ -29,6 +28,7 @@ public sealed class ClusterAuthority : IDisposable
     {
         (_directory, Certificate, _time) = (directory, certificate, time);
         Cluster = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+        Records = new IssuedRecords(directory);
     }
 
     /// <summary>How long the certificates of members and clients are valid unless something else is asked for: 825 days.</summary>
@@ -39,6 +39,8 @@ public sealed class ClusterAuthority : IDisposable
 
     /// <summary>The authority's certificate with its private key.</summary>
     public X509Certificate2 Certificate { get; }
+
+    internal IssuedRecords Records { get; }
 
     /// <summary>Creates an authority that is valid for ten years.</summary>
     /// <param name="directory">The folder; it's created if it doesn't exist.</param>
@@ -60,6 +62,7 @@ public sealed class ClusterAuthority : IDisposable
         CertificateIssuer.Write(Path.Combine(directory, CertificateFolder.Authority), certificate.ExportCertificatePem());
         var authority = new ClusterAuthority(directory, certificate, time);
         authority.WriteRevocationList(new CertificateRevocationListBuilder(), BigInteger.One);
+        authority.Records.Create();
         return authority;
     }
 
@@ -155,18 +158,17 @@ public sealed class ClusterAuthority : IDisposable
     {
         ThrowIfInvalid(name, nameof(name));
         var list = CertificateRevocationListBuilder.LoadPem(File.ReadAllText(Path.Combine(_directory, CertificateFolder.RevocationList)), out var number);
-        var issued = new DirectoryInfo(Path.Combine(_directory, Issued, name));
-        var files = issued.Exists ? issued.GetFiles("*.crt") : [];
+        var files = Records.FindRevocable(name);
         foreach (var file in files)
         {
-            using var certificate = X509CertificateLoader.LoadCertificateFromFile(file.FullName);
+            using var certificate = X509CertificateLoader.LoadCertificateFromFile(file);
             list.AddEntry(certificate, _time.GetUtcNow());
         }
 
         if (files.Length > 0)
         {
             WriteRevocationList(list, number + 1);
-            issued.Delete(recursive: true);
+            Records.MarkRevoked(name);
         }
 
         return files.Length;
@@ -228,9 +230,7 @@ public sealed class ClusterAuthority : IDisposable
         var until = now + (validity ?? DefaultValidity);
         var end = new DateTimeOffset(Certificate.NotAfter);
         var (certificate, key) = CertificateIssuer.Issue(Certificate, $"CN={name}", names, usages, now - ClockSkew, until < end ? until : end);
-        var record = Path.Combine(_directory, Issued, name);
-        Directory.CreateDirectory(record);
-        CertificateIssuer.Write(Path.Combine(record, $"{certificate.SerialNumber}.crt"), certificate.ExportCertificatePem());
+        Records.Add(name, certificate);
         CertificateIssuer.Write(Path.Combine(directory, CertificateFolder.Key), key, isPrivate: true);
         CertificateIssuer.Write(Path.Combine(directory, CertificateFolder.Certificate), certificate.ExportCertificatePem());
         CertificateIssuer.Write(Path.Combine(directory, CertificateFolder.Authority), Certificate.ExportCertificatePem());

@@ -92,7 +92,7 @@ internal sealed class MemberRules(string cluster, RpcNetClusterCertificateOption
         return peer.Member is { } other ? Caller(peer, $"is for the cluster '{other.Cluster}', {here}")
             : peer.IsOfKind("operator") ? Caller(peer, $"is that of another cluster's operator, {here}")
             : peer.IsOfKind("client")
-                ? Caller(peer, "is that of a client and names no node. Delete it, and run `rpcnet certs issue NAME` without --client")
+                ? Caller(peer, "is that of a client and names no node. To make it a member, run `rpcnet certs issue NAME --member --force`")
             : null;
     }
 

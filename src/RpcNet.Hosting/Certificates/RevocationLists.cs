@@ -43,6 +43,26 @@ internal sealed class RevocationLists
             : throw new RpcNetStartupException($"{setting}: the file holds no revocation list; it must have one in DER, or \"BEGIN X509 CRL\" blocks.");
     }
 
+    /// <summary>Counts the certificates in the list of a <see cref="ClusterAuthority"/>, without checking its signature.</summary>
+    public static int CountEntries(byte[] file)
+    {
+        var count = 0;
+        foreach (var der in new CertificateFile(file).RevocationLists)
+        {
+            // The version, algorithm, issuer and two times come before the entries.
+            const int fieldsBefore = 5;
+            var content = new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadSequence();
+            for (var i = 0; i < fieldsBefore; i++)
+            {
+                content.ReadEncodedValue();
+            }
+
+            count += ReadSerials(content).Count;
+        }
+
+        return count;
+    }
+
     /// <returns>Why the certificate isn't accepted; null if it isn't on a list.</returns>
     public string? Judge(ChainLink certificate) =>
         _revoked.TryGetValue(Convert.ToHexString(certificate.Issuer), out var serials) && serials.Contains(Serial(certificate.SerialNumber))

@@ -59,7 +59,10 @@ public sealed class FriendTests
     {
         var uses = Grants.Value.Single(static g => g is { Friend: "rpcnet", Owner: "RpcNet.Hosting" }).Uses;
         Assert.Equal(
-            ["RpcNet.Hosting.Agents.AgentTargets", "RpcNet.Hosting.Certificates.AgentName", "RpcNet.Hosting.Clients.ClientChannels"],
+            [
+                "RpcNet.Hosting.Agents.AgentTargets", "RpcNet.Hosting.Certificates.AgentName", "RpcNet.Hosting.Certificates.IssuedRecords",
+                "RpcNet.Hosting.Clients.ClientChannels", "RpcNet.Hosting.ClusterAuthority.get_Records",
+            ],
             uses.Where(static use => !use.StartsWith(AdminNamespace, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
     }
 
