@@ -53,6 +53,14 @@ internal static partial class AuthorizationLog
             + "To require a token, write [Authorize(AuthenticationSchemes = \"Bearer\")]. To accept both, write \"Bearer,Certificate\"")]
     public static partial void CertificateSuffices(ILogger logger, string service);
 
+    [LoggerMessage(
+        2110,
+        LogLevel.Warning,
+        "The [Authorize] attributes of {Service} apply to calls of {Methods}, because {Outer} may get that class from the container. "
+            + "If it does, put the attributes on the contract's methods or on the class that is served. If it doesn't, add the "
+            + "first class's name to {Setting}")]
+    public static partial void RulesAdopted(ILogger logger, string service, string methods, string outer, string setting);
+
     [LoggerMessage(2120, LogLevel.Information, "Closed the connection of the client at {RemoteEndPoint}, which needs a renewed certificate to reconnect: {Reason}")]
     public static partial void CertificateExpired(ILogger logger, IPEndPoint remoteEndPoint, string reason);
 

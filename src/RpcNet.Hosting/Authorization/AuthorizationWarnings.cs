@@ -8,13 +8,14 @@ namespace RpcNet.Hosting.Authorization;
 
 /// <summary>Warns at the start where a server may admit other callers than the application's code suggests.</summary>
 /// <remarks>Each warning has the category of its class, so that an application can turn off the one that it has checked.</remarks>
-internal sealed class AuthorizationWarnings(RpcNetRegistration process, ILoggerFactory loggers)
+internal sealed class AuthorizationWarnings(RpcNetRegistration process, RpcNetSettings settings, ILoggerFactory loggers)
 {
     /// <summary>Handlers whose credentials a call can't have, or that RpcNet doesn't need a handler for.</summary>
     private static readonly string[] NotForTokens =
         ["CookieAuthenticationHandler", "CertificateAuthenticationHandler", "PolicySchemeHandler"];
 
     private readonly ConcurrentDictionary<(RpcMethod, Type), bool> _reported = new();
+    private readonly ConcurrentDictionary<(RpcMethod, Type), bool> _adopted = new();
 
     /// <summary>Whether a server of the process serves a class itself, which explains why the class exists.</summary>
     public bool IsServed(Type type) => process.Servers.Values.Append(process.Server).SelectMany(static s => s.Members.Values)
@@ -25,11 +26,36 @@ internal sealed class AuthorizationWarnings(RpcNetRegistration process, ILoggerF
     /// <summary>Reports each method of an inner class once. Can be called concurrently.</summary>
     public void ReportHiddenRules(List<(RpcMethod Method, Type Inner, Type Outer)> hidden)
     {
+        hidden.RemoveAll(h => RegisteredClasses.IsUnreachable(h.Inner, settings.Options.Authorization));
         hidden.RemoveAll(h => !_reported.TryAdd((h.Method, h.Inner), true));
         foreach (var found in hidden.GroupBy(static h => h.Inner))
         {
             var names = string.Join(", ", found.Select(static f => f.Method.FullName));
             AuthorizationLog.RulesHidden(LoggerOf(found.Key), found.Key.Name, found.First().Outer.Name, names, CategoryOf(found.Key));
+        }
+    }
+
+    /// <summary>Reports each method of an inner class once. Can be called concurrently.</summary>
+    public void ReportAdoptedRules(RpcMethod method, Type inner, Type outer)
+    {
+        if (!_adopted.ContainsKey((method, inner)))
+        {
+            ReportAdoptedRules([(method, inner, outer)]);
+        }
+    }
+
+    /// <inheritdoc cref="ReportAdoptedRules(RpcMethod, Type, Type)"/>
+    public void ReportAdoptedRules(List<(RpcMethod Method, Type Inner, Type Outer)> adopted)
+    {
+        adopted.RemoveAll(a => !_adopted.TryAdd((a.Method, a.Inner), true));
+        foreach (var found in adopted.GroupBy(static a => a.Inner))
+        {
+            var names = string.Join(", ", found.Select(static f => f.Method.FullName));
+            var setting = $"{settings.Section}:Authorization:{nameof(RpcNetAuthorizationOptions.UnreachableClasses)}";
+
+            // An application that has turned off the warnings about the class must still learn why calls are refused.
+            var logger = SafeLogger.Create(loggers, AuthorizationLog.Category);
+            AuthorizationLog.RulesAdopted(logger, found.Key.Name, names, found.First().Outer.Name, setting);
         }
     }
 

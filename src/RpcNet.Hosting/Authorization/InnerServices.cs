@@ -37,7 +37,7 @@ internal sealed class InnerServices(Type contract)
     /// <summary>Whether a class may pass calls to another one without <see cref="Read"/> finding it.</summary>
     /// <param name="type">The class.</param>
     /// <param name="inner">The other class.</param>
-    /// <param name="needsEvidence">Whether a class is trusted unless its fields or its code show a way to the other class.</param>
+    /// <param name="needsEvidence">Whether a class is trusted unless its fields show a way to the other class.</param>
     public bool MayHide(Type type, Type inner, bool needsEvidence)
     {
         var readable = FindFields(type, inWrappers: true);
@@ -47,10 +47,13 @@ internal sealed class InnerServices(Type contract)
         var isDecorator = readable.Any(f =>
             isGiven || IsTargetOfProxy(f) || (f.IsInitOnly && !f.FieldType.IsAssignableTo(typeof(IEnumerable))));
         var isNamed = readable.Any(f => ContentOf(f.FieldType) == inner && f.FieldType.IsSubclassOf(typeof(Delegate)));
-        var hasSource = GetFields(type).Any(f => IsSource(f.FieldType, MaxDepth));
+        var hasSource = GetFields(type).Any(f => IsSource(f.FieldType, MaxDepth, anyDelegate: true));
         var mayCreate = !isDecorator && (!needsEvidence || readable.Length > 0);
-        return !isNamed && (hasSource || mayCreate || MethodCalls.Find(type).Any(called => Supplies(called, inner)));
+        return !isNamed && (hasSource || mayCreate);
     }
+
+    /// <summary>Whether a class has a container, or another field that gives it services that <see cref="Read"/> doesn't find.</summary>
+    public bool CanFetch(Type type) => GetFields(type).Any(f => IsSource(f.FieldType, MaxDepth, anyDelegate: false));
 
     /// <summary>Whether an interceptor of any contracts has a delegate or a container that can give it a service of this one.</summary>
     public bool MayFetch(Type interceptor) => GetFields(interceptor).Select(static f => f.FieldType).Any(type => IsContainer(type)
@@ -66,26 +69,36 @@ internal sealed class InnerServices(Type contract)
     private static bool IsTargetOfProxy(FieldInfo field) =>
         field.FieldType == typeof(object) && field.DeclaringType!.IsSubclassOf(typeof(DispatchProxy));
 
-    /// <summary>Whether a call creates a class or looks it up. LINQ only returns what a field has.</summary>
-    private bool Supplies(MethodBase called, Type inner) => called switch
-    {
-        ConstructorInfo => called.DeclaringType == inner,
-        MethodInfo { IsStatic: true, ReturnType: var result } => IsDirect(result) && result.IsAssignableFrom(inner)
-            && called.DeclaringType?.Namespace is not ("System.Linq" or "System.Collections.Generic" or "System.Threading"),
-        _ => false,
-    };
-
     private bool IsDirect(Type type) => type != typeof(object) && (type.IsAssignableTo(contract) || type.IsAssignableFrom(contract));
 
     private bool CanRead(Type type, int depth) =>
         IsDirect(type) || (depth > 0 && ContentOf(type) is { } content && CanRead(content, depth - 1));
 
     /// <summary>Whether a class can get a service from an object of this type that <see cref="Read"/> doesn't find.</summary>
-    private bool IsSource(Type type, int depth) =>
-        type.IsSubclassOf(typeof(Delegate)) || IsContainer(type)
-        || (depth > 0 && !IsDirect(type) && (ContentOf(type) is { } content ? IsSource(content, depth - 1)
-            : type.GetMethods().Select(static m => m.ReturnType).Concat(GetFields(type).Select(static f => f.FieldType))
-                .Any(t => CanRead(t, MaxDepth) || t.GenericTypeArguments.Any(IsDirect))));
+    private bool IsSource(Type type, int depth, bool anyDelegate)
+    {
+        if (type.IsSubclassOf(typeof(Delegate)))
+        {
+            var namesClass = ContentOf(type) is not null;
+            return anyDelegate || (!namesClass && ResultOf(type) is { } result && (result == typeof(object) || MayHold(result)));
+        }
+
+        if (IsContainer(type))
+        {
+            return true;
+        }
+
+        if (depth == 0 || IsDirect(type))
+        {
+            return false;
+        }
+
+        return ContentOf(type) is { } content
+            ? IsSource(content, depth - 1, anyDelegate)
+            : type.GetMethods().Select(static m => m.ReturnType).Concat(GetFields(type).Select(static f => f.FieldType)).Any(MayHold);
+    }
+
+    private bool MayHold(Type type) => CanRead(type, MaxDepth) || type.GenericTypeArguments.Any(IsDirect);
 
     private Type? ContentOf(Type type)
     {

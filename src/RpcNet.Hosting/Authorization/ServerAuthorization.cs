@@ -22,10 +22,12 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
     private readonly List<MethodAuthorization> _methods = [];
     private readonly Dictionary<RpcMethod, ObjectAuthorization> _objects = [];
     private readonly Dictionary<Type, Implementations> _implementations = [];
+    private readonly Dictionary<ServedObject, RegisteredClasses> _registered = [];
     private readonly List<EndpointAuthorization> _endpoints = [];
     private readonly RpcNetRegistration _process = services.GetRequiredService<RpcNetRegistration>();
 
-    private AuthorizationWarnings Warnings => field ??= new(_process, services.GetRequiredService<ILoggerFactory>());
+    private AuthorizationWarnings Warnings =>
+        field ??= new(_process, services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<ILoggerFactory>());
 
     private MethodRules Rules => field ??= new MethodRules(
         services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<IHostEnvironment>().IsDevelopment(), _policies.Provider,
@@ -75,6 +77,8 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             throw new RpcNetStartupException([.. problems.Distinct()]);
         }
 
+        var adopted = _objects.SelectMany(static o => o.Value.FindAdopted(), static (o, a) => (o.Key, a.Inner, a.Outer));
+        Warnings.ReportAdoptedRules([.. adopted]);
         Warnings.ReportHiddenRules([.. _objects.SelectMany(static o => o.Value.FindHidden(), static (o, h) => (o.Key, h.Inner, h.Outer))]);
         if (registration.HasServices && !_authentication.AcceptsTokens)
         {
@@ -104,7 +108,14 @@ internal sealed class ServerAuthorization(ServerRegistration registration, IServ
             _implementations[served.Contract] = classes = Implementations.Find(served.Contract, _process.Services);
         }
 
-        var objects = _objects[method.Descriptor] = new ObjectAuthorization(served, authorization, () => Rules, classes, Warnings);
+        if (!_registered.TryGetValue(served, out var registered))
+        {
+            var options = services.GetRequiredService<RpcNetSettings>().Options.Authorization;
+            _registered[served] = registered = new RegisteredClasses(served, _process, options);
+        }
+
+        var objects = new ObjectAuthorization(served, authorization, () => Rules, classes, registered, Warnings);
+        _objects[method.Descriptor] = objects;
         var guard = objects.CreateGuard(canActivate: method.Activate is not null, hasFilters: registration.Filters.Count > 0);
         if (served.FindEndpoints is null)
         {

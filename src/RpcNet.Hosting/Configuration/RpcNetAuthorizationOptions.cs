@@ -30,6 +30,14 @@ public sealed class RpcNetAuthorizationOptions
     public IDictionary<string, string> Methods { get; set; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
+    /// The names of registered classes to which no served class passes calls. Otherwise, the [Authorize] attributes of such a class also
+    /// apply to other classes of its contract that may get it from the container. A class that is served, or that a decorator holds in a
+    /// field, keeps its attributes.
+    /// </summary>
+    /// <value>Default: none. A name is that of the class, with or without its namespace.</value>
+    public IList<string> UnreachableClasses { get; set; } = [];
+
+    /// <summary>
     /// Whether a running call ends with Unauthenticated when its token expires. Otherwise, the token is checked only when the call starts. Set
     /// it to true if users must not keep a stream for longer than their token.
     /// </summary>

@@ -33,9 +33,6 @@ public sealed class HiddenRulesTests
         ["object"] = (static () => Wrap<object>(new Vault(), static o => (IVault)o), IsReported),
         ["new in the method"] = (static () => Wrap(0, static _ => new Vault()), IsReported),
         ["field that a call fills"] = (static () => new Late(), IsReported),
-        ["new beside a field"] = (static () => new Optional(null), IsReported),
-        ["new in an async method beside a field"] = (static () => new OptionalAsync(null), IsReported),
-        ["static lookup beside a field"] = (static () => new Locating(null), IsReported),
         ["keyed service"] = (static () => Wrap<IServiceProvider>(
             new ServiceCollection().AddKeyedSingleton<IVault, Vault>(1).BuildServiceProvider(),
             static p => p.GetRequiredKeyedService<IVault>(1)), IsReported),
@@ -75,6 +72,12 @@ public sealed class HiddenRulesTests
 
     [RpcService("hidden.Chest")]
     public interface IChest
+    {
+        ValueTask<int> OpenAsync();
+    }
+
+    [RpcService("hidden.Box")]
+    public interface IBox
     {
         ValueTask<int> OpenAsync();
     }
@@ -120,6 +123,15 @@ public sealed class HiddenRulesTests
         });
 
         Assert.False(host.Log.Has(2107));
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task Decorator_ThatHoldsNoService_IsReportedAtItsFirstCall()
+    {
+        await using var host = await StartAsync(static rpc => rpc.AddService<IBox>(new Optional(null)));
+
+        Assert.Equal(1, await host.Connect(name: null).CreateClient<IBox>().OpenAsync());
+        Assert.Contains("of Box are ignored if Optional passes", host.Logged(2107));
     }
 
     [Fact(Timeout = 60_000)]
@@ -255,23 +267,15 @@ public sealed class HiddenRulesTests
         protected override IVault Inner => field ??= new Vault();
     }
 
-    private sealed class Optional(IVault? given) : Forwarding
+    [Authorize(Roles = "admin")]
+    private sealed class Box : IBox
     {
-        protected override IVault Inner => given ?? new Vault();
+        public ValueTask<int> OpenAsync() => new(1);
     }
 
-    private sealed class OptionalAsync(IVault? given) : IVault
+    private sealed class Optional(IBox? given) : IBox
     {
-        public async ValueTask<int> OpenAsync() => await (given ?? new Vault()).OpenAsync();
-
-        public ValueTask<int> LookAsync() => new(1);
-    }
-
-    private sealed class Locating(IVault? given) : Forwarding
-    {
-        private static IVault Shared { get; } = new Vault();
-
-        protected override IVault Inner => given ?? Shared;
+        public ValueTask<int> OpenAsync() => (given ?? new Box()).OpenAsync();
     }
 
     private sealed class Repeating(Func<IVault> create) : Forwarding
