@@ -42,7 +42,7 @@ public static partial class RpcServiceEndpointExtensions
 
         var backend = ServiceBackend.Find(contract, client, services);
         var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.AspNetCore.Services");
-        var binder = new ContractBinder<TService>(methods ?? (static _ => true));
+        var binder = new ContractBinder<TService>(methods ?? (static _ => true), backend.Implementation);
         contract.Bind(binder);
         binder.Omitted.ForEach(omitted => LogOmitted(logger, omitted.Method.FullName, omitted.Reason));
         var group = endpoints.MapGroup("").WithTags(contract.ServiceName);

@@ -6,7 +6,7 @@ using RpcNet.Serialization;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Finds the methods of a contract that HTTP can carry, and why it can't carry the others.</summary>
-internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) : IRpcMethodBinder<TService>
+internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted, Type? implementation) : IRpcMethodBinder<TService>
     where TService : class
 {
     private const string TakesMessages = "it takes a stream of messages";
@@ -78,10 +78,11 @@ internal sealed class ContractBinder<TService>(Func<RpcMethod, bool> isWanted) :
                     : forms.Result is null ? ResponseKind.None
                     : ResponseKind.Json;
                 var takesBytes = method.Kind == RpcMethodKind.ClientStreaming;
-                var rules = MethodAttributes.Read(typeof(TService), method, typeof(TService));
+                var rules = MethodAttributes.Read(typeof(TService), method, implementation ?? typeof(TService));
                 Methods.Add(new HttpMethodModel(method, declaration, forms, takesBytes, response, forward)
                 {
                     IsGuarded = rules.Count > 0 && !rules.Exists(static a => a.Opens),
+                    IsPublic = rules.Exists(static a => a.Opens),
                     ReadArguments = (json, limit, isForwarded) => forms.Arguments.Read(json, request, limit, isForwarded),
                 });
                 return;

@@ -28,8 +28,11 @@ internal enum ResponseKind
 internal sealed record HttpMethodModel(
     RpcMethod Method, MethodInfo Declaration, MethodForms Forms, bool TakesBytes, ResponseKind Response, Func<RpcInvoker, HttpExchange, RpcCallOptions, Task> ForwardAsync)
 {
-    /// <summary>Whether the contract's own attributes refuse some callers.</summary>
+    /// <summary>Whether the attributes of the contract or of a local service's class refuse some callers.</summary>
     public bool IsGuarded { get; init; }
+
+    /// <summary>Whether the contract or a local service's class has [AllowAnonymous] for the method.</summary>
+    public bool IsPublic { get; init; }
 
     /// <summary>Calls <see cref="ArgumentsForm.Read"/> for the method's type of request.</summary>
     public required Func<ReadOnlyMemory<byte>, ExpansionLimit, bool, CallArguments> ReadArguments { get; init; }

@@ -26,9 +26,16 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     /// <summary>Whether a stream has begun, so that the status and the headers are final.</summary>
     public bool HasBegun { get; private set; }
 
+    private OutputCacheContext? Cache => http.Features.Get<IOutputCacheFeature>()?.Context;
+
     /// <summary>Adds metadata or trailers as headers, unless the response has begun.</summary>
     public void AddHeaders(RpcMetadata? metadata)
     {
+        if (SharedAnswers.IsMarkedPrivate(metadata))
+        {
+            KeepOutOfCache();
+        }
+
         if (metadata is null || HasBegun)
         {
             return;
@@ -41,7 +48,25 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
     }
 
     /// <summary>The output cache answers before the service can authorize, and takes each status 200 for a success.</summary>
-    public void KeepOutOfCache() => http.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
+    public void KeepOutOfCache() => Cache?.AllowCacheStorage = false;
+
+    /// <summary>Keeps the response out of the output cache if the request may identify its caller.</summary>
+    /// <param name="metadata">What the service gets of the request's headers.</param>
+    /// <param name="passesUser">Whether the service gets the user that this application has authenticated.</param>
+    public void LimitCaching(RpcMetadata metadata, bool passesUser)
+    {
+        if (Cache is not { } cache)
+        {
+            return;
+        }
+
+        var hasUser = http.User.Identities.Any(static i => i.IsAuthenticated);
+        var isPublic = model.IsPublic && !(hasUser && passesUser);
+        if (model.IsGuarded || !SharedAnswers.MayStore(metadata, cache.CacheVaryByRules.HeaderNames, hasUser, isPublic))
+        {
+            KeepOutOfCache();
+        }
+    }
 
     /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
     public void SetResult(ReadOnlyMemory<byte> payload)
@@ -98,7 +123,9 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
             case ResponseKind.None:
             case ResponseKind.Bytes when !HasBegun:
                 http.Response.StatusCode = StatusCodes.Status204NoContent;
-                return ValueTask.CompletedTask;
+
+                // Until the response has started, a policy can allow its storage again.
+                return Cache is { AllowCacheStorage: false } ? new(http.Response.Body.FlushAsync(CancellationToken.None)) : default;
             case ResponseKind.Json:
                 http.Response.ContentType = "application/json; charset=utf-8";
                 http.Response.ContentLength = _unsent.Count;

@@ -54,6 +54,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
         try
         {
             var metadata = exchange.Request.ReadMetadata();
+            exchange.Response.LimitCaching(metadata, KnowsUser);
             if (client is not null)
             {
                 await ForwardAsync(exchange, model, metadata).ConfigureAwait(false);
@@ -81,13 +82,6 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
 
     private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
     {
-        // Only the worker knows all of its rules, so any token or user may be what admits the caller.
-        var hasUser = exchange.Http.User.Identities.Any(static i => i.IsAuthenticated) && KnowsUser;
-        if (model.IsGuarded || hasUser || exchange.Http.Request.Headers.Authorization.Count > 0)
-        {
-            exchange.Response.KeepOutOfCache();
-        }
-
         await exchange.Request.ReceiveAsync(isForwarded: true, exchange.Aborted).ConfigureAwait(false);
         Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
         var options = new RpcCallOptions

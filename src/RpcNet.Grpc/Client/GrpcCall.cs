@@ -35,6 +35,9 @@ internal sealed class GrpcCall
     /// <summary>Whether the server has sent headers, even empty ones.</summary>
     public bool HasHeaders => _headers is not null && _headers != NoHeaders;
 
+    /// <summary>Whether the server has said at the end of a forwarded call that no cache may store the answer.</summary>
+    public bool IsPrivate => SharedAnswers.IsMarkedPrivate(_trailers);
+
     /// <summary>Null while the call runs, and if it has succeeded.</summary>
     public RpcException? Failure { get; private set; }
 

@@ -76,6 +76,7 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     {
         using var onStopped = forwarder.Stopped.UnsafeRegister(static call => ((GrpcCall)call!).Cancel(), call);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        GatewayCaching.CheckOutcome(context.GetHttpContext(), call);
         await _reads.EndAsync(static end => end.Cancel(), _inputEnd).ConfigureAwait(false);
         await headers.ConfigureAwait(false);
         context.CancellationToken.ThrowIfCancellationRequested();

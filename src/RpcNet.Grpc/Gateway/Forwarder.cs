@@ -33,6 +33,7 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             throw new RpcException(new Status(StatusCode.InvalidArgument, malformed.Message));
         }
 
+        GatewayCaching.CheckRequest(http, metadata);
         metadata.Add(CallHeaders.Host, http.Request.Host.Value ?? "");
         if (http.Request.Headers.GrpcEncoding is [{ } encoding])
         {

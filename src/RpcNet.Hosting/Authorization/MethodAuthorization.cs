@@ -38,12 +38,12 @@ internal sealed class MethodAuthorization(
             throw Denied(rule, context, problem);
         }
 
-        if (rule.NeedsUser || rule.Policies.Length > 0)
+        var caller = context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
+        if (rule.NeedsUser || rule.Policies.Length > 0 || caller.IsAuthenticated)
         {
             context.Call.OnRestricted();
         }
 
-        var caller = context.Call.Caller ?? new CallerIdentity(context.Call.CreateUser());
         if (rule.NeedsUser && !caller.IsAuthenticated)
         {
             throw Unauthenticated(rule, context, caller.Failure);

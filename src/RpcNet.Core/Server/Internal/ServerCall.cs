@@ -100,6 +100,14 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override ClaimsPrincipal CreateUser() => IgnoresCertificate ? base.CreateUser() : Connection.CreateUser();
 
+    public sealed override void OnRestricted()
+    {
+        if (_isForwarded)
+        {
+            SharedAnswers.MarkPrivate(Context!.Trailers);
+        }
+    }
+
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
     protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)
     {

@@ -113,7 +113,7 @@ internal abstract class IncomingCall
     /// <param name="schemes">The authentication schemes that the method asks for.</param>
     public virtual ValueTask<CallerIdentity?> AuthenticateAsync(IReadOnlyList<string> schemes) => default;
 
-    /// <summary>Tells the door that a rule applies which refuses some callers. The response must not be shared with others.</summary>
+    /// <summary>Tells the door that a rule applies, or that the caller is known. The response must not be shared with others.</summary>
     public virtual void OnRestricted()
     {
     }
