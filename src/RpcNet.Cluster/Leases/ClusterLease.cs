@@ -14,8 +14,12 @@ public abstract class ClusterLease
     public abstract long FencingNumber { get; }
 
     /// <summary>
-    /// Whether the lease still lasts. This reads the clock, so it's false at once when a paused process continues too late; the job's token is
-    /// cancelled a moment later.
+    /// Whether the lease still lasts. This reads the clocks, so it's false at once when a paused process or a suspended machine continues too
+    /// late; the job's token is cancelled a moment later.
     /// </summary>
+    /// <remarks>
+    /// Setting the time of day looks like a suspension. This is then false until the store has confirmed the lease, and the token isn't
+    /// cancelled. A job that returns after it has read false is started again.
+    /// </remarks>
     public abstract bool IsHeld { get; }
 }

@@ -47,6 +47,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     private volatile bool _hasQuorum;
     private volatile bool _isStarting;
     private long _lastInput;
+    private long _lastInputTimeOfDay;
 
     /// <summary>Creates the node. Nothing runs before <see cref="StartAsync"/>.</summary>
     /// <param name="options">Read once. Without a NodeId the node gets a random one.</param>
@@ -127,9 +128,11 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     internal StopWatchdog Watchdog { get => _hub.Watchdog; set => _hub.Watchdog = value; }
 
     /// <inheritdoc/>
-    public bool HasQuorum =>
-        _options.Quorum == QuorumRule.None
-        || (_hasQuorum && _loop.Now.Ticks - Interlocked.Read(ref _lastInput) < _settings.Partition.StableViewTime.Ticks);
+    public bool HasQuorum => _options.Quorum == QuorumRule.None || (TimeSinceInput < _settings.Partition.StableViewTime && _hasQuorum);
+
+    /// <summary>After a pause or a suspension, the machine's view is out of date until its next input. Only the time of day shows a suspension.</summary>
+    private TimeSpan TimeSinceInput => TimeSpan.FromTicks(Math.Max(
+        _loop.Now.Ticks - Interlocked.Read(ref _lastInput), _time.GetUtcNow().UtcTicks - Interlocked.Read(ref _lastInputTimeOfDay)));
 
     /// <inheritdoc/>
     public string? Exclusion => _loop.Read(static (machine, now) => machine.Exclusion(now));
@@ -424,6 +427,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     {
         _hasQuorum = machine.HasQuorum;
         Interlocked.Exchange(ref _lastInput, now.Ticks);
+        Interlocked.Exchange(ref _lastInputTimeOfDay, _loop.InputTimeOfDay.UtcTicks);
         _view.Update(machine);
         if (now >= _nextIdleCheck)
         {

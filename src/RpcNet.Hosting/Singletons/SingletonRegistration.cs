@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Leases;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Singletons;
@@ -39,8 +40,11 @@ internal sealed record SingletonRegistration(Type Type, string Name, TimeSpan Du
             });
             await (await Task.WhenAny((job as BackgroundService)?.ExecuteTask ?? cancelled.Task, cancelled.Task).ConfigureAwait(false)).ConfigureAwait(false);
 
-            // A job that is done keeps its lease, or the next member would run it again.
-            await cancelled.Task.ConfigureAwait(false);
+            // A job that is done keeps its lease, or the next member would run it again. One that has given up because of a doubt isn't done.
+            if (lease is not HeldLease { WasDenied: true })
+            {
+                await cancelled.Task.ConfigureAwait(false);
+            }
         }
         finally
         {

@@ -129,13 +129,13 @@ internal sealed class JobCluster(Store store, int seed = 1) : IAsyncDisposable
         }
     }
 
-    /// <summary>Work that writes to a fenced database. It may be refused only until a woken member's lease would have run out.</summary>
+    /// <summary>Work that writes to a fenced database. The database must never refuse it.</summary>
     public async Task WriteAsync(Run run, TimeProvider time)
     {
         while (true)
         {
             await Task.Delay(TimeSpan.FromSeconds(0.5), time, run.Token);
-            if (run.Lease.IsHeld && Members.Now - (run.WokeAt ?? double.MinValue) > 0.7 * LeaseSeconds)
+            if (run.Lease.IsHeld)
             {
                 run.To = run.WokeAt is null ? run.To : null;
                 if (run.Lease.FencingNumber != _highestFence)

@@ -1,8 +1,18 @@
 namespace RpcNet.Cluster.Leases;
 
 /// <summary>A lease that this process has taken, with its deadline on the monotonic clock. Once that has passed, nothing extends it.</summary>
+/// <remarks>
+/// If only the time of day says that the deadline may have passed, the lease is in doubt: <see cref="IsHeld"/> is false, and the job goes
+/// on for a moment. A write that succeeds in that time ends the doubt. Otherwise the lease ends.
+/// </remarks>
 internal sealed class HeldLease : ClusterLease
 {
+    /// <summary>No timer fires when a machine wakes, so the clocks are compared this often.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A store that works answers within this time. With a check, it fits into the last 30 % of the shortest lease.</summary>
+    private static readonly TimeSpan LongestDoubt = TimeSpan.FromSeconds(1);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly object _gate = new();
@@ -10,16 +20,19 @@ internal sealed class HeldLease : ClusterLease
     private readonly TimeSpan _validity;
     private readonly Action<Exception> _callbackFailed;
     private readonly ITimer? _timer;
-    private long _confirmed;
+    private volatile TaskCompletionSource _doubted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _wasDenied;
+    private ClockReading _confirmed;
+    private long? _doubtedSince;
     private bool _isOver;
 
     /// <param name="name">The singleton's name.</param>
     /// <param name="fencingNumber">The number that the store has.</param>
-    /// <param name="sent">The timestamp before the write that took the lease.</param>
+    /// <param name="sent">The clocks before the write that took the lease.</param>
     /// <param name="validity">How long the job may run after a write was sent.</param>
     /// <param name="time">The clock.</param>
     /// <param name="callbackFailed">Gets what the callbacks of <see cref="Token"/> throw.</param>
-    public HeldLease(string name, long fencingNumber, long sent, TimeSpan validity, TimeProvider time, Action<Exception> callbackFailed)
+    public HeldLease(string name, long fencingNumber, ClockReading sent, TimeSpan validity, TimeProvider time, Action<Exception> callbackFailed)
     {
         (Name, FencingNumber, _confirmed, _validity, _time, _callbackFailed) = (name, fencingNumber, sent, validity, time, callbackFailed);
         if (time == TimeProvider.System)
@@ -29,7 +42,9 @@ internal sealed class HeldLease : ClusterLease
         }
         else
         {
-            _timer = time.CreateTimer(static lease => ((HeldLease)lease!).End(), this, Remaining, Timeout.InfiniteTimeSpan);
+            _timer = time.CreateTimer(
+                static lease => ((HeldLease)lease!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            OnTimer();
         }
     }
 
@@ -37,7 +52,15 @@ internal sealed class HeldLease : ClusterLease
 
     public override long FencingNumber { get; }
 
-    public override bool IsHeld => Remaining > TimeSpan.Zero;
+    public override bool IsHeld
+    {
+        get
+        {
+            var isHeld = IsCertain;
+            _wasDenied = !isHeld;
+            return isHeld;
+        }
+    }
 
     /// <summary>The job's token.</summary>
     public CancellationToken Token => _stop.Token;
@@ -45,26 +68,62 @@ internal sealed class HeldLease : ClusterLease
     /// <summary>Completes when the lease no longer lasts.</summary>
     public Task Ended => _ended.Task;
 
+    /// <summary>Completes when the lease is in doubt. After a write has ended the doubt, this is a new task.</summary>
+    public Task Doubted => _doubted.Task;
+
+    /// <summary>Whether the job may go on. Unlike <see cref="IsHeld"/>, this is true during a doubt.</summary>
+    public bool Lasts => Remaining > TimeSpan.Zero;
+
+    /// <summary>Whether the lease lasts, and isn't in doubt. This is <see cref="IsHeld"/> for RpcNet's own use.</summary>
+    public bool IsCertain
+    {
+        get
+        {
+            lock (_gate)
+            {
+                CheckClocks();
+                return Lasts && _doubtedSince is null;
+            }
+        }
+    }
+
+    /// <summary>Whether <see cref="IsHeld"/> was false when the application last read it.</summary>
+    public bool WasDenied => _wasDenied;
+
     private TimeSpan Remaining
     {
         get
         {
             lock (_gate)
             {
-                return !_isOver && _validity - _time.GetElapsedTime(_confirmed) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
+                var left = _validity - _time.GetElapsedTime(_confirmed.Timestamp);
+                if (_doubtedSince is { } since)
+                {
+                    left = Shorter(left, LongestDoubt - _time.GetElapsedTime(since));
+                }
+
+                return _isOver || left < TimeSpan.Zero ? TimeSpan.Zero : left;
             }
         }
     }
 
-    /// <param name="sent">The timestamp before a write that has succeeded.</param>
-    public void Extend(long sent)
+    /// <param name="sent">The clocks before a write that has succeeded.</param>
+    public void Extend(ClockReading sent)
     {
         lock (_gate)
         {
-            if (IsHeld)
+            if (!Lasts)
             {
-                _confirmed = sent;
-                _timer?.Change(Remaining, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            _confirmed = sent;
+
+            // A write from before the suspension proves nothing.
+            if (_doubtedSince is not null && !sent.MayBeOlderThan(_validity, _time))
+            {
+                _doubtedSince = null;
+                _doubted = new(TaskCreationOptions.RunContinuationsAsynchronously);
             }
         }
     }
@@ -101,13 +160,45 @@ internal sealed class HeldLease : ClusterLease
         StopJob();
     }
 
+    private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    private void CheckClocks()
+    {
+        if (_doubtedSince is null && _confirmed.MayBeOlderThan(_validity, _time) && Lasts)
+        {
+            _doubtedSince = _time.GetTimestamp();
+            _doubted.SetResult();
+        }
+    }
+
+    /// <summary>Returns how long to wait until the next check; zero if the lease has ended.</summary>
+    private TimeSpan Check()
+    {
+        CheckClocks();
+        return Shorter(Remaining, CheckInterval);
+    }
+
+    private void OnTimer()
+    {
+        lock (_gate)
+        {
+            if (Check() is { Ticks: > 0 } wait)
+            {
+                _timer!.Change(wait, Timeout.InfiniteTimeSpan);
+                return;
+            }
+        }
+
+        End();
+    }
+
     private void WaitForDeadline()
     {
         lock (_gate)
         {
-            while (Remaining is { Ticks: > 0 } left)
+            while (Check() is { Ticks: > 0 } wait)
             {
-                Monitor.Wait(_gate, left + TimeSpan.FromMilliseconds(1));
+                Monitor.Wait(_gate, wait + TimeSpan.FromMilliseconds(1));
             }
         }
 

@@ -40,10 +40,10 @@ internal sealed class LeaseClient(SingletonJob job, string holder, ILeaseStore s
 
     /// <param name="cancellationToken">Prevents a write. One that has begun goes on, so that the caller learns of a lease that it must release.</param>
     /// <param name="abandoning">Ends the attempt at once.</param>
-    /// <returns>The fencing number and the timestamp before the write; null if the lease wasn't taken.</returns>
-    public async Task<(long Fence, long Sent)?> TryTakeAsync(CancellationToken cancellationToken, CancellationToken abandoning)
+    /// <returns>The fencing number and the clocks before the write; null if the lease wasn't taken.</returns>
+    public async Task<(long Fence, ClockReading Sent)?> TryTakeAsync(CancellationToken cancellationToken, CancellationToken abandoning)
     {
-        (long, long)? taken = null;
+        (long, ClockReading)? taken = null;
         LostRace = false;
         await TryAsync(TakeAsync, showsHealth: true, abandoning).ConfigureAwait(false);
         return taken;
@@ -61,7 +61,7 @@ internal sealed class LeaseClient(SingletonJob job, string holder, ILeaseStore s
             }
 
             // The time of day carries the order over the loss of a store, and over a change to another one.
-            var (fence, sent) = (Math.Max(_highestFence + 1, time.GetUtcNow().ToUnixTimeMilliseconds()), time.GetTimestamp());
+            var (fence, sent) = (Math.Max(_highestFence + 1, time.GetUtcNow().ToUnixTimeMilliseconds()), ClockReading.Now(time));
             LostRace = !await WriteAsync(holder, fence, token).ConfigureAwait(false);
             (taken, Obstacle) = (LostRace ? null : (fence, sent), LostRace ? "another member was faster, or too few agree" : null);
         }
@@ -71,7 +71,7 @@ internal sealed class LeaseClient(SingletonJob job, string holder, ILeaseStore s
     /// <returns>Whether it was extended.</returns>
     public async Task<bool> TryRenewAsync(HeldLease lease, CancellationToken cancellationToken)
     {
-        var sent = time.GetTimestamp();
+        var sent = ClockReading.Now(time);
         var isRenewed = false;
         await TryAsync(RenewAsync, showsHealth: true, cancellationToken).ConfigureAwait(false);
         return isRenewed;

@@ -38,4 +38,7 @@ internal static partial class LeaseLog
 
     [LoggerMessage(3120, LogLevel.Error, "The singleton {Name} shares its lease: {Reason}")]
     public static partial void Clash(ILogger logger, string name, string reason);
+
+    [LoggerMessage(3121, LogLevel.Information, "The lease of the singleton {Name} is in doubt until it's renewed: this machine was suspended, or its clock was set")]
+    public static partial void InDoubt(ILogger logger, string name);
 }

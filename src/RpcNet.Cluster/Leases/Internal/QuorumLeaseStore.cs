@@ -22,7 +22,7 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
     private readonly LeaseRequest _read = new(LeaseStep.Read, lease, new LeaseRecord { Duration = duration });
 
     /// <summary>Both clocks before the last write that a majority granted.</summary>
-    private (long Timestamp, DateTimeOffset TimeOfDay) _granted;
+    private ClockReading _granted;
 
     public async ValueTask<LeaseRecord> ReadAsync(string name, CancellationToken cancellationToken)
     {
@@ -55,7 +55,7 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
 
     public async ValueTask<bool> TryWriteAsync(string name, LeaseRecord current, LeaseRecord next, CancellationToken cancellationToken)
     {
-        var sent = (Timestamp: _time.GetTimestamp(), TimeOfDay: _time.GetUtcNow());
+        var sent = ClockReading.Now(_time);
         if (next.Holder is null)
         {
             await ReleaseAsync(current, cancellationToken).ConfigureAwait(false);
@@ -105,7 +105,7 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
 
     private async Task RenewAsync(LeaseRecord record, CancellationToken cancellationToken)
     {
-        if (MayHaveSlept() && !await IsStillPromisedAsync(record, cancellationToken).ConfigureAwait(false))
+        if (MayHaveExpired() && !await IsStillPromisedAsync(record, cancellationToken).ConfigureAwait(false))
         {
             throw new LeaseLostException("this machine may have been suspended for longer than the lease lasts");
         }
@@ -134,7 +134,7 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
     /// <summary>A release tells restarted members that nobody holds the lease. A former holder can't know that, so it withdraws.</summary>
     private Task ReleaseAsync(LeaseRecord record, CancellationToken cancellationToken)
     {
-        var isOver = _time.GetElapsedTime(_granted.Timestamp) >= duration || MayHaveSlept() || IsSuperseded(record);
+        var isOver = MayHaveExpired() || IsSuperseded(record);
 
         // This member may leave next, and its successor may be one that it has only just connected to.
         return TellAllAsync(isOver ? LeaseStep.Withdraw : LeaseStep.Release, record, LongWait, cancellationToken);
@@ -146,14 +146,17 @@ internal sealed class QuorumLeaseStore(LeaseVoters voters, string lease, TimeSpa
 
     private bool IsSuperseded(LeaseRecord record) => voters.Answer(_read).LastRun > record.FencingNumber;
 
-    /// <summary>Only the time of day shows a suspension. It may also have been set, so it's a reason to ask, and orders nothing.</summary>
-    private bool MayHaveSlept() => _time.GetUtcNow() - _granted.TimeOfDay >= duration;
+    private bool MayHaveExpired() => _granted.MayBeOlderThan(duration, _time);
 
     /// <summary>Whether the lease still lasts by the other members' clocks.</summary>
     private async Task<bool> IsStillPromisedAsync(LeaseRecord record, CancellationToken cancellationToken)
     {
-        var answers = await voters.AskAllAsync(_read, LongWait, static _ => true, cancellationToken).ConfigureAwait(false);
-        var witnesses = answers.Where(a => a.Value.Abstains || a.Value.Record.Holder == record.Holder).ToDictionary();
-        return _majority.MayKeep(witnesses) && witnesses.Count >= Math.Min(2, _node.Members.Length);
+        return HasWitnesses(await voters.AskAllAsync(_read, TimeSpan.Zero, HasWitnesses, cancellationToken).ConfigureAwait(false));
+
+        bool HasWitnesses(Dictionary<NodeId, LeaseAnswer> answers)
+        {
+            var witnesses = answers.Where(a => a.Value.Abstains || a.Value.Record.Holder == record.Holder).ToDictionary();
+            return _majority.MayKeep(witnesses) && witnesses.Count >= Math.Min(2, _node.Members.Length);
+        }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class Singleton
     public string Name => _job.Name;
 
     /// <summary>Null unless this member holds the lease.</summary>
-    public long? FencingNumber => _lease is { IsHeld: true } lease ? lease.FencingNumber : null;
+    public long? FencingNumber => _lease is { IsCertain: true } lease ? lease.FencingNumber : null;
 
     /// <summary>What is wrong with the job; null if nothing is.</summary>
     public string? JobProblem => _jobProblem ?? _clash
@@ -147,7 +147,7 @@ internal sealed class Singleton
     /// <returns>What the job threw.</returns>
     private async Task<Exception?> HoldAsync(HeldLease lease, CancellationToken stopping, CancellationToken abandoning)
     {
-        if (!lease.IsHeld || stopping.IsCancellationRequested)
+        if (!lease.IsCertain || stopping.IsCancellationRequested)
         {
             lease.Expire();
             await _client.ReleaseAsync(lease.FencingNumber, abandoning).ConfigureAwait(false);
@@ -188,7 +188,7 @@ internal sealed class Singleton
     /// <summary>Cancels the job's token and waits for the job. The lease is renewed meanwhile, if it still lasts.</summary>
     private async Task StopAsync(HeldLease lease, Task running, CancellationToken abandoning)
     {
-        if (!lease.IsHeld)
+        if (!lease.Lasts)
         {
             MembershipMetrics.Coordination.Losses.Add(1, _client.Tags);
             LeaseLog.Lost(_logger, Name, _client.Obstacle ?? "this process stood still");
@@ -198,7 +198,7 @@ internal sealed class Singleton
         await SetTagAsync(isRunning: false).ConfigureAwait(false);
         var patience = 0.3 * _job.Duration;
         await stopped.WaitAsync(patience, _time, abandoning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!stopped.IsCompleted && lease.IsHeld)
+        if (!stopped.IsCompleted && lease.Lasts)
         {
             _jobProblem = "the job still runs although its token is cancelled";
             LeaseLog.SlowToStop(_logger, Name, patience);
@@ -236,16 +236,25 @@ internal sealed class Singleton
     private async Task RenewAsync(HeldLease lease, CancellationToken cancellationToken)
     {
         var interval = _job.Duration / 5 < RenewalInterval ? _job.Duration / 5 : RenewalInterval;
-        var delay = interval;
+        var isRenewed = true;
         while (true)
         {
-            await Task.Delay(delay, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!lease.IsHeld || cancellationToken.IsCancellationRequested)
+            // Only the store can end a doubt, so it's asked at once.
+            var pause = isRenewed
+                ? lease.Doubted.WaitAsync(interval, _time, cancellationToken)
+                : Task.Delay(interval / 4, _time, cancellationToken);
+            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!lease.Lasts || cancellationToken.IsCancellationRequested)
             {
                 return;
             }
 
-            delay = await _client.TryRenewAsync(lease, cancellationToken).ConfigureAwait(false) ? interval : interval / 4;
+            if (isRenewed && !lease.IsCertain)
+            {
+                LeaseLog.InDoubt(_logger, Name);
+            }
+
+            isRenewed = await _client.TryRenewAsync(lease, cancellationToken).ConfigureAwait(false);
         }
     }
 

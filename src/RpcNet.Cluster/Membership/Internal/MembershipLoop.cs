@@ -43,6 +43,9 @@ internal sealed class MembershipLoop
     /// <summary>The time since the node was created.</summary>
     public TimeSpan Now => _time.GetElapsedTime(_epoch);
 
+    /// <summary>The time of day of the input that's being handled. Only for the callback that follows each input.</summary>
+    public DateTimeOffset InputTimeOfDay { get; private set; }
+
     /// <summary>Completes when the loop is stopped; faults when it has failed.</summary>
     public Task Completion => _inputs.Reader.Completion;
 
@@ -176,7 +179,8 @@ internal sealed class MembershipLoop
     /// </summary>
     private void CheckForSuspension(TimeSpan now, SwimMachine machine)
     {
-        var offset = _time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch - now;
+        InputTimeOfDay = _time.GetUtcNow();
+        var offset = InputTimeOfDay.UtcDateTime - DateTime.UnixEpoch - now;
         var gap = offset - (_clockOffset ?? offset);
         _clockOffset = offset;
         if (gap >= ShortestSuspension)
