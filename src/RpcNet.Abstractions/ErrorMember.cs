@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Reflection;
+using RpcNet.Messages;
 
 namespace RpcNet;
 
@@ -27,6 +28,8 @@ internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPub
         (storage as PropertyInfo)?.SetValue(error, value);
     }
 
+    public abstract void BindTo(MessageScope? scope);
+
     public abstract byte[] Write(IRpcSerializer serializer, object? value);
 
     public abstract object? Read(IRpcSerializer serializer, byte[] payload);
@@ -36,20 +39,18 @@ internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPub
 
 internal sealed class ErrorMember<T>(string name, MemberInfo? storage, bool isPublic) : ErrorMember(name, storage, isPublic)
 {
+    private RpcMarshaller<T> _marshaller = RpcMarshaller.Value<T>();
+
+    public override void BindTo(MessageScope? scope) => _marshaller = ScopedMarshaller<T>.Wrap(_marshaller, scope);
+
     public override byte[] Write(IRpcSerializer serializer, object? value)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        serializer.Serialize(buffer, (T)value!);
+        _marshaller.Write(serializer, buffer, (T)value!);
         return buffer.WrittenSpan.ToArray();
     }
 
-    public override object? Read(IRpcSerializer serializer, byte[] payload)
-    {
-        ReadOnlyMemory<byte> rest = payload;
-        var value = serializer.Deserialize<T>(ref rest);
-        RpcMarshaller.EnsureConsumed(rest);
-        return value;
-    }
+    public override object? Read(IRpcSerializer serializer, byte[] payload) => _marshaller.Read(serializer, payload);
 
-    public override void Describe(IRpcPayloadVisitor visitor) => visitor.Value<T>(isNotNull: false);
+    public override void Describe(IRpcPayloadVisitor visitor) => _marshaller.Describe(visitor);
 }

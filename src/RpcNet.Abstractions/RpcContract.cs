@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using RpcNet.Messages;
 
 namespace RpcNet;
 
@@ -67,8 +68,16 @@ public static class RpcContracts
 {
     /// <summary>Called by generated module initializers.</summary>
     public static void Register<TService>(RpcContract<TService> contract)
-        where TService : class =>
+        where TService : class
+    {
+        // The generators of all releases make this call, in the assembly that has the contract's codecs and shapes.
+        foreach (var method in contract.Methods)
+        {
+            method.BindTo(MessageScope.Of(contract.GetType().Assembly));
+        }
+
         Registered<TService>.Contract = contract;
+    }
 
     /// <summary>Returns the contract of <typeparamref name="TService"/>.</summary>
     /// <exception cref="InvalidOperationException">

@@ -1,3 +1,5 @@
+using RpcNet.Messages;
+
 namespace RpcNet;
 
 /// <summary>The four kinds of calls.</summary>
@@ -77,8 +79,27 @@ public abstract class RpcMethod
     /// <summary>The errors that the contract declares for the method.</summary>
     public IReadOnlyList<RpcDeclaredError> Errors { get; init; } = [];
 
+    /// <summary>The formats of the method's messages; null if no contract or generated code has given it any.</summary>
+    internal MessageScope? Scope { get; private set; }
+
     /// <inheritdoc/>
     public override string ToString() => FullName;
+
+    /// <summary>Gives the method's payloads and errors the formats of a scope. Called before the method's first use.</summary>
+    internal void BindTo(MessageScope? scope)
+    {
+        Scope ??= scope;
+        BindMarshallers();
+        foreach (var error in Errors)
+        {
+            foreach (var member in error.Members)
+            {
+                member.BindTo(Scope);
+            }
+        }
+    }
+
+    private protected abstract void BindMarshallers();
 }
 
 /// <summary>A unary method.</summary>
@@ -102,13 +123,19 @@ public sealed partial class RpcUnaryMethod<TRequest, TResponse> : RpcMethod
     }
 
     /// <summary>Serializes the arguments.</summary>
-    public RpcMarshaller<TRequest> Request { get; }
+    public RpcMarshaller<TRequest> Request { get; private set; }
 
     /// <summary>Serializes the result.</summary>
-    public RpcMarshaller<TResponse> Response { get; }
+    public RpcMarshaller<TResponse> Response { get; private set; }
 
     /// <summary>Returns a request's key (<see cref="RpcAffinityKeyAttribute"/>). Null if the method has none.</summary>
     public Func<TRequest, string?>? GetAffinityKey { get; init; }
+
+    private protected override void BindMarshallers()
+    {
+        Request = ScopedMarshaller<TRequest>.Wrap(Request, Scope);
+        Response = ScopedMarshaller<TResponse>.Wrap(Response, Scope);
+    }
 }
 
 /// <summary>A method that streams messages in at least one direction.</summary>
@@ -138,13 +165,13 @@ public sealed class RpcStreamingMethod<TRequest, TInput, TOutput> : RpcMethod
     }
 
     /// <summary>Serializes the arguments.</summary>
-    public RpcMarshaller<TRequest> Request { get; }
+    public RpcMarshaller<TRequest> Request { get; private set; }
 
     /// <summary>Serializes the messages of the client's stream.</summary>
-    public RpcMarshaller<TInput> Input { get; }
+    public RpcMarshaller<TInput> Input { get; private set; }
 
     /// <summary>Serializes the messages of the server's stream, or its single response.</summary>
-    public RpcMarshaller<TOutput> Output { get; }
+    public RpcMarshaller<TOutput> Output { get; private set; }
 
     /// <summary>Returns a request's key (<see cref="RpcAffinityKeyAttribute"/>). Null if the method has none.</summary>
     public Func<TRequest, string?>? GetAffinityKey { get; init; }
@@ -154,6 +181,13 @@ public sealed class RpcStreamingMethod<TRequest, TInput, TOutput> : RpcMethod
     /// the method can't do that.
     /// </summary>
     public Func<TRequest, TOutput, TRequest>? Resume { get; init; }
+
+    private protected override void BindMarshallers()
+    {
+        Request = ScopedMarshaller<TRequest>.Wrap(Request, Scope);
+        Input = ScopedMarshaller<TInput>.Wrap(Input, Scope);
+        Output = ScopedMarshaller<TOutput>.Wrap(Output, Scope);
+    }
 }
 
 /// <summary>The request of a method without arguments, or the response of a method without a result.</summary>

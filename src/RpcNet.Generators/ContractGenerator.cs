@@ -47,7 +47,7 @@ public sealed class ContractGenerator : IIncrementalGenerator
         var untyped = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => UntypedCalls.IsCandidate(node), static (_, _) => true).Collect();
         var codecs = contracts.Collect().Combine(untyped).Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
             source.Left is ({ IsEmpty: true }, { IsEmpty: true })
-                ? null : CodecWriter.Write(ContractMessages.UnlessRefused(source.Right, cancellationToken)));
+                ? null : CodecWriter.Write(ContractMessages.UnlessRefused(source.Right, cancellationToken), cancellationToken));
         context.RegisterSourceOutput(codecs, static (output, text) =>
         {
             if (text is not null)

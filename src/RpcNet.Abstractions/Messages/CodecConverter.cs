@@ -11,7 +11,7 @@ internal sealed class CodecConverter<T> : MessagePackConverter<T>
     /// <summary>Static, because the library creates the converter itself. Weak, so that assemblies can unload.</summary>
     private static readonly ConditionalWeakTable<ITypeShape, MessageCodec<T>> Codecs = [];
 
-    private readonly MessageCodec<T> _codec = Codecs.First().Value;
+    private readonly MessageCodec<T> _codec = FindCodec();
 
     public static ITypeShape<T> ShapeOf(MessageCodec<T> codec)
     {
@@ -33,5 +33,12 @@ internal sealed class CodecConverter<T> : MessagePackConverter<T>
     {
         var inner = new MessageReader(reader.ReadRaw(context).MsgPack.ToArray()) { IsLimited = AllocationLimit.IsSet };
         return _codec.Read(ref inner);
+    }
+
+    /// <summary>Several assemblies can have such a codec for the type. Each scope has its own converters.</summary>
+    private static MessageCodec<T> FindCodec()
+    {
+        var own = MessageRegistry.Find<T>();
+        return own is IJsonTextCodec or IProtobufCodec or UntypedCodec ? own : Codecs.First().Value;
     }
 }

@@ -16,6 +16,14 @@ public static class MessageCodecs
     /// <summary>Adds the codecs of an assembly. The function returns null for other types.</summary>
     public static void Register(Func<Type, MessageCodec?> find) => MessageRegistry.Add(find);
 
+    /// <summary>Notes that an assembly sends messages without a contract, so that they get that assembly's formats.</summary>
+    /// <param name="owner">A type of the assembly.</param>
+    /// <param name="api">What the assembly calls: "MapUnary", "CallAsync" or "AddClusterTopic".</param>
+    /// <param name="method">The method's name on the wire; null for a topic, and for a name that isn't a constant.</param>
+    /// <param name="types">The type arguments of the call.</param>
+    public static void RegisterUse(Type owner, string api, string? method, params Type[] types) =>
+        MessageUses.Add(owner.Assembly, api, method, types);
+
     /// <summary>Notes that PolyType's shape of the type would lose something that the codec keeps.</summary>
     public static MessageCodec ExceedingShape(MessageCodec codec)
     {

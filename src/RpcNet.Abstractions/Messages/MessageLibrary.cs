@@ -8,18 +8,23 @@ internal static class MessageLibrary
     private const DeserializeDefaultValuesPolicy Lenient = DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties
         | DeserializeDefaultValuesPolicy.AllowMissingValuesForRequiredProperties;
 
-    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves all.</summary>
-    public static SerializationContext Context => Contexts.Strict.Value;
+    private static readonly Contexts Unscoped = new();
+
+    /// <summary>Converters need a context that a serializer has started. It holds nothing of the call, so one serves a whole scope.</summary>
+    public static SerializationContext Context => Current.Strict.Value;
 
     /// <summary>The context for a reader with <see cref="MessageReader.IsLenient"/>.</summary>
-    public static SerializationContext LenientContext => Contexts.Lenient.Value;
+    public static SerializationContext LenientContext => Current.Lenient.Value;
 
-    /// <summary>Creates a serializer with the options that generated code follows.</summary>
+    /// <summary>The library caches converters by type, so scopes can't share a serializer.</summary>
+    private static Contexts Current => MessageScope.Current is { } scope ? scope.LibraryContexts ??= new() : Unscoped;
+
+    /// <summary>Creates a serializer with the options that generated code follows. It still needs <see cref="Extend"/>.</summary>
     /// <param name="isLenient">See <see cref="MessageReader.IsLenient"/>.</param>
-    public static MessagePackSerializer Create(bool isLenient) => Extend(
-        new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default }.WithAssumedDateTimeKind(DateTimeKind.Utc));
+    public static MessagePackSerializer Create(bool isLenient) =>
+        new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default }.WithAssumedDateTimeKind(DateTimeKind.Utc);
 
-    /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need.</summary>
+    /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need. The copy has its own converters.</summary>
     public static MessagePackSerializer Extend(MessagePackSerializer serializer) => ConverterCaches.Track(serializer with
     {
         ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
@@ -28,16 +33,17 @@ internal static class MessageLibrary
 
     private static SerializationContext Start(bool isLenient)
     {
-        var serializer = Create(isLenient);
+        var serializer = Extend(Create(isLenient));
         var probe = new Probe();
         serializer.Serialize(probe, MessageShapes.WithConverter<Probe>(typeof(Probe)));
         return probe.Context;
     }
 
-    private static class Contexts
+    public sealed class Contexts
     {
-        public static readonly Lazy<SerializationContext> Strict = new(static () => Start(isLenient: false));
-        public static readonly Lazy<SerializationContext> Lenient = new(static () => Start(isLenient: true));
+        public Lazy<SerializationContext> Strict { get; } = new(static () => Start(isLenient: false));
+
+        public Lazy<SerializationContext> Lenient { get; } = new(static () => Start(isLenient: true));
     }
 
     private sealed class Probe : MessagePackConverter<Probe>

@@ -1,58 +1,91 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 
 namespace RpcNet.Messages;
 
-/// <summary>Finds the generated codec of a type among those of all loaded assemblies.</summary>
+/// <summary>Finds the generated codec of a type: in the current scope or, if that has no format for it, in any loaded assembly.</summary>
 internal static class MessageRegistry
 {
-    private static readonly AssemblyRegistry<Func<Type, MessageCodec?>> Assemblies = new();
+    private static readonly AssemblyRegistry<MessageScope> Scopes = new();
 
-    public static bool HasCollectible => Assemblies.HasCollectible;
+    public static bool HasCollectible => Scopes.HasCollectible;
 
-    public static void Add(Func<Type, MessageCodec?> assembly)
+    public static void Add(Func<Type, MessageCodec?> find)
     {
-        Assemblies.Add(assembly, RuntimeFeature.IsDynamicCodeSupported ? assembly.Method.Module.Assembly : null);
-        RpcShapes.OfCodecs = static type => Find(type)?.UntypedShape;
+        var scope = MessageScope.Of(find.Method.Module.Assembly);
+        scope.AddCodecs(find);
+        Scopes.Add(scope, scope.Assembly);
+        RpcShapes.OfCodecs = static type => FindAnywhere(type)?.UntypedShape;
     }
 
     /// <summary>Finds a certain kind of codec. An assembly of an older release may have another one for the type.</summary>
-    public static TCodec? FindAs<TCodec>(Type type) =>
-        Assemblies.All.Select(find => find(type)).OfType<TCodec>().FirstOrDefault();
+    public static TCodec? FindAs<TCodec>(Type type) => (MessageScope.Current is { } current ? [current] : Scopes.All)
+        .Select(scope => scope.FindCodec(type)).OfType<TCodec>().FirstOrDefault();
 
-    public static MessageCodec<T>? Find<T>() => Cache<T>.Codec ?? Search<T>();
+    public static MessageCodec<T>? Find<T>() => Find<T>(out _);
 
-    public static MessageCodec? Find(Type type) => Assemblies.All.Select(find => find(type)).FirstOrDefault(static c => c is not null);
+    /// <param name="other">The codec's scope, unless it's the current one. Enter it to run the codec.</param>
+    public static MessageCodec<T>? Find<T>(out MessageScope? other)
+    {
+        other = null;
+        var current = MessageScope.Current;
+        if (current?.FindCodec<T>() is { } own)
+        {
+            return own;
+        }
+
+        var owner = Cache<T>.Owner ?? Search<T>();
+        var codec = owner?.FindCodec<T>();
+
+        // A scalar has one format everywhere, and its codec is faster than its shape.
+        if (codec is null || (current is not null && codec is not ScalarCodec<T> && HasFormatWithoutCodec<T>(current)))
+        {
+            return null;
+        }
+
+        other = owner;
+        return codec;
+    }
+
+    /// <summary>Finds a codec whatever the current scope is.</summary>
+    public static MessageCodec? FindAnywhere(Type type) => FindOwner(Scopes.All, type)?.FindCodec(type);
 
     /// <summary>The assemblies whose contracts can reach a type. A type of MessagePack-CSharp has no codec, so it may be in any.</summary>
-    public static IEnumerable<Assembly> AssembliesWith(Type type) => Assemblies.All
-        .Where(find => find(type) is not null || Find(type) is null).Select(static find => find.Method.Module.Assembly);
+    public static IEnumerable<Assembly> AssembliesWith(Type type) => Scopes.All
+        .Where(scope => scope.FindCodec(type) is not null || FindAnywhere(type) is null).Select(static scope => scope.Assembly);
 
-    private static MessageCodec<T>? Search<T>()
+    /// <summary>Contracts of 0.2 have only shapes, and no contract has codecs for the types of MessagePack-CSharp.</summary>
+    private static bool HasFormatWithoutCodec<T>(MessageScope scope) =>
+        scope.FindDeclared<T>() is not null || RpcAttributedTypes.Find<T>() is not null;
+
+    /// <summary>The program's own assembly comes first, because the order of the others depends on when they're loaded.</summary>
+    private static MessageScope? FindOwner(IEnumerable<MessageScope> scopes, Type type) =>
+        scopes.OrderBy(static scope => scope.Assembly != Assembly.GetEntryAssembly()).FirstOrDefault(scope => scope.FindCodec(type) is not null);
+
+    private static MessageScope? Search<T>()
     {
-        var version = Assemblies.Version;
+        var version = Scopes.Version;
         if (Cache<T>.Last is { } last && last.Version == version)
         {
-            var known = (MessageCodec<T>?)last.Codec?.Target;
-            if (known is not null || last.Codec is null)
+            var known = (MessageScope?)last.Owner?.Target;
+            if (known is not null || last.Owner is null)
             {
                 return known;
             }
         }
 
         RpcShapes.InitializeModules(typeof(T));
-        Cache<T>.Codec = Assemblies.Permanent.Select(static find => find(typeof(T))).OfType<MessageCodec<T>>().FirstOrDefault();
-        var codec = Cache<T>.Codec ?? Find(typeof(T)) as MessageCodec<T>;
-        Cache<T>.Last = new SearchResult(version, codec is null ? null : new WeakReference(codec));
-        return codec;
+        Cache<T>.Owner = FindOwner(Scopes.Permanent, typeof(T));
+        var owner = Cache<T>.Owner ?? FindOwner(Scopes.All, typeof(T));
+        Cache<T>.Last = new SearchResult(version, owner is null ? null : new WeakReference(owner));
+        return owner;
     }
 
     /// <summary>A collectible assembly also has codecs for types that outlive it, such as a list of strings.</summary>
-    private sealed record SearchResult(int Version, WeakReference? Codec);
+    private sealed record SearchResult(int Version, WeakReference? Owner);
 
     private static class Cache<T>
     {
-        public static MessageCodec<T>? Codec;
+        public static MessageScope? Owner;
         public static SearchResult? Last;
     }
 }

@@ -53,8 +53,22 @@ internal sealed class MessageShapes : ITypeShapeProvider
 
     /// <summary>An application's converter can ask for any type.</summary>
     public ITypeShape? GetTypeShape(Type type) =>
-        (MessageRegistry.Find(type) ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Create(type)))?.UntypedShape
-        ?? (ITypeShape?)RpcShapes.FindRegistered(type)?.Accept(ShapeSerializer.StandIns!);
+        FindInScope(type)
+        ?? (MessageRegistry.FindAnywhere(type) ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Create(type)))?.UntypedShape
+        ?? StandInFor(RpcShapes.FindRegistered(type));
+
+    private static ITypeShape? FindInScope(Type type)
+    {
+        if (MessageScope.Current is not { } scope)
+        {
+            return null;
+        }
+
+        return scope.FindCodec(type)?.UntypedShape
+            ?? (ShapeSerializer.IsKept ? StandInFor(RpcShapes.FindRegisteredFor(scope.Assembly, type)) : null);
+    }
+
+    private static ITypeShape? StandInFor(ITypeShape? declared) => (ITypeShape?)declared?.Accept(ShapeSerializer.StandIns!);
 
     private static bool HasConverter(ITypeShape shape, Type definition) =>
         shape.AttributeProvider.GetCustomAttribute<MessagePackConverterAttribute>()?.ConverterType is { IsGenericType: true } converter

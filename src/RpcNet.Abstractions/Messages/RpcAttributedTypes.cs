@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using PolyType.Abstractions;
+using RpcNet.Messages;
 
 namespace RpcNet;
 
@@ -35,17 +36,32 @@ public static class RpcAttributedTypes
             return null;
         }
 
-        if (Cache<T>.Found is { } found && found.Version == version)
+        if (Cache<T>.Found is not { } found || found.Version != version)
         {
-            return found.Serializer;
+            Cache<T>.Found = found = Search<T>(version);
         }
 
-        var serializer = TypeShapeResolver.ResolveDynamic<T>() is null
-            ? Registrations.All
-                .FirstOrDefault(static r => r.Describes(typeof(T)) || (Holds(typeof(T), r) && RpcShapes.Find<T>() is null))?.Serializer
+        return found.Serializer is null || HasOtherFormat<T>(found) ? null : found.Serializer;
+    }
+
+    private static Answer Search<T>(int version)
+    {
+        var registration = TypeShapeResolver.ResolveDynamic<T>() is null
+            ? Registrations.All.FirstOrDefault(static r => r.Describes(typeof(T)) || Holds(typeof(T), r))
             : null;
-        Cache<T>.Found = new Answer(version, serializer);
-        return serializer;
+        var isContainer = registration?.Describes(typeof(T)) == false;
+        return new Answer(version, registration?.Serializer, isContainer, isContainer && RpcShapes.FindAnywhere<T>() is not null);
+    }
+
+    /// <summary>A container is left to the library only if it has no shape. [RpcJson] takes precedence over the attributes.</summary>
+    private static bool HasOtherFormat<T>(Answer found)
+    {
+        if (MessageScope.Current is not { } scope)
+        {
+            return found.HasShapeAnywhere;
+        }
+
+        return found.IsContainer ? scope.FindShape<T>() is not null : scope.FindCodec<T>() is IJsonTextCodec;
     }
 
     /// <summary>Whether the type is a collection or another generic type that contains such types.</summary>
@@ -57,7 +73,7 @@ public static class RpcAttributedTypes
 
     private sealed record Registration(IRpcSerializer Serializer, Func<Type, bool> Describes);
 
-    private sealed record Answer(int Version, IRpcSerializer? Serializer);
+    private sealed record Answer(int Version, IRpcSerializer? Serializer, bool IsContainer, bool HasShapeAnywhere);
 
     private static class Cache<T>
     {

@@ -28,7 +28,7 @@ internal abstract class ShapeSerializer
     public static ShapeSerializer? CreateDefault(bool isLenient) =>
         RuntimeFeature.IsDynamicCodeSupported ? Default(isLenient) : _create?.Invoke(isLenient);
 
-    public static ShapeSerializer Create(MessagePackSerializer library) => new OfLibrary(MessageLibrary.Extend(library));
+    public static ShapeSerializer Create(MessagePackSerializer library) => new OfLibrary(library);
 
     public abstract void Write<T>(IBufferWriter<byte> writer, T value);
 
@@ -38,14 +38,37 @@ internal abstract class ShapeSerializer
 
     private sealed class OfLibrary(MessagePackSerializer library) : ShapeSerializer
     {
-        public override void Write<T>(IBufferWriter<byte> writer, T value) => library.Serialize(writer, value, Shape<T>());
+        private readonly MessagePackSerializer _unscoped = MessageLibrary.Extend(library);
+
+        /// <summary>The library caches converters by type, so scopes can't share a serializer.</summary>
+        private readonly ConditionalWeakTable<MessageScope, MessagePackSerializer> _scoped = [];
+
+        private MessagePackSerializer Current => MessageScope.Current is { } scope
+            ? _scoped.GetOrAdd(scope, static (_, options) => MessageLibrary.Extend(options), library)
+            : _unscoped;
+
+        public override void Write<T>(IBufferWriter<byte> writer, T value)
+        {
+            var shape = Shape<T>();
+            using var entered = EnterScopeOf(shape);
+            Current.Serialize(writer, value, shape);
+        }
 
         public override T Read<T>(ref MessageReader message)
         {
+            var shape = Shape<T>();
+            using var entered = EnterScopeOf(shape);
             var reader = new MessagePackReader(message.Rest);
-            var value = library.Deserialize(ref reader, Shape<T>());
+            var value = Current.Deserialize(ref reader, shape);
             message.Advance((int)reader.Consumed);
             return value!;
+        }
+
+        /// <summary>The shape of a codec is used in the scope of that codec.</summary>
+        private static MessageScope.Entered EnterScopeOf<T>(ITypeShape<T> shape)
+        {
+            MessageRegistry.Find<T>(out var other);
+            return MessageScope.Enter(shape.Provider is MessageShapes ? other : null);
         }
 
         /// <summary>With PerfOverSchemaStability, members travel by their position in PolyType's shape, which peers expect.</summary>

@@ -34,6 +34,9 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
 {
     private readonly JsonTypeInfo<T> _info = LibraryOptions.GetTypeInfo<T>(converter);
 
+    /// <summary>A form is built in the scope of its contract, and used outside it.</summary>
+    private readonly MessageScope? _scope = MessageScope.Current;
+
     /// <summary>What a converter may take a key for. Nothing says which it is, so they're tried in this order.</summary>
     private enum KeyForm
     {
@@ -72,6 +75,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
 
         if (value is not null)
         {
+            using var entered = MessageScope.Enter(_scope);
             MessagePackRpcSerializer.Default.Serialize(new BoundedWriter(payload.Buffer, payload.MaxBytes - payload.Buffer.Count), value);
         }
         else
@@ -112,13 +116,14 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         }
     }
 
-    private static T? Deserialize(ref MessageReader payload)
+    private T? Deserialize(ref MessageReader payload)
     {
         if (payload.TryReadNil())
         {
             return default;
         }
 
+        using var entered = MessageScope.Enter(_scope);
         var rest = payload.Rest;
         var value = MessagePackRpcSerializer.Default.Deserialize<T>(ref rest);
         payload.Advance(payload.Rest.Length - rest.Length);

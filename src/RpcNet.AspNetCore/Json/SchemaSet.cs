@@ -8,6 +8,9 @@ internal sealed class SchemaSet
 {
     public JsonObject Components { get; } = [];
 
+    /// <summary>The names to use in place of those that mean another schema in the document.</summary>
+    public IReadOnlyDictionary<string, string>? Renamed { get; init; }
+
     /// <summary>Adds a description to a schema, if there's one.</summary>
     public static JsonObject Explain(JsonObject schema, string? description)
     {
@@ -66,6 +69,7 @@ internal sealed class SchemaSet
     {
         // OpenAPI allows only these characters.
         name = string.Concat(name.Select(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' ? $"{c}" : $"_{(int)c:X4}"));
+        name = Renamed?.GetValueOrDefault(name) ?? name;
         if (Components.TryAdd(name, null))
         {
             Components[name] = describe();

@@ -17,6 +17,7 @@ internal static class OpenApiBridge
         ?.Assembly.GetName().Version?.Major == 10;
 
     private static readonly ConditionalWeakTable<object, HashSet<string>> IdsByDocument = [];
+    private static readonly ConditionalWeakTable<object, DocumentSchemas> SchemasByDocument = [];
 
     public static void Describe(IEndpointConventionBuilder endpoint, HttpMethodModel model)
     {
@@ -43,9 +44,10 @@ internal static class OpenApiBridge
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void AddTransformer(IEndpointConventionBuilder endpoint, HttpMethodModel model) => endpoint.AddOpenApiOperationTransformer((operation, context, _) =>
     {
-        var (writer, document) = (new OperationWriter(model), context.Document!);
-        var own = OpenApiModelFactory.Parse<OpenApiOperation>(writer.Write().ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!;
-        foreach (var (name, schema) in writer.Schemas.Components)
+        var document = context.Document!;
+        var (written, schemas) = SchemasByDocument.GetOrCreateValue(document).WriteOperation(model);
+        var own = OpenApiModelFactory.Parse<OpenApiOperation>(written.ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!;
+        foreach (var (name, schema) in schemas)
         {
             document.AddComponent<IOpenApiSchema>(name, OpenApiModelFactory.Parse<OpenApiSchema>(schema!.ToJsonString(), OpenApiSpecVersion.OpenApi3_1, document, out var _, "json")!);
         }

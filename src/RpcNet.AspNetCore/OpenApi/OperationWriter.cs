@@ -7,13 +7,13 @@ using RpcNet.JsonForms;
 namespace RpcNet.AspNetCore.OpenApi;
 
 /// <summary>Describes a method as an operation of OpenAPI 3.1.</summary>
-internal sealed class OperationWriter(HttpMethodModel model)
+internal sealed class OperationWriter(HttpMethodModel model, SchemaSet schemas)
 {
     private const string Json = "application/json";
     private const string Bytes = "application/octet-stream";
 
     /// <summary>The schemas that the operation refers to.</summary>
-    public SchemaSet Schemas { get; } = new();
+    public SchemaSet Schemas => schemas;
 
     public JsonObject Write()
     {

@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using RpcNet.Messages;
 
 namespace RpcNet.ArgumentValidation;
 
@@ -19,12 +20,15 @@ internal sealed class RuleCatalog(IReadOnlyList<IRpcContract> contracts, bool is
 
     public static bool IsApplicationTrimmed => !RuntimeFeature.IsDynamicCodeSupported || !HasProperties(new Canary());
 
+    /// <summary>The formats of the methods. They decide which members a caller can set.</summary>
+    public MessageScope? Scope { get; init; }
+
     public static InvalidOperationException Trimmed(Type type) => new(
         $"{type} can't be validated, because trimming may have removed its rules. Use it in the arguments of an [RpcService] interface of this "
         + "server, and build that interface with this version of RpcNet.");
 
     /// <exception cref="InvalidOperationException">The rules may have been trimmed.</exception>
-    public TypeRules RulesOf(Type type) => _types.GetOrAdd(type, static (type, catalog) => new TypeRules(catalog.EnsureKept(type)), this);
+    public TypeRules RulesOf(Type type) => _types.GetOrAdd(type, static (type, catalog) => catalog.CreateRules(type), this);
 
     /// <summary>Returns null for a method with nothing to validate.</summary>
     /// <param name="method">The method.</param>
@@ -59,6 +63,12 @@ internal sealed class RuleCatalog(IReadOnlyList<IRpcContract> contracts, bool is
     /// <remarks>A Stream that is declared without "?" is required anyway.</remarks>
     private static bool HasRulesForBytes(ParameterInfo parameter) => parameter.ParameterType == typeof(Stream) && parameter.GetCustomAttributes<ValidationAttribute>()
         .Any(rule => rule is not RequiredAttribute || new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.NotNull);
+
+    private TypeRules CreateRules(Type type)
+    {
+        using var entered = MessageScope.Enter(Scope);
+        return new TypeRules(EnsureKept(type));
+    }
 
     private ValueRules? RulesOf(ParameterInfo parameter, Type type)
     {

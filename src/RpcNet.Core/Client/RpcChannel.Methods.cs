@@ -91,7 +91,8 @@ public sealed partial class RpcChannel
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (_namedMethods.TryGetValue((name, typeof(TRequest), typeof(TResponse)), out var known)
-            && known is RpcUnaryMethod<TRequest, TResponse> method && method.Idempotent == idempotent && method.Request == request)
+            && known is RpcUnaryMethod<TRequest, TResponse> method && method.Idempotent == idempotent
+            && ScopedMarshaller<TRequest>.Unwrap(method.Request) == request)
         {
             return method;
         }
@@ -103,6 +104,7 @@ public sealed partial class RpcChannel
         }
 
         method = new RpcUnaryMethod<TRequest, TResponse>(name[..slash], name[(slash + 1)..], request, response, idempotent);
+        method.BindTo(Messages.MessageUses.FindScope(nameof(CallAsync), name, typeof(TRequest), typeof(TResponse)));
         if (_namedMethods.Count < MaxNamedMethods)
         {
             _namedMethods[(name, typeof(TRequest), typeof(TResponse))] = method;

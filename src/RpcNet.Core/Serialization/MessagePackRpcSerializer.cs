@@ -37,10 +37,15 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     internal static bool HasCodeFor<T>() =>
         MessageRegistry.Find<T>() is not null || RpcAttributedTypes.Find<T>() is not null || MessageShapes.Find<T>() is not null;
 
+    /// <summary>Returns the marshaller for a topic's messages, with the formats of the assembly that has added the topic.</summary>
+    internal static RpcMarshaller<T> ForTopic<T>() =>
+        ScopedMarshaller<T>.Wrap(RpcMarshaller.Value<T>(), MessageUses.FindScope("AddClusterTopic", method: null, typeof(T)));
+
     /// <inheritdoc/>
     public void Serialize<T>(IBufferWriter<byte> writer, T value)
     {
-        var codec = FindCodec<T>();
+        var codec = FindCodec<T>(out var scope);
+        using var entered = MessageScope.Enter(scope);
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             other.Serialize(writer, value);
@@ -69,7 +74,8 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
     /// <inheritdoc/>
     public T Deserialize<T>(ref ReadOnlyMemory<byte> payload)
     {
-        var codec = FindCodec<T>();
+        var codec = FindCodec<T>(out var scope);
+        using var entered = MessageScope.Enter(scope);
         if (codec is null && RpcAttributedTypes.Find<T>() is { } other)
         {
             return other.Deserialize<T>(ref payload);
@@ -113,8 +119,12 @@ public sealed class MessagePackRpcSerializer : IRpcSerializer
         }
     }
 
-    private MessageCodec<T>? FindCodec<T>() =>
-        _usesCodecs ? MessageRegistry.Find<T>() ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Find<T>()) : null;
+    /// <param name="scope">The scope in which the codec must run; null for the current one.</param>
+    private MessageCodec<T>? FindCodec<T>(out MessageScope? scope)
+    {
+        scope = null;
+        return _usesCodecs ? MessageRegistry.Find<T>(out scope) ?? (ShapeSerializer.IsKept ? null : BuiltInCodecs.Find<T>()) : null;
+    }
 
     /// <summary>Created on first use, since generated codecs don't need it and it's slow to load.</summary>
     private ShapeSerializer Shapes(Type type) => _shapes ??= ShapeSerializer.CreateDefault(_isLenient) ?? throw MessageShapes.Missing(type);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using RpcNet.ArgumentValidation;
 using RpcNet.Framing;
+using RpcNet.Messages;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Server;
@@ -50,9 +51,10 @@ public sealed class RpcServiceMap
     {
         ArgumentNullException.ThrowIfNull(handler);
         var (service, method) = SplitName(name);
-        Add(new UnaryServerMethod<TRequest, TResponse>(
-            new RpcUnaryMethod<TRequest, TResponse>(service, method, RpcMarshaller.Value<TRequest>(), RpcMarshaller.Value<TResponse>()),
-            handler), handler);
+        var descriptor = new RpcUnaryMethod<TRequest, TResponse>(
+            service, method, RpcMarshaller.Value<TRequest>(), RpcMarshaller.Value<TResponse>());
+        descriptor.BindTo(MessageUses.FindScope(nameof(MapUnary), name, typeof(TRequest), typeof(TResponse)));
+        Add(new UnaryServerMethod<TRequest, TResponse>(descriptor, handler), handler);
         return this;
     }
 
@@ -94,10 +96,14 @@ public sealed class RpcServiceMap
     {
         CreateValidators = () =>
         {
-            var catalog = new RuleCatalog(_contracts, RuleCatalog.IsApplicationTrimmed);
-            foreach (var method in Methods.Where(static m => m is { IsBuiltIn: false, Descriptor.Serializer: null }))
+            var validated = Methods.Where(static m => m is { IsBuiltIn: false, Descriptor.Serializer: null });
+            foreach (var methods in validated.GroupBy(static m => m.Descriptor.Scope))
             {
-                method.Validator = catalog.CreateValidator(method.Descriptor, method.Handler);
+                var catalog = new RuleCatalog(_contracts, RuleCatalog.IsApplicationTrimmed) { Scope = methods.Key };
+                foreach (var method in methods)
+                {
+                    method.Validator = catalog.CreateValidator(method.Descriptor, method.Handler);
+                }
             }
         };
         return this;

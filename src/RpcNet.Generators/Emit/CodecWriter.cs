@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.CodeAnalysis;
+using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -30,8 +31,8 @@ internal sealed class CodecWriter
     }
 
     /// <summary>Returns null if the project's contracts send nothing, or fail the build.</summary>
-    public static string? Write(MessageModel model) =>
-        model.Payloads.Count == 0 || !model.IsComplete ? null : new CodecWriter(model).WriteFile();
+    public static string? Write(MessageModel model, CancellationToken cancellationToken) =>
+        model.Payloads.Count == 0 || !model.IsComplete ? null : new CodecWriter(model).WriteFile(cancellationToken);
 
     public string TypeOf(MessageType type) => _names[type].Type;
 
@@ -57,14 +58,14 @@ internal sealed class CodecWriter
             + $"static (items, comparer) => {type.Collection.Create.Replace("$T", TypeOf(type)).Replace("$A", arguments)}, ({comparison}){comparer})";
     }
 
-    private string WriteFile()
+    private string WriteFile(CancellationToken cancellationToken)
     {
         _code.Line("#nullable disable");
         _code.Line("namespace RpcNet.Messages;");
         _code.Line();
         _code.Line(Names.GeneratedCode);
         _code.Open("file static class RpcMessageCodecs");
-        WriteRegistration();
+        WriteRegistration(UntypedCalls.All(_model.Types.Compilation, cancellationToken));
         foreach (var type in _types)
         {
             var declared = type.Collection is { IsMutable: true } or { Comparison: not KeyComparison.None } ? CollectionCodecOf(type) : $"MessageCodec<{TypeOf(type)}>";
@@ -84,12 +85,19 @@ internal sealed class CodecWriter
         return _code.ToString();
     }
 
-    private void WriteRegistration()
+    private void WriteRegistration(IEnumerable<UntypedCall> calls)
     {
         var holders = _types.SelectMany(static t => t.Parts.Select(p => (Part: p, Holder: t))).ToLookup(static p => p.Part, static p => p.Holder);
         var exceeding = new HashSet<MessageType>(MessageType.Reach(_types.Where(static t => t.ExceedsShape), t => holders[t]));
         _code.Line(Names.ModuleInitializer);
-        _code.Line($"internal static void Register() => {Codecs}Register(Find);");
+        _code.Open("internal static void Register()");
+        _code.Line($"{Codecs}Register(Find);");
+        foreach (var use in calls.Where(call => call.Method.TypeArguments.All(_model.Types.CanName)).Select(RegisterUse).Distinct())
+        {
+            _code.Line(use);
+        }
+
+        _code.Close();
         _code.Line();
         _code.Open("private static MessageCodec Find(global::System.Type type)");
         foreach (var type in _types.Where(t => _model.Find(t.Name) == t && !IsLeftToMessagePackCSharp(t)))
@@ -99,6 +107,13 @@ internal sealed class CodecWriter
 
         _code.Line("return null;");
         _code.Close();
+    }
+
+    private string RegisterUse(UntypedCall call)
+    {
+        var name = call.WireName is null ? "null" : Names.Literal(call.WireName);
+        var types = string.Join(", ", call.Method.TypeArguments.Select(t => $"typeof({TypeOf(_model.Types.Get(t))})"));
+        return $"{Codecs}RegisterUse(typeof(RpcMessageCodecs), {Names.Literal(call.Method.Name)}, {name}, {types});";
     }
 
     /// <summary>MessagePack-CSharp writes its own types, and containers of them for which it has another format or the only one.</summary>

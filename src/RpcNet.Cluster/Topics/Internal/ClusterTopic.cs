@@ -12,6 +12,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     where T : notnull
 {
     private readonly TopicLog _log = server[name];
+    private readonly RpcMarshaller<T> _marshaller = MessagePackRpcSerializer.ForTopic<T>();
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
     private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly LogLimiter _gapLog = new(links.Time, TimeSpan.FromSeconds(10));
@@ -24,7 +25,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
         ArgumentNullException.ThrowIfNull(message);
         cancellationToken.ThrowIfCancellationRequested();
         var buffer = new ArrayBufferWriter<byte>();
-        MessagePackRpcSerializer.Default.Serialize(buffer, message);
+        _marshaller.Write(MessagePackRpcSerializer.Default, buffer, message);
         if (buffer.WrittenCount > TopicLog.MaxMessageBytes)
         {
             throw new ArgumentException(
@@ -99,7 +100,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     {
         try
         {
-            var message = RpcMarshaller.Value<T>().Read(MessagePackRpcSerializer.Default, delivery.Payload);
+            var message = _marshaller.Read(MessagePackRpcSerializer.Default, delivery.Payload);
             return new TopicItem<T>(message ?? throw new RpcSerializationException("The message is null."), delivery.Sender);
         }
         catch (RpcSerializationException e)

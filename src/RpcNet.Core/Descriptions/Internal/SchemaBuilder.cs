@@ -14,7 +14,8 @@ namespace RpcNet.Descriptions.Internal;
 /// </summary>
 internal sealed class SchemaBuilder
 {
-    private readonly Dictionary<(Type Type, bool IsUnion), string> _names = [];
+    /// <summary>Contracts can give one type different formats, and then it has a definition for each.</summary>
+    private readonly Dictionary<(Type Type, bool IsUnion, MessageScope? Scope), (string Name, ITypeShape Shape)> _names = [];
 
     /// <summary>The types with a surrogate that are being described, since the last type with a definition.</summary>
     private HashSet<Type> _unnamed = [];
@@ -143,8 +144,9 @@ internal sealed class SchemaBuilder
     /// <summary>Adds a definition before it's described, so that a type can refer to itself.</summary>
     private JsonObject Refer(ITypeShape shape, Func<JsonObject> describe)
     {
-        var key = (shape.Type, shape is IUnionTypeShape);
-        if (!_names.TryGetValue(key, out var name))
+        var key = (shape.Type, shape is IUnionTypeShape, MessageScope.Current);
+        var name = _names.TryGetValue(key, out var known) ? known.Name : FindEqualDefinition(shape);
+        if (name is null)
         {
             var wanted = NameOf(shape.Type);
             name = wanted;
@@ -153,7 +155,7 @@ internal sealed class SchemaBuilder
                 name = FormattableString.Invariant($"{wanted}{i}");
             }
 
-            _names[key] = name;
+            _names[key] = (name, shape);
             Definitions[name] = null;
             var outer = _unnamed;
             _unnamed = [];
@@ -162,6 +164,32 @@ internal sealed class SchemaBuilder
         }
 
         return new JsonObject { [Keywords.Reference] = Keywords.ReferencePrefix + name };
+    }
+
+    /// <summary>Returns the name of the type's definition for another scope, if the format there is the same.</summary>
+    private string? FindEqualDefinition(ITypeShape shape)
+    {
+        var isUnion = shape is IUnionTypeShape;
+        foreach (var (key, other) in _names)
+        {
+            if (key.Type == shape.Type && key.IsUnion == isUnion
+                && JsonNode.DeepEquals(DefineAlone(shape, MessageScope.Current), DefineAlone(other.Shape, key.Scope)))
+            {
+                _names[(shape.Type, isUnion, MessageScope.Current)] = (other.Name, shape);
+                return other.Name;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the definitions of a type and of all types within it.</summary>
+    private static JsonObject DefineAlone(ITypeShape shape, MessageScope? scope)
+    {
+        using var entered = MessageScope.Enter(scope);
+        var builder = new SchemaBuilder();
+        builder.Describe(shape);
+        return builder.Definitions;
     }
 
     /// <summary>The type's name without characters that references would have to escape: "PageOfOrder".</summary>

@@ -1,0 +1,152 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using PolyType;
+
+namespace RpcNet.Messages;
+
+/// <summary>The formats that one assembly gives its message types. Another assembly may give the same types other formats.</summary>
+/// <remarks>
+/// A serializer is told only a type, so a contract's marshallers enter the scope of the contract's assembly while they run. Everything
+/// that finds or caches a format by type asks <see cref="Current"/>. See docs/decisions/0053-a-contract-has-its-own-formats.md. All
+/// members can be called concurrently.
+/// </remarks>
+internal sealed class MessageScope
+{
+    private static readonly ConditionalWeakTable<Assembly, MessageScope> ByAssembly = [];
+
+    [ThreadStatic]
+    private static MessageScope? _current;
+
+    private static int _typeCount;
+
+    private readonly Lock _gate = new();
+    private volatile Func<Type, MessageCodec?>[] _finders = [];
+    private volatile Format?[] _formats = [];
+
+    private MessageScope(Assembly assembly) => Assembly = assembly;
+
+    /// <summary>The scope in which this thread writes, reads or describes a message; null outside any.</summary>
+    public static MessageScope? Current => _current;
+
+    public Assembly Assembly { get; }
+
+    /// <summary>The converters that this scope's codecs have from Nerdbank.MessagePack. Created on first use.</summary>
+    public MessageLibrary.Contexts? LibraryContexts { get; set; }
+
+    public static MessageScope Of(Assembly assembly) => ByAssembly.GetValue(assembly, static owner => new MessageScope(owner));
+
+    /// <summary>Makes a scope the current one until the result is disposed. Null leaves the current one.</summary>
+    public static Entered Enter(MessageScope? scope)
+    {
+        var outer = _current;
+        _current = scope ?? outer;
+        return new Entered(outer);
+    }
+
+    public void AddCodecs(Func<Type, MessageCodec?> find)
+    {
+        lock (_gate)
+        {
+            _finders = [.. _finders, find];
+            _formats = [];
+        }
+    }
+
+    /// <summary>Returns the codec that was generated in this assembly, or null.</summary>
+    public MessageCodec? FindCodec(Type type)
+    {
+        foreach (var find in _finders)
+        {
+            if (find(type) is { } codec)
+            {
+                return codec;
+            }
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc cref="FindCodec(Type)"/>
+    public MessageCodec<T>? FindCodec<T>() => Unsafe.As<MessageCodec<T>?>(FormatOf<T>().Codec);
+
+    /// <summary>Returns the shape that PolyType has generated in this assembly or in the type's own, or null.</summary>
+    public ITypeShape<T>? FindDeclared<T>()
+    {
+        var format = FormatOf<T>();
+        if (format.Declared?.Target is ITypeShape<T> known)
+        {
+            return known;
+        }
+
+        // A shape can be registered later.
+        var version = RpcShapes.Version;
+        if (format.LacksShapeAt == version)
+        {
+            return null;
+        }
+
+        var shape = RpcShapes.FindDeclaredFor<T>(Assembly);
+        if (shape is null)
+        {
+            format.LacksShapeAt = version;
+        }
+        else
+        {
+            format.Declared = new WeakReference(shape);
+        }
+
+        return shape;
+    }
+
+    /// <summary>Returns the declared shape, or else that of the codec, or null.</summary>
+    public ITypeShape<T>? FindShape<T>() => FindDeclared<T>() ?? FindCodec<T>()?.Shape;
+
+    private Format FormatOf<T>()
+    {
+        var formats = _formats;
+        var index = Index<T>.Value;
+        return index < formats.Length && formats[index] is { } known ? known : AddFormat<T>();
+    }
+
+    private Format AddFormat<T>()
+    {
+        // Creating a codec can run the application's code, so it happens outside the lock.
+        var format = new Format(FindCodec(typeof(T)) as MessageCodec<T>);
+        lock (_gate)
+        {
+            var formats = _formats;
+            if (Index<T>.Value >= formats.Length)
+            {
+                Array.Resize(ref formats, 2 * (Index<T>.Value + 1));
+            }
+
+            formats[Index<T>.Value] = format;
+            _formats = formats;
+        }
+
+        return format;
+    }
+
+    /// <summary>Restores the outer scope.</summary>
+    public readonly ref struct Entered(MessageScope? outer)
+    {
+        public void Dispose() => _current = outer;
+    }
+
+    /// <summary>What the scope has for one type. It doesn't keep a collectible type of another assembly loaded.</summary>
+    private sealed class Format(MessageCodec? codec)
+    {
+        public MessageCodec? Codec => codec;
+
+        public WeakReference? Declared { get; set; }
+
+        /// <summary>The <see cref="RpcShapes.Version"/> at which the type had no shape.</summary>
+        public int LacksShapeAt { get; set; } = -1;
+    }
+
+    /// <summary>A type's place in the table of every scope. That's faster than a dictionary, and each value of a call needs it.</summary>
+    private static class Index<T>
+    {
+        public static readonly int Value = Interlocked.Increment(ref _typeCount) - 1;
+    }
+}
