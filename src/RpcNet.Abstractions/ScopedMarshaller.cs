@@ -22,13 +22,13 @@ internal sealed class ScopedMarshaller<T> : RpcMarshaller<T>
 
     internal override bool HasOnlyValues => _inner.HasOnlyValues;
 
+    /// <summary>No assembly can change the format of these common payloads, so they don't pay for a scope.</summary>
+    private static bool HasOneFormat => typeof(T).IsPrimitive || typeof(T) == typeof(string) || typeof(T) == typeof(byte[])
+        || typeof(T) == typeof(ReadOnlyMemory<byte>) || typeof(T) == typeof(RpcEmpty) || typeof(T) == typeof(RpcStreamChunk);
+
     /// <summary>Returns the marshaller itself if it has a scope already, or needs none.</summary>
-    public static RpcMarshaller<T> Wrap(RpcMarshaller<T> marshaller, MessageScope? scope)
-    {
-        var hasNoMessage = typeof(T) == typeof(RpcEmpty) || typeof(T) == typeof(RpcStreamChunk)
-            || ReferenceEquals(marshaller, RpcMarshaller.Raw);
-        return scope is null || hasNoMessage || marshaller is ScopedMarshaller<T> ? marshaller : new ScopedMarshaller<T>(marshaller, scope);
-    }
+    public static RpcMarshaller<T> Wrap(RpcMarshaller<T> marshaller, MessageScope? scope) =>
+        scope is null || HasOneFormat || marshaller is ScopedMarshaller<T> ? marshaller : new ScopedMarshaller<T>(marshaller, scope);
 
     public static RpcMarshaller<T> Unwrap(RpcMarshaller<T> marshaller) => (marshaller as ScopedMarshaller<T>)?._inner ?? marshaller;
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace RpcNet.Messages;
 
@@ -24,26 +25,11 @@ internal static class MessageRegistry
     public static MessageCodec<T>? Find<T>() => Find<T>(out _);
 
     /// <param name="other">The codec's scope, unless it's the current one. Enter it to run the codec.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static MessageCodec<T>? Find<T>(out MessageScope? other)
     {
         other = null;
-        var current = MessageScope.Current;
-        if (current?.FindCodec<T>() is { } own)
-        {
-            return own;
-        }
-
-        var owner = Cache<T>.Owner ?? Search<T>();
-        var codec = owner?.FindCodec<T>();
-
-        // A scalar has one format everywhere, and its codec is faster than its shape.
-        if (codec is null || (current is not null && codec is not ScalarCodec<T> && HasFormatWithoutCodec<T>(current)))
-        {
-            return null;
-        }
-
-        other = owner;
-        return codec;
+        return MessageScope.Current?.FindCodec<T>() ?? Cache<T>.Scalar ?? FindElsewhere<T>(out other);
     }
 
     /// <summary>Finds a codec whatever the current scope is.</summary>
@@ -52,6 +38,25 @@ internal static class MessageRegistry
     /// <summary>The assemblies whose contracts can reach a type. A type of MessagePack-CSharp has no codec, so it may be in any.</summary>
     public static IEnumerable<Assembly> AssembliesWith(Type type) => Scopes.All
         .Where(scope => scope.FindCodec(type) is not null || FindAnywhere(type) is null).Select(static scope => scope.Assembly);
+
+    private static MessageCodec<T>? FindElsewhere<T>(out MessageScope? other)
+    {
+        other = null;
+        var owner = Cache<T>.Owner ?? Search<T>();
+        var codec = owner?.FindCodec<T>();
+        if (codec is ScalarCodec<T>)
+        {
+            return Cache<T>.Scalar = codec;
+        }
+
+        if (codec is null || (MessageScope.Current is { } current && HasFormatWithoutCodec<T>(current)))
+        {
+            return null;
+        }
+
+        other = owner;
+        return codec;
+    }
 
     /// <summary>Contracts of 0.2 have only shapes, and no contract has codecs for the types of MessagePack-CSharp.</summary>
     private static bool HasFormatWithoutCodec<T>(MessageScope scope) =>
@@ -85,6 +90,8 @@ internal static class MessageRegistry
 
     private static class Cache<T>
     {
+        /// <summary>A scalar has the same format in every scope.</summary>
+        public static MessageCodec<T>? Scalar;
         public static MessageScope? Owner;
         public static SearchResult? Last;
     }

@@ -14,8 +14,9 @@ internal sealed class MessageScope
 {
     private static readonly ConditionalWeakTable<Assembly, MessageScope> ByAssembly = [];
 
+    /// <summary>An object, so that entering and leaving a scope need only one lookup of thread-local storage.</summary>
     [ThreadStatic]
-    private static MessageScope? _current;
+    private static StrongBox<MessageScope?>? _current;
 
     private static int _typeCount;
 
@@ -26,7 +27,7 @@ internal sealed class MessageScope
     private MessageScope(Assembly assembly) => Assembly = assembly;
 
     /// <summary>The scope in which this thread writes, reads or describes a message; null outside any.</summary>
-    public static MessageScope? Current => _current;
+    public static MessageScope? Current => _current?.Value;
 
     public Assembly Assembly { get; }
 
@@ -36,11 +37,18 @@ internal sealed class MessageScope
     public static MessageScope Of(Assembly assembly) => ByAssembly.GetValue(assembly, static owner => new MessageScope(owner));
 
     /// <summary>Makes a scope the current one until the result is disposed. Null leaves the current one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Entered Enter(MessageScope? scope)
     {
-        var outer = _current;
-        _current = scope ?? outer;
-        return new Entered(outer);
+        if (scope is null)
+        {
+            return default;
+        }
+
+        var current = _current ??= new();
+        var entered = new Entered(current, current.Value);
+        current.Value = scope;
+        return entered;
     }
 
     public void AddCodecs(Func<Type, MessageCodec?> find)
@@ -67,6 +75,7 @@ internal sealed class MessageScope
     }
 
     /// <inheritdoc cref="FindCodec(Type)"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public MessageCodec<T>? FindCodec<T>() => Unsafe.As<MessageCodec<T>?>(FormatOf<T>().Codec);
 
     /// <summary>Returns the shape that PolyType has generated in this assembly or in the type's own, or null.</summary>
@@ -101,6 +110,7 @@ internal sealed class MessageScope
     /// <summary>Returns the declared shape, or else that of the codec, or null.</summary>
     public ITypeShape<T>? FindShape<T>() => FindDeclared<T>() ?? FindCodec<T>()?.Shape;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Format FormatOf<T>()
     {
         var formats = _formats;
@@ -128,9 +138,9 @@ internal sealed class MessageScope
     }
 
     /// <summary>Restores the outer scope.</summary>
-    public readonly ref struct Entered(MessageScope? outer)
+    public readonly ref struct Entered(StrongBox<MessageScope?>? current, MessageScope? outer)
     {
-        public void Dispose() => _current = outer;
+        public void Dispose() => current?.Value = outer;
     }
 
     /// <summary>What the scope has for one type. It doesn't keep a collectible type of another assembly loaded.</summary>

@@ -27,7 +27,7 @@ internal sealed class JsonMarks
         }
     }
 
-    /// <summary>Referenced assemblies come first, because the contracts of one process must agree on a type's format.</summary>
+    /// <summary>Referenced assemblies come first, so that a project can't change the format that they have given a type.</summary>
     public static List<JsonMarks> Of(Compilation compilation) =>
     [
         .. compilation.SourceModule.ReferencedAssemblySymbols
