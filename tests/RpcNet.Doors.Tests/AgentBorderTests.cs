@@ -1,5 +1,6 @@
 using Doors.Protos;
 using Grpc.Core;
+using Microsoft.AspNetCore.Authorization;
 using RpcNet.Hosting;
 
 namespace Doors.Tests;
@@ -70,6 +71,26 @@ public sealed class AgentBorderTests
         }
     }
 
+    [Fact(Timeout = 90_000)]
+    public async Task Answer_ThatAnAgentsRuleHasAllowed_IsNotCachedForStrangers()
+    {
+        var policy = new AuthorizationPolicyBuilder()
+            .RequireAssertion(static c => ((RpcCallContext)c.Resource!).RequestMetadata["user-agent"] is null or "kiosk").Build();
+        await using var d = await StartAsync(
+            static app =>
+            {
+                app.UseOutputCache();
+                app.MapRpcService<IContract>().CacheOutput(new CacheEverything());
+            },
+            static rpc => rpc.Services.AddOutputCache(),
+            agent => agent.Services.Configure<AuthorizationOptions>(o => o.FallbackPolicy = policy));
+
+        var allowed = await d.CallAsync(Door.HttpForwarded, new Call(RpcMethodKind.Unary) { Headers = new() { ["user-agent"] = "kiosk" } });
+        var other = await d.CallAsync(Door.HttpForwarded, new Call(RpcMethodKind.Unary) { Headers = new() { ["user-agent"] = "other" } });
+
+        Assert.Equal((RpcStatusCode.Ok, RpcStatusCode.Unauthenticated), (allowed.Status, other.Status));
+    }
+
     private static RpcMetadata AddAnswer(RpcMetadata metadata)
     {
         Array.ForEach(OfResponses, key => metadata.Add(key, key == "etag" ? "\"1\"" : "a=b"));
@@ -80,11 +101,13 @@ public sealed class AgentBorderTests
 
     private static string ListReturned(Outcome outcome) => string.Join(' ', OfResponses.Where(outcome.Headers.ContainsKey));
 
-    private static async Task<Deployment> StartAsync(Action<WebApplication> map, Action<IRpcNetBuilder>? serve = null)
+    private static async Task<Deployment> StartAsync(
+        Action<WebApplication> map, Action<IRpcNetBuilder>? serve = null, Action<WebApplicationBuilder>? configureAgent = null)
     {
         var d = await new Deployment
         {
             HasAgents = true,
+            ConfigureWorker = configureAgent,
             MapWorker = static _ => { },
             ConfigureFront = builder =>
             {

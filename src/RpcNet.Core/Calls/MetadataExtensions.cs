@@ -10,7 +10,7 @@ internal static class MetadataExtensions
         return kept;
     }
 
-    /// <summary>Whether this process may pass on a trailer of a fault. See <see cref="AgentBorder.Mark"/>.</summary>
+    /// <summary>Whether this process may pass on a trailer of a fault. An agent's fault withholds some.</summary>
     public static bool MayPassOn(this RpcFaultException fault, string key) => fault.Trailers.WithheldKeys?.Contains(key) != true;
 
     /// <summary>Adds all entries of another collection.</summary>

@@ -12,7 +12,7 @@ internal static class SharedAnswers
     /// The trailer of a forwarded call to which a rule has applied, or whose caller the service knows. Doors of all versions keep
     /// names with this prefix from their callers.
     /// </summary>
-    private const string PrivateTrailer = "grpc-rpcnet-private";
+    public const string PrivateTrailer = "grpc-rpcnet-private";
 
     /// <summary>Only browsers set headers with this prefix, and they describe the browser or the request.</summary>
     private const string BrowserPrefix = "sec-";

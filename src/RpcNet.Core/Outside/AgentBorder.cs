@@ -17,6 +17,7 @@ internal sealed class AgentBorder(IEnumerable<string> named)
     private static readonly string[] OfResponses =
     [
         "content-disposition", "content-language", "etag", "grpc-status-details-bin", "last-modified", "retry-after",
+        SharedAnswers.PrivateTrailer,
     ];
 
     private readonly FrozenSet<string> _toAgent = named.Concat(OfRequests).ToFrozenSet(StringComparer.OrdinalIgnoreCase);
