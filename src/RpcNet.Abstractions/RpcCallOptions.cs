@@ -72,12 +72,7 @@ public static class RpcClientExtensions
         where TService : class
     {
         var generated = AsClient(client);
-        if (generated?.CallOptions?.NamedUser is { } user && options?.NamedUser is null)
-        {
-            options = (options ?? new RpcCallOptions()).WithUser(user);
-        }
-
-        return generated?.WithCallOptions(options) ?? client;
+        return generated?.WithCallOptions(RpcGeneratedCode.ReplaceOptions(generated.CallOptions, options)) ?? client;
     }
 
     /// <summary>

@@ -63,6 +63,8 @@ public sealed class IdentityMatrixTests : IAsyncDisposable
         // Neither a claim that nobody has named, nor the process's token and certificate, nor a loss of the user on the way.
         await plain.WithUser(carol).WithCallOptions(new() { WaitForReady = true }).WithTimeout(TimeSpan.FromMinutes(1)).AskAsync("");
         Assert.Equal("carol|", claims);
+        await ((ContractClient)plain).WithUser(carol).WithCallOptions(null).AskAsync("", default);
+        Assert.Equal("carol|", claims);
         await plain.WithUser(new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.Name, "carol")]))).AskAsync("");
         Assert.Equal("|", claims);
 

@@ -35,7 +35,8 @@ internal sealed partial class ContractWriter
         _code.Line();
         _code.Line("/// <inheritdoc/>");
         _code.Line($"{visible}{_contract.Qualify("Client")} {prefix}WithCallOptions({options} options) =>");
-        _code.Continue(() => _code.Line($"new {_contract.Qualify("Client")}(this._invoker, options);"));
+        var replaced = $"{Names.Rpc}RpcGeneratedCode.ReplaceOptions(this._options, options)";
+        _code.Continue(() => _code.Line($"new {_contract.Qualify("Client")}(this._invoker, {replaced});"));
         foreach (var method in _contract.Methods)
         {
             _code.Line();
