@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Reflection;
-using RpcNet.Messages;
 
 namespace RpcNet;
 
@@ -28,7 +27,7 @@ internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPub
         (storage as PropertyInfo)?.SetValue(error, value);
     }
 
-    public abstract void BindTo(MessageScope? scope);
+    public abstract void BindTo(ContractScope? scope);
 
     public abstract byte[] Write(IRpcSerializer serializer, object? value);
 
@@ -41,7 +40,7 @@ internal sealed class ErrorMember<T>(string name, MemberInfo? storage, bool isPu
 {
     private RpcMarshaller<T> _marshaller = RpcMarshaller.Value<T>();
 
-    public override void BindTo(MessageScope? scope) => _marshaller = ScopedMarshaller<T>.Wrap(_marshaller, scope);
+    public override void BindTo(ContractScope? scope) => _marshaller = ScopedMarshaller<T>.Wrap(_marshaller, scope);
 
     public override byte[] Write(IRpcSerializer serializer, object? value)
     {

@@ -1,5 +1,3 @@
-using RpcNet.Messages;
-
 namespace RpcNet;
 
 /// <summary>The four kinds of calls.</summary>
@@ -80,13 +78,13 @@ public abstract class RpcMethod
     public IReadOnlyList<RpcDeclaredError> Errors { get; init; } = [];
 
     /// <summary>The formats of the method's messages; null if no contract or generated code has given it any.</summary>
-    internal MessageScope? Scope { get; private set; }
+    internal ContractScope? Scope { get; private set; }
 
     /// <inheritdoc/>
     public override string ToString() => FullName;
 
     /// <summary>Gives the method's payloads and errors the formats of a scope. Called before the method's first use.</summary>
-    internal void BindTo(MessageScope? scope)
+    internal void BindTo(ContractScope? scope)
     {
         Scope ??= scope;
         BindMarshallers();

@@ -1,18 +1,17 @@
 using System.Buffers;
-using RpcNet.Messages;
 
 namespace RpcNet;
 
-/// <summary>Runs a marshaller in the <see cref="MessageScope"/> of its contract, whatever the serializer and whoever calls it.</summary>
+/// <summary>Runs a marshaller in the <see cref="ContractScope"/> of its contract, whatever the serializer and whoever calls it.</summary>
 internal sealed class ScopedMarshaller<T> : RpcMarshaller<T>
 {
     private readonly RpcMarshaller<T> _inner;
-    private readonly MessageScope _scope;
+    private readonly ContractScope _scope;
 
     /// <summary>The marshallers for other versions of the contract, of which there are at most three.</summary>
     private ScopedMarshaller<T>[] _variants = [];
 
-    private ScopedMarshaller(RpcMarshaller<T> inner, MessageScope scope)
+    private ScopedMarshaller(RpcMarshaller<T> inner, ContractScope scope)
     {
         _inner = inner;
         _scope = scope;
@@ -27,26 +26,26 @@ internal sealed class ScopedMarshaller<T> : RpcMarshaller<T>
         || typeof(T) == typeof(ReadOnlyMemory<byte>) || typeof(T) == typeof(RpcEmpty) || typeof(T) == typeof(RpcStreamChunk);
 
     /// <summary>Returns the marshaller itself if it has a scope already, or needs none.</summary>
-    public static RpcMarshaller<T> Wrap(RpcMarshaller<T> marshaller, MessageScope? scope) =>
+    public static RpcMarshaller<T> Wrap(RpcMarshaller<T> marshaller, ContractScope? scope) =>
         scope is null || HasOneFormat || marshaller is ScopedMarshaller<T> ? marshaller : new ScopedMarshaller<T>(marshaller, scope);
 
     public static RpcMarshaller<T> Unwrap(RpcMarshaller<T> marshaller) => (marshaller as ScopedMarshaller<T>)?._inner ?? marshaller;
 
     public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value)
     {
-        using var entered = MessageScope.Enter(_scope);
+        using var entered = ContractScope.Enter(_scope);
         _inner.Write(serializer, writer, value);
     }
 
     public override T Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)
     {
-        using var entered = MessageScope.Enter(_scope);
+        using var entered = ContractScope.Enter(_scope);
         return _inner.Read(serializer, payload);
     }
 
     public override bool Describe(IRpcPayloadVisitor visitor)
     {
-        using var entered = MessageScope.Enter(_scope);
+        using var entered = ContractScope.Enter(_scope);
         return _inner.Describe(visitor);
     }
 

@@ -10,13 +10,9 @@ namespace RpcNet.Messages;
 /// that finds or caches a format by type asks <see cref="Current"/>. See docs/decisions/0053-a-contract-has-its-own-formats.md. All
 /// members can be called concurrently.
 /// </remarks>
-internal sealed class MessageScope
+internal sealed class MessageScope : ContractScope
 {
     private static readonly ConditionalWeakTable<Assembly, MessageScope> ByAssembly = [];
-
-    /// <summary>An object, so that entering and leaving a scope need only one lookup of thread-local storage.</summary>
-    [ThreadStatic]
-    private static StrongBox<MessageScope?>? _current;
 
     private static int _typeCount;
 
@@ -27,7 +23,7 @@ internal sealed class MessageScope
     private MessageScope(Assembly assembly) => Assembly = assembly;
 
     /// <summary>The scope in which this thread writes, reads or describes a message; null outside any.</summary>
-    public static MessageScope? Current => _current?.Value;
+    public static MessageScope? Current => (MessageScope?)Innermost;
 
     public Assembly Assembly { get; }
 
@@ -35,21 +31,6 @@ internal sealed class MessageScope
     public MessageLibrary.Contexts? LibraryContexts { get; set; }
 
     public static MessageScope Of(Assembly assembly) => ByAssembly.GetValue(assembly, static owner => new MessageScope(owner));
-
-    /// <summary>Makes a scope the current one until the result is disposed. Null leaves the current one.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static Entered Enter(MessageScope? scope)
-    {
-        if (scope is null)
-        {
-            return default;
-        }
-
-        var current = _current ??= new();
-        var entered = new Entered(current, current.Value);
-        current.Value = scope;
-        return entered;
-    }
 
     public void AddCodecs(Func<Type, MessageCodec?> find)
     {
@@ -135,12 +116,6 @@ internal sealed class MessageScope
         }
 
         return format;
-    }
-
-    /// <summary>Restores the outer scope.</summary>
-    public readonly ref struct Entered(StrongBox<MessageScope?>? current, MessageScope? outer)
-    {
-        public void Dispose() => current?.Value = outer;
     }
 
     /// <summary>What the scope has for one type. It doesn't keep a collectible type of another assembly loaded.</summary>

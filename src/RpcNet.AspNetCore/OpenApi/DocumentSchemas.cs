@@ -9,7 +9,7 @@ namespace RpcNet.AspNetCore.OpenApi;
 /// <remarks>Contracts can give one type different formats. The later ones then get a number: Shop.Order and Shop.Order_2.</remarks>
 internal sealed class DocumentSchemas
 {
-    private readonly Dictionary<string, (JsonNode? Schema, MessageScope? Scope)> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (JsonNode? Schema, ContractScope? Scope)> _known = new(StringComparer.Ordinal);
 
     /// <summary>Returns a method's operation, and the schemas that it refers to.</summary>
     public (JsonObject Operation, JsonObject Schemas) WriteOperation(HttpMethodModel model)
@@ -40,6 +40,6 @@ internal sealed class DocumentSchemas
         }
     }
 
-    private bool IsTaken(string name, JsonNode? schema, MessageScope? scope) =>
+    private bool IsTaken(string name, JsonNode? schema, ContractScope? scope) =>
         _known.TryGetValue(name, out var other) && other.Scope != scope && !JsonNode.DeepEquals(other.Schema, schema);
 }

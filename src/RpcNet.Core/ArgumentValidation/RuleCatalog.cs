@@ -21,7 +21,7 @@ internal sealed class RuleCatalog(IReadOnlyList<IRpcContract> contracts, bool is
     public static bool IsApplicationTrimmed => !RuntimeFeature.IsDynamicCodeSupported || !HasProperties(new Canary());
 
     /// <summary>The formats of the methods. They decide which members a caller can set.</summary>
-    public MessageScope? Scope { get; init; }
+    public ContractScope? Scope { get; init; }
 
     public static InvalidOperationException Trimmed(Type type) => new(
         $"{type} can't be validated, because trimming may have removed its rules. Use it in the arguments of an [RpcService] interface of this "
@@ -66,7 +66,7 @@ internal sealed class RuleCatalog(IReadOnlyList<IRpcContract> contracts, bool is
 
     private TypeRules CreateRules(Type type)
     {
-        using var entered = MessageScope.Enter(Scope);
+        using var entered = ContractScope.Enter(Scope);
         return new TypeRules(EnsureKept(type));
     }
 
