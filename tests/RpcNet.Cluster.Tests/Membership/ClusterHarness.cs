@@ -177,7 +177,9 @@ internal sealed class HarnessNode : IAsyncDisposable
             Tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server },
         });
         _tasks.Add(Task.Run(AcceptAsync));
-        _tasks.Add(Task.Run(CollectAsync));
+
+        // Not on the thread pool, where it could subscribe after the first events.
+        _tasks.Add(CollectAsync());
         await Cluster.StartAsync(_listener.LocalEndPoint);
     }
 
@@ -248,7 +250,7 @@ internal sealed class HarnessNode : IAsyncDisposable
 
     private async Task CollectAsync()
     {
-        await foreach (var e in Cluster.SubscribeAsync())
+        await foreach (var e in Cluster.SubscribeAsync().ConfigureAwait(false))
         {
             lock (_events)
             {
