@@ -128,7 +128,8 @@ public abstract partial class CallSuite
         Exchange.OnCall = static (_, token) => new ValueTask(Task.Delay(Timeout.Infinite, token));
         await ServeAsync();
         var path = Own(CreatePath(EndPoint));
-        var client = Connect(endPoint: path.EndPoint, idleTimeout: TimeSpan.FromSeconds(1), connectTimeout: TimeSpan.FromSeconds(5))
+        var client = Connect(
+                endPoint: path.EndPoint, idleTimeout: TimeSpan.FromSeconds(1), connectTimeout: TimeSpan.FromSeconds(5), pauseTimeout: TimeSpan.FromSeconds(1.2))
             .CreateClient<IExchange>(new RpcCallOptions { WaitForReady = true });
         var calls = Enumerable.Range(0, 50).Select(async _ =>
         {

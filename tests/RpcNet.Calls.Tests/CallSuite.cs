@@ -110,6 +110,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
         IPEndPoint? endPoint = null,
         TimeSpan? idleTimeout = null,
         TimeSpan? connectTimeout = null,
+        TimeSpan? pauseTimeout = null,
         bool hasIdentity = true) => Own(Task.Run(() => Targets.ConnectAsync(target, ClientTransport, endPoint ?? EndPoint, found => new RpcChannelOptions
         {
             Target = CreateTarget(endPoint ?? EndPoint) ?? found,
@@ -123,6 +124,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
             Compression = compression ?? new RpcCompressionOptions(),
             IdleTimeout = idleTimeout ?? TimeSpan.FromSeconds(20),
             KeepAliveInterval = (idleTimeout ?? TimeSpan.FromSeconds(4)) / 4,
+            PauseTimeout = pauseTimeout ?? TimeSpan.FromSeconds(40),
             ConnectTimeout = connectTimeout ?? TimeSpan.FromSeconds(20),
             MaxReconnectDelay = TimeSpan.FromMilliseconds(200),
         }, _owned.Push)).Result);

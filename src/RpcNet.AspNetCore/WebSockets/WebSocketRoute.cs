@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
@@ -28,7 +29,11 @@ internal sealed class WebSocketRoute(Func<Carrier, Task> serve, LocalHost host, 
         var age = maxAge == Timeout.InfiniteTimeSpan ? maxAge : maxAge * (1 - (0.2 * _random.NextDouble()));
         var outdated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var timer = time.CreateTimer(_ => outdated.TrySetResult(), null, age, Timeout.InfiniteTimeSpan);
-        using var carrier = new WebSocketCarrier(new WebSocketBytes(socket, context.Abort), local, remote) { Outdated = outdated.Task };
+        using var carrier = new WebSocketCarrier(new WebSocketBytes(socket, context.Abort), local, remote)
+        {
+            Outdated = outdated.Task,
+            SocketBelow = context.Features.Get<IConnectionSocketFeature>()?.Socket,
+        };
         await serve(carrier).ConfigureAwait(false);
     }
 

@@ -6,6 +6,7 @@ using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Threading;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Cluster.Agents;
@@ -36,7 +37,7 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
 
     /// <summary>Why the agent gets no calls; null while a hub offers it.</summary>
     public string? Problem => _leaving.IsCancellationRequested ? "the application is stopping"
-        : _current is { Withdrawn.Task.IsCompleted: false } ? null
+        : _current is { Withdrawn.Task.IsCompleted: false, Hub.Status.State: not PeerState.Silent } ? null
         : _failure ?? "connecting to a member";
 
     /// <summary>Connects when the application is ready.</summary>
@@ -66,15 +67,35 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
         while (true)
         {
             record = record with { Sequence = record.Sequence + 1 };
-            var stay = new Stay(await ConnectAsync(record, random, stop).ConfigureAwait(false), dialer.LastHub);
+            var connecting = _current is { } last ? ConnectAgainAsync(last, record, random, stop) : ConnectAsync(record, random, stop);
+            var stay = new Stay(await connecting.ConfigureAwait(false), dialer.LastHub);
             AgentLog.Connected(logger, record.Name, stay.Address, stay.Hub.Transport.Path.Protocol);
             _current?.Replaced.SetResult();
             _current = stay;
             _failure = null;
             _failures.Reset();
             _stays.Add(ServeAsync(stay));
-            await stay.Unwanted.Task.WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until the agent needs another connection. While its hub is silent, running calls stay there.</summary>
+    private async Task<HubConnection> ConnectAgainAsync(Stay stay, AgentRecord record, RandomSource random, CancellationToken stop)
+    {
+        while (true)
+        {
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            await Task.WhenAny(stay.Unwanted.Task, stay.Hub.Status.WhenSilentAsync(waiting.Token)).ConfigureAwait(false);
+            await waiting.CancelAsync().ConfigureAwait(false);
             await Task.Delay(s_jitter * random.NextDouble(), time, stop).ConfigureAwait(false);
+            if (stay.Unwanted.Task.IsCompleted)
+            {
+                return await ConnectAsync(record, random, stop).ConfigureAwait(false);
+            }
+
+            if (await stay.Hub.BypassAsync(token => ConnectAsync(record, random, token), stop).ConfigureAwait(false) is { } hub)
+            {
+                return hub;
+            }
         }
     }
 
@@ -120,7 +141,8 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
         {
             while (true)
             {
-                serve(new Tunnel(await stay.Hub.Transport.AcceptStreamAsync(_closing.Token).ConfigureAwait(false), stay.Hub.Transport));
+                var stream = await stay.Hub.Transport.AcceptStreamAsync(_closing.Token).ConfigureAwait(false);
+                serve(new Tunnel(stream, stay.Hub.Transport) { Hops = [stay.Hub.Status] });
             }
         }
         catch (Exception e) when (Link.IsFailure(e))

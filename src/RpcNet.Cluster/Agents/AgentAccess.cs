@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Cluster.Agents;
@@ -29,5 +30,6 @@ internal sealed record HubAddress(string Id, ulong Generation, IPEndPoint Addres
 /// <summary>A way to an agent.</summary>
 /// <param name="Hub">The node id of its hub.</param>
 /// <param name="Record">What the hub knows.</param>
+/// <param name="Status">Whether the hub hears the agent.</param>
 /// <param name="OpenAsync">Opens a tunnel, which is outdated with the task.</param>
-internal sealed record AgentRoute(string Hub, AgentRecord Record, Func<Task, CancellationToken, Task<Carrier>> OpenAsync);
+internal sealed record AgentRoute(string Hub, AgentRecord Record, PeerStatus Status, Func<Task, CancellationToken, Task<Carrier>> OpenAsync);

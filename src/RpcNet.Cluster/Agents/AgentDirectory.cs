@@ -2,6 +2,7 @@ using RpcNet.Balancing;
 using RpcNet.Cluster.Links;
 using RpcNet.Diagnostics;
 using RpcNet.Threading;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -10,7 +11,9 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_unlistedTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>In an outage of this process, the cluster lists no hub.</summary>
+    private static readonly TimeSpan s_unlistedTime = PauseTolerance.DefaultTimeout;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, AgentEndPoint> _agents = new(StringComparer.Ordinal);
@@ -142,6 +145,9 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
                 case AgentNotice.Absent when agent is not null && ReferenceEquals(agent.Route, route):
                     agent.Set(route: null);
                     _background.Add(ExpireAsync(agent, agent.Changed));
+                    break;
+                case AgentNotice.State:
+                    agent?.UpdateState();
                     break;
                 case AgentNotice.Gone when agent is not null:
                     Remove(agent);

@@ -1,5 +1,6 @@
 using RpcNet.Resolvers;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -27,6 +28,9 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     /// <summary>Null while no hub offers the agent.</summary>
     public AgentRoute? Route => _phase.Route;
 
+    /// <summary>As <see cref="Route"/>, but also null while the agent is silent.</summary>
+    public AgentRoute? AnsweringRoute => Route is { Status.State: not PeerState.Silent } route ? route : null;
+
     /// <summary>Completes with the next <see cref="Set"/>.</summary>
     public Task Changed => _phase.Over.Task;
 
@@ -41,6 +45,8 @@ internal sealed class AgentEndPoint : CarriedEndPoint
         _phase = new Phase(route, isGone);
         before.Over.SetResult();
     }
+
+    public void UpdateState() => Resolved = Resolved with { State = AnsweringRoute is null ? ResolvedState.Suspect : ResolvedState.Ready };
 
     public override async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {

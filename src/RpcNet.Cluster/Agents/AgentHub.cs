@@ -168,6 +168,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
                 HubRequest.Watch or HubRequest.Call => Note(address, RefuseCaller(client.Connection) ?? RefuseOtherCluster(fields)),
                 _ => "the request is unknown",
             };
+            client.FollowsStates = refusal is null && client.Agent is null && Link.HasMore(fields) && fields.ReadBoolean();
             return await client.AnswerAsync(refusal, StreamLimit, limit.Token).ConfigureAwait(false);
         }
         finally

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using RpcNet.Cluster.Links;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -8,7 +9,7 @@ internal sealed class AgentList(int maxAgents)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<long, HeldAgent> _present = [];
-    private readonly List<ChannelWriter<Change>> _watchers = [];
+    private readonly List<Watcher> _watchers = [];
 
     public int Count => _present.Count;
 
@@ -26,27 +27,39 @@ internal sealed class AgentList(int maxAgents)
         lock (_gate)
         {
             _ = notice == AgentNotice.Present ? _present.TryAdd(agent.Handle, agent) : _present.Remove(agent.Handle);
-            foreach (var watcher in _watchers)
+            _watchers.ForEach(watcher => watcher.Tell(new Change(notice, agent.Handle, agent.Record)));
+        }
+    }
+
+    /// <summary>Tells callers that an agent has fallen silent or answers again.</summary>
+    public void AnnounceState(HeldAgent agent, PeerState state)
+    {
+        lock (_gate)
+        {
+            var before = agent.Status.State;
+            agent.Status.Set(state == PeerState.Overdue ? PeerState.Alive : state);
+            if (agent.Status.State != before && _present.ContainsKey(agent.Handle))
             {
-                // A caller that is this far behind starts again.
-                _ = watcher.TryWrite(new Change(notice, agent.Handle, agent.Record)) || watcher.TryComplete();
+                _watchers.ForEach(watcher => watcher.TellState(agent, before));
             }
         }
     }
 
     /// <summary>Sends all agents, and then each change. The end of the stream tells the caller to start again.</summary>
-    public async Task SendAsync(Link link, Task renew, CancellationToken cancellationToken)
+    public async Task SendAsync(Link link, bool followsStates, Task renew, CancellationToken cancellationToken)
     {
         var changes = Channel.CreateBounded<Change>((2 * maxAgents) + 1024);
+        var watcher = new Watcher(changes, followsStates);
         lock (_gate)
         {
             foreach (var agent in _present.Values)
             {
-                changes.Writer.TryWrite(new Change(AgentNotice.Present, agent.Handle, agent.Record));
+                watcher.Tell(new Change(AgentNotice.Present, agent.Handle, agent.Record));
+                watcher.TellState(agent, before: PeerState.Alive);
             }
 
             changes.Writer.TryWrite(new Change(AgentNotice.Complete, Handle: 0, Record: null));
-            _watchers.Add(changes);
+            _watchers.Add(watcher);
         }
 
         _ = renew.ContinueWith(_ => changes.Writer.TryComplete(), TaskScheduler.Default);
@@ -63,12 +76,37 @@ internal sealed class AgentList(int maxAgents)
         {
             lock (_gate)
             {
-                _watchers.Remove(changes);
+                _watchers.Remove(watcher);
             }
         }
     }
 
-    private sealed record Change(AgentNotice Notice, long Handle, AgentRecord? Record)
+    private sealed class Watcher(ChannelWriter<Change> changes, bool followsStates)
+    {
+        public void Tell(Change change)
+        {
+            // A caller that is this far behind starts again.
+            if (!changes.TryWrite(change))
+            {
+                changes.TryComplete();
+            }
+        }
+
+        public void TellState(HeldAgent agent, PeerState before)
+        {
+            var state = agent.Status.State;
+            if (followsStates && state != before)
+            {
+                Tell(new Change(AgentNotice.State, agent.Handle, Record: null, state));
+            }
+            else if ((state == PeerState.Silent) != (before == PeerState.Silent))
+            {
+                Tell(new Change(state == PeerState.Silent ? AgentNotice.Absent : AgentNotice.Present, agent.Handle, agent.Record));
+            }
+        }
+    }
+
+    private sealed record Change(AgentNotice Notice, long Handle, AgentRecord? Record, PeerState State = default)
     {
         public void Write(BinaryWriter writer)
         {
@@ -79,6 +117,10 @@ internal sealed class AgentList(int maxAgents)
                 Record!.Write(writer);
                 writer.Write(Record.Address.ToString());
                 writer.Write(Record.Since.ToUnixTimeMilliseconds());
+            }
+            else if (Notice == AgentNotice.State)
+            {
+                writer.Write((byte)State);
             }
         }
     }

@@ -35,6 +35,9 @@ internal enum AgentNotice : byte
 
     /// <summary>To an agent: it should make a new connection.</summary>
     Move = 5,
+
+    /// <summary>To a caller that has asked for it: the agent has fallen silent, or answers again.</summary>
+    State = 6,
 }
 
 /// <summary>What agents and their callers say to a hub, which is a member that accepts agents.</summary>

@@ -1,4 +1,5 @@
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -21,6 +22,9 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
     public AgentRecord Record => record;
 
     public ITransportConnection Connection => connection;
+
+    /// <summary>What callers are told about its connection. Set by <see cref="AgentList"/>.</summary>
+    public PeerStatus Status { get; } = new();
 
     public int Tunnels => _tunnels;
 

@@ -23,6 +23,12 @@ internal sealed class HubClient(ITransportConnection connection, TimeSpan pauseT
     /// <summary>Null unless the client is an accepted agent.</summary>
     public HeldAgent? Agent { get; set; }
 
+    /// <summary>Whether a caller understands <see cref="AgentNotice.State"/>. Those of version 0.4 don't.</summary>
+    public bool FollowsStates { get; set; }
+
+    /// <summary>Whether a caller's tunnels end when their agent falls silent, because it has no other way to move its calls.</summary>
+    public bool LosesSilentAgents => !FollowsStates && pauseTimeout != Timeout.InfiniteTimeSpan;
+
     /// <summary>Asks a caller to make a new connection.</summary>
     public TaskCompletionSource Renew { get; } = new();
 
@@ -38,9 +44,7 @@ internal sealed class HubClient(ITransportConnection connection, TimeSpan pauseT
         var idleMilliseconds = fields?.ReadInt32() ?? throw new EndOfStreamException();
         Request = (HubRequest)fields.ReadByte();
 
-        // Callers can't see that an agent is paused, so it's only waited for where pauses have no limit.
-        var waits = Request != HubRequest.Register || pauseTimeout == Timeout.InfiniteTimeSpan;
-        _pauses = new PauseTolerance(connection, waits ? pauseTimeout : TimeSpan.Zero, time);
+        _pauses = new PauseTolerance(connection, pauseTimeout, time);
         _pauses.Apply(new PauseSettings(idleMilliseconds < 100 ? 0 : idleMilliseconds, TetherToken: 0, TetherPort: 0));
         return fields;
     }

@@ -8,13 +8,20 @@ namespace RpcNet.Cluster.Agents;
 /// <summary>A connection of an agent or a caller that a hub has accepted.</summary>
 internal sealed class HubConnection(ITransportConnection transport, PauseTolerance pauses, Link control, int streams) : IAsyncDisposable
 {
+    private readonly int _maxTunnels = streams - 1;
+
     public ITransportConnection Transport => transport;
 
     /// <summary>The first stream.</summary>
     public Link Control => control;
 
+    /// <summary>Whether the hub answers.</summary>
+    public PeerStatus Status { get; } = PeerWatch.Of(transport)?.Status ?? new PeerStatus();
+
     /// <summary>The tunnels that a caller can still open. The caller synchronizes.</summary>
     public int FreeStreams { get; set; } = streams - 1;
+
+    public bool HasTunnels => FreeStreams < _maxTunnels;
 
     /// <summary>Whether it only stays for its open tunnels.</summary>
     public bool IsReplaced { get; set; }
@@ -26,10 +33,7 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
         using var limit = new Deadline(options.HandshakeTimeout, time, stop);
         options.DefersIdleTimeout = true;
         var transport = await CarriedEndPoint.ConnectAsync(engine, options, limit.Token).ConfigureAwait(false);
-
-        // This side outlives its own pauses, but a paused hub would hold up the calls of many agents.
-        var patience = options.PauseTimeout > TimeSpan.Zero ? 1.01 * options.IdleTimeout : options.PauseTimeout;
-        var pauses = new PauseTolerance(transport, patience, time);
+        var pauses = new PauseTolerance(transport, options.PauseTimeout, time);
         try
         {
             var link = new Link(await transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, limit.Token).ConfigureAwait(false));
@@ -52,6 +56,28 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
         {
             writer.Write(pauses.Settings.IdleMilliseconds);
             request(writer);
+        }
+    }
+
+    /// <summary>Tries to make another connection for as long as this one is silent.</summary>
+    /// <returns>Null if the hub has answered first.</returns>
+    /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
+    public async Task<HubConnection?> BypassAsync(Func<CancellationToken, Task<HubConnection>> connect, CancellationToken stop)
+    {
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var heard = Status.WhenHeardAsync(decided.Token);
+        var connecting = connect(decided.Token);
+        await Task.WhenAny(heard, connecting).ConfigureAwait(false);
+        await decided.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            var added = await connecting.ConfigureAwait(false);
+            pauses.CheckTether();
+            return added;
+        }
+        catch (Exception e) when (Link.IsFailure(e) && heard.IsCompletedSuccessfully)
+        {
+            return null;
         }
     }
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -14,6 +15,7 @@ internal sealed class HubService(AgentList agents, TimeProvider time, ILogger lo
         AgentLog.Accepted(logger, agent.Record.Name, agent.Record.Address);
         agents.Announce(agent, AgentNotice.Present);
         client.Run(NotifyAsync(client.Control, agent, ended));
+        client.Run(PeerStatus.FollowAsync(PeerStatus.HopsOf(agent.Connection), state => agents.AnnounceState(agent, state), ended));
         var farewell = AgentProtocol.ReadAsync(client.Control, ended);
         var over = Task.WhenAny(client.NextStream, agent.End.Task).WaitAsync(ended);
         await Task.WhenAny(farewell, agent.Withdraw.Task, over).ConfigureAwait(false);
@@ -44,18 +46,18 @@ internal sealed class HubService(AgentList agents, TimeProvider time, ILogger lo
     {
         if (client.Request == HubRequest.Watch)
         {
-            client.Run(agents.SendAsync(client.Control, client.Renew.Task, ended));
+            client.Run(agents.SendAsync(client.Control, client.FollowsStates, client.Renew.Task, ended));
         }
 
         var stream = await client.NextStream.WaitAsync(ended).ConfigureAwait(false);
         while (true)
         {
-            client.Run(RelayAsync(stream, ended));
+            client.Run(RelayAsync(stream, client.LosesSilentAgents, ended));
             stream = await client.Connection.AcceptStreamAsync(ended).ConfigureAwait(false);
         }
     }
 
-    private async Task RelayAsync(ITransportStream caller, CancellationToken ended)
+    private async Task RelayAsync(ITransportStream caller, bool endsAtSilence, CancellationToken ended)
     {
         await using var closing = caller.ConfigureAwait(false);
         using var limit = new Deadline(AgentProtocol.AnswerTimeout, time, ended);
@@ -70,11 +72,25 @@ internal sealed class HubService(AgentList agents, TimeProvider time, ILogger lo
         var stream = await agent.OpenAsync(limit.Token).ConfigureAwait(false);
         try
         {
-            await Relay.RunAsync(caller, stream).ConfigureAwait(false);
+            var relaying = Relay.RunAsync(caller, stream);
+            if (endsAtSilence && await FallsSilentAsync(agent, relaying).ConfigureAwait(false))
+            {
+                caller.AbortWrite(0);
+            }
+
+            await relaying.ConfigureAwait(false);
         }
         finally
         {
             agent.Release(stream);
         }
+    }
+
+    private static async Task<bool> FallsSilentAsync(HeldAgent agent, Task relaying)
+    {
+        using var decided = new CancellationTokenSource();
+        var first = await Task.WhenAny(relaying, agent.Status.WhenSilentAsync(decided.Token)).ConfigureAwait(false);
+        await decided.CancelAsync().ConfigureAwait(false);
+        return first != relaying;
     }
 }

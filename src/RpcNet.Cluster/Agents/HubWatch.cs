@@ -3,6 +3,7 @@ using System.Net;
 using RpcNet.Cluster.Links;
 using RpcNet.Threading;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Cluster.Agents;
@@ -10,6 +11,8 @@ namespace RpcNet.Cluster.Agents;
 /// <summary>A caller's connections to one hub. It follows the hub's agents on the first, and opens tunnels on all.</summary>
 internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDisposable
 {
+    private static readonly TimeSpan s_pauseAfterFailure = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly List<HubConnection> _connections = [];
     private readonly CancellationTokenSource _closing = new();
@@ -26,11 +29,12 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
         {
             while (true)
             {
-                using var fields = await first.Control.ReadFieldsAsync(stop).ConfigureAwait(false);
+                var (read, next) = await ReadAsync(first, stop).ConfigureAwait(false);
+                using var fields = read;
                 if (fields is null)
                 {
-                    // The hub wants a new connection, for example before a certificate expires. Its list replaces the routes.
-                    first = await AddAsync(HubRequest.Watch, stop).ConfigureAwait(false);
+                    // The hub is silent, or wants a new connection, for example before a certificate expires. The new list replaces the routes.
+                    first = next ?? await AddAsync(HubRequest.Watch, stop).ConfigureAwait(false);
                     former.AddRange(routes.Values);
                     routes.Clear();
                     continue;
@@ -38,7 +42,17 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
 
                 var notice = (AgentNotice)fields.ReadByte();
                 var handle = fields.ReadInt64();
+                if (notice == AgentNotice.State)
+                {
+                    var changed = routes.GetValueOrDefault(handle);
+                    changed?.Status.Set((PeerState)Math.Min(fields.ReadByte(), (byte)PeerState.Silent));
+                    report(notice, changed);
+                    continue;
+                }
+
+                // No more news comes of a route that has ended, and its running calls go on.
                 routes.Remove(handle, out var route);
+                route?.Status.Set(PeerState.Alive);
                 if (notice == AgentNotice.Present)
                 {
                     var record = AgentRecord.Read(fields) with
@@ -46,7 +60,8 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
                         Address = IPEndPoint.Parse(fields.ReadString()),
                         Since = DateTimeOffset.FromUnixTimeMilliseconds(fields.ReadInt64()),
                     };
-                    route = new AgentRoute(hub.Id, record, (outdated, token) => OpenAsync(handle, outdated, token));
+                    var status = new PeerStatus();
+                    route = new AgentRoute(hub.Id, record, status, (outdated, token) => OpenAsync(handle, status, outdated, token));
                     routes[handle] = route;
                 }
                 else if (notice == AgentNotice.Complete)
@@ -74,6 +89,45 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
 
     private static Task DisposeAsync(List<HubConnection> all) => Task.WhenAll(all.ConvertAll(static c => c.DisposeAsync().AsTask()));
 
+    /// <returns>The hub's next notice, or a new connection if the hub is silent and can be reached by that.</returns>
+    private async Task<(BinaryReader? Fields, HubConnection? Next)> ReadAsync(HubConnection current, CancellationToken stop)
+    {
+        var reading = current.Control.ReadFieldsAsync(stop).AsTask();
+        if (reading.IsCompleted)
+        {
+            return (await reading.ConfigureAwait(false), null);
+        }
+
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var bypassing = BypassAsync(current, decided.Token);
+        await Task.WhenAny(reading, bypassing).ConfigureAwait(false);
+        await decided.CancelAsync().ConfigureAwait(false);
+        await Link.IgnoreFailureAsync(bypassing).ConfigureAwait(false);
+        if (!bypassing.IsCompletedSuccessfully)
+        {
+            return (await reading.ConfigureAwait(false), null);
+        }
+
+        _ = Link.IgnoreFailureAsync(reading);
+        return (null, await bypassing.ConfigureAwait(false));
+    }
+
+    private async Task<HubConnection> BypassAsync(HubConnection current, CancellationToken stop)
+    {
+        while (true)
+        {
+            await current.Status.WhenSilentAsync(stop).ConfigureAwait(false);
+            var attempt = current.BypassAsync(token => AddAsync(HubRequest.Watch, token), stop);
+            await Link.IgnoreFailureAsync(attempt).ConfigureAwait(false);
+            if (attempt is { IsCompletedSuccessfully: true, Result: { } added })
+            {
+                return added;
+            }
+
+            await Task.Delay(s_pauseAfterFailure, access.Time, stop).ConfigureAwait(false);
+        }
+    }
+
     private async Task<HubConnection> AddAsync(HubRequest request, CancellationToken stop)
     {
         var added = await HubConnection.OpenAsync(
@@ -81,7 +135,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
         List<HubConnection> closed;
         lock (_gate)
         {
-            closed = _connections.FindAll(static c => c.Transport.Closed.IsCompleted);
+            closed = _connections.FindAll(static c => c.Transport.Closed.IsCompleted || c is { IsReplaced: true, HasTunnels: false });
             _connections.RemoveAll(closed.Contains);
             _connections.ForEach(c => c.IsReplaced |= request == HubRequest.Watch);
             _connections.Add(added);
@@ -94,15 +148,18 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
         {
             writer.Write((byte)request);
             writer.Write(hub.Cluster ?? "");
+
+            // See HubClient.FollowsStates.
+            writer.Write(true);
         }
     }
 
-    private async Task<Carrier> OpenAsync(long handle, Task outdated, CancellationToken cancellationToken)
+    private async Task<Carrier> OpenAsync(long handle, PeerStatus atHub, Task outdated, CancellationToken cancellationToken)
     {
         if (hub.Local?.Get(handle) is { } agent)
         {
             var own = await agent.OpenAsync(cancellationToken).ConfigureAwait(false);
-            return new Tunnel(own, agent.Connection, () => agent.Release(own)) { Outdated = outdated };
+            return new Tunnel(own, agent.Connection, () => agent.Release(own)) { Outdated = outdated, Hops = [agent.Status] };
         }
 
         var connection = await ReserveAsync(cancellationToken).ConfigureAwait(false);
@@ -114,7 +171,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
             var header = new byte[sizeof(long)];
             BinaryPrimitives.WriteInt64LittleEndian(header, handle);
             await stream.WriteAsync(header, endStream: false, cancellationToken).ConfigureAwait(false);
-            return new Tunnel(stream, connection.Transport, Release) { Outdated = outdated };
+            return new Tunnel(stream, connection.Transport, Release) { Outdated = outdated, Hops = [connection.Status, atHub] };
         }
         catch
         {

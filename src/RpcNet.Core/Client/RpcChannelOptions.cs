@@ -44,15 +44,15 @@ public sealed class RpcChannelOptions
     [AllowedRange("00:00:00.01", "00:05:00")]
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time without any packet from the server after which a connection counts as lost, unless the server is paused.</summary>
+    /// <summary>The time without any packet from the server after which calls avoid it.</summary>
     /// <value>Default 2.5 s; at least 100 ms.</value>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(2.5);
 
     /// <summary>
-    /// How long calls wait for a server whose process is paused, for example at a breakpoint. A server that was killed or can't be reached is lost
-    /// after the idle timeout.
+    /// How long calls wait for a silent server, for example in a network outage or at a breakpoint. They don't wait for a server that has
+    /// crashed.
     /// </summary>
-    /// <value>Default 40 s; zero to treat a pause like a failure; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
+    /// <value>Default 40 s; zero to end the connection at the idle timeout; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
     public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>How often an idle connection sends a keep-alive.</summary>

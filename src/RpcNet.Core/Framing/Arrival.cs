@@ -17,7 +17,7 @@ internal class ArrivalShare
 }
 
 /// <summary>The share of one connection. Guarded by <see cref="ArrivingMessages"/>, except for <see cref="AddReceived"/>.</summary>
-internal sealed class ConnectionArrivals(ArrivingMessages all, IPEndPoint remoteEndPoint, PeerWatch? watch = null) : ArrivalShare
+internal sealed class ConnectionArrivals(ArrivingMessages all, IPEndPoint remoteEndPoint) : ArrivalShare
 {
     private long _received;
 
@@ -25,7 +25,7 @@ internal sealed class ConnectionArrivals(ArrivingMessages all, IPEndPoint remote
 
     public IPEndPoint RemoteEndPoint { get; } = remoteEndPoint;
 
-    public PauseAllowance Pauses { get; } = new(watch);
+    public PauseAllowance Pauses { get; init; } = new(watch: null);
 
     /// <summary>Periods in a row in which almost nothing arrived.</summary>
     public int SlowPeriods { get; set; }

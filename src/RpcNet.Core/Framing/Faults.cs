@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Net.Sockets;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -171,6 +172,15 @@ internal static class Faults
     public static bool IsAnswer(Exception? error) => error is RpcFaultException { Origin: FaultOrigin.Server };
 
     public static bool IsUnreachable(RpcFaultException fault) => fault.Origin == FaultOrigin.Connecting;
+
+    /// <summary>Whether connecting has failed without a word from the server's machine, as it does in an outage.</summary>
+    public static bool IsUnanswered(Exception? error) => error switch
+    {
+        null => false,
+        TransportException { Error: TransportError.HandshakeTimeout } => true,
+        SocketException socket => socket.SocketErrorCode != SocketError.ConnectionRefused,
+        _ => IsUnanswered(error.InnerException),
+    };
 
     /// <summary>Whether RpcNet has written the message in this process, so that it has none of an application's data.</summary>
     public static bool HasOwnMessage(Exception? error) =>

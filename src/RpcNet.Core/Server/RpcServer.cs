@@ -126,6 +126,8 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
     internal bool SparesOwnHost => Host is not null && !Dispatcher.Admission.DrainsOwnHost;
 
+    internal SilentClients SilentClients { get; } = new();
+
     internal LogLimiter ViolationLog { get; }
 
     internal LogLimiter UnimplementedLog { get; }
@@ -148,7 +150,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     {
         ArgumentNullException.ThrowIfNull(connection);
         var address = connection.RemoteEndPoint.Address;
-        if (_admission.TryEnter(address) is { } reason)
+        if (await TryAdmitAsync(address).ConfigureAwait(false) is { } reason)
         {
             _admissionLog.Log(count => LogConnectionRefused(_logger, connection.RemoteEndPoint, reason, count));
             await connection.CloseAsync(RpcErrorCode.LimitExceeded, CancellationToken.None).ConfigureAwait(false);
@@ -167,6 +169,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             ConnectionMetrics.Server.Remove(serving);
             _connections.TryRemove(connection, out _);
             _admission.Leave(address);
+            serving.Left.SetResult();
         }
     }
 
@@ -199,6 +202,25 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         null => _serializers[codec],
         _ => null,
     };
+
+    /// <returns>Why there's no room for a client, or null.</returns>
+    private async ValueTask<string?> TryAdmitAsync(IPAddress address)
+    {
+        if (_admission.TryEnter(address) is not { } reason)
+        {
+            return null;
+        }
+
+        var silent = SilentClients.TakeOldest(_admission.IsNetworkFull(address) ? address : null);
+        if (silent is null || !_connections.TryGetValue(silent, out var evicted))
+        {
+            return reason;
+        }
+
+        await evicted.CloseAsync(RpcErrorCode.NoError).ConfigureAwait(false);
+        await evicted.Left.Task.WaitAsync(ServerTimeouts.ClientClose, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _admission.TryEnter(address);
+    }
 
     private async Task<bool> DrainDoorsAsync(string reason, TimeSpan timeout, bool includesOwnHost, CancellationToken cancellationToken)
     {

@@ -54,10 +54,10 @@ public sealed class RpcServerOptions
     public TimeSpan HandlerExitTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long calls wait for a client whose process is paused, for example at a breakpoint. A client that was killed or can't be reached is lost
-    /// after the idle timeout.
+    /// How long calls wait for a silent client, for example in a network outage or at a breakpoint. They don't wait for a client that has
+    /// crashed.
     /// </summary>
-    /// <value>Default 40 s; zero to treat a pause like a failure; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
+    /// <value>Default 40 s; zero to end the connection at the idle timeout; <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</value>
     public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>The serializers that clients can use. Default: MessagePack.</summary>

@@ -34,6 +34,15 @@ internal sealed class ClientLimit(int limit)
         }
     }
 
+    /// <summary>Whether the address's network has reached its own limit.</summary>
+    public bool IsNetworkFull(IPAddress address)
+    {
+        lock (_gate)
+        {
+            return _networks.GetValueOrDefault(PeerNetwork.Of(address)) >= NetworkLimit;
+        }
+    }
+
     public void Leave(IPAddress address)
     {
         var network = PeerNetwork.Of(address);

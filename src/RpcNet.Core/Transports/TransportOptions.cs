@@ -68,8 +68,8 @@ public abstract class TransportConnectionOptions
     public long DefaultCloseErrorCode { get; init; }
 
     /// <summary>
-    /// Whether the layer above tells the peer the idle timeout. A QUIC handshake then announces none, because the libraries would apply it to a
-    /// paused peer too. It needs keep-alives, without which silence proves nothing.
+    /// Whether the layer above tells the peer the idle timeout. A QUIC handshake then announces none, because the libraries would end a
+    /// silent connection. It needs keep-alives, without which silence proves nothing.
     /// </summary>
     internal bool DefersIdleTimeout
     {
@@ -184,7 +184,7 @@ public sealed class TransportConnectOptions : TransportConnectionOptions
     /// </summary>
     public bool RequireQuic { get; init; }
 
-    /// <summary>For the layer above: how long it waits for a paused peer.</summary>
+    /// <summary>For the layer above: how long it waits for a silent peer.</summary>
     internal TimeSpan PauseTimeout { get; init; }
 
     /// <summary>These options with another address and other TLS options.</summary>

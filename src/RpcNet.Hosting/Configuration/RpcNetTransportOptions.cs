@@ -46,18 +46,16 @@ public sealed class RpcNetTransportOptions
     public bool? AllowTls12 { get; set; }
 
     /// <summary>
-    /// A caller's connection that is silent for this long is considered dead, unless the peer is paused (PauseTimeout).
-    /// It's kept open by packets at two fifths of this interval, but at least
-    /// every 30 s. Raise it for thousands of mostly silent connections, or for networks that are often interrupted for seconds. A server uses its clients'
-    /// value, up to its own or 20 s, whichever is longer.
+    /// Calls avoid a server that is silent for this long. Idle connections send a packet at two fifths of this interval, but at least every 30 s.
+    /// Raise it for thousands of idle connections. A server uses its clients' value, up to its own or 20 s, whichever is longer.
     /// </summary>
     /// <value>100 ms … 1 h; default 2.5 s.</value>
     [AllowedRange("00:00:00.1", "01:00:00")]
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(2.5);
 
     /// <summary>
-    /// How long calls that can't move wait for a server or client whose process is paused, for example at a breakpoint. Other calls leave a paused
-    /// server after IdleTimeout. Zero treats a pause like a failure.
+    /// How long calls that can't move wait for a silent server or client, for example in a network outage or at a breakpoint. Zero ends the
+    /// connection at IdleTimeout.
     /// </summary>
     /// <value>0 … 1 day; default null: 40 s, and no limit in the Development environment.</value>
     [AllowedRange("00:00:00", "1.00:00:00")]

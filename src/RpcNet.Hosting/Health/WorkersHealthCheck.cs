@@ -16,7 +16,7 @@ internal sealed class WorkersHealthCheck(WorkerRegistry registry, RpcNetSettings
         var called = FindTags(TargetText.Agents).Select(TagExpression.Parse)
             .SelectMany(tags => agents.Directory.View.Agents.Where(agent => tags.Matches(agent.Resolved.Tags))).Distinct();
         bool[] workers =
-            [.. members.Select(static m => m.State == RpcEndpointState.Ready), .. called.Select(static a => a.Route is not null)];
+            [.. members.Select(static m => m.State == RpcEndpointState.Ready), .. called.Select(static a => a.AnsweringRoute is not null)];
         var ready = workers.Count(static isReady => isReady);
         return Task.FromResult(ready > 0
             ? HealthCheckResult.Healthy($"{ready} of {workers.Length} workers take calls")

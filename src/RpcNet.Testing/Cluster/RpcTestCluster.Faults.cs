@@ -7,8 +7,8 @@ public sealed partial class RpcTestCluster
     private readonly List<(HashSet<string> One, HashSet<string> Other)> _partitions = [];
 
     /// <summary>
-    /// Kills a node, as SIGKILL does: its code stops running, its connections go silent without a close, and nothing listens at its
-    /// address. <see cref="StartAsync(string)"/> starts it again.
+    /// Kills a node, as SIGKILL does: its code stops running, and nothing listens at its address. Callers that can reach its machine
+    /// notice that at once. For a machine that vanishes, partition the node first. <see cref="StartAsync(string)"/> starts it again.
     /// </summary>
     /// <remarks>
     /// Operations that the node's code awaits never complete, not even with an exception. The cluster's disposal disposes its services.
@@ -71,7 +71,7 @@ public sealed partial class RpcTestCluster
     }
 
     /// <summary>Cuts all links between two groups of nodes, in both directions. Nodes that are started again later stay cut off.</summary>
-    /// <remarks>Messages wait until <see cref="HealAsync"/>, or until the connection's idle timeout.</remarks>
+    /// <remarks>Messages wait until <see cref="HealAsync"/>, or until their connection ends: for calls, after <c>RpcNet:Transport:PauseTimeout</c>.</remarks>
     /// <exception cref="ArgumentException">A name is unknown, or is in both groups.</exception>
     public Task PartitionAsync(IEnumerable<string> one, IEnumerable<string> other)
     {

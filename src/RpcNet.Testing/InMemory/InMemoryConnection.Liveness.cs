@@ -3,7 +3,7 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Testing.InMemory;
 
-internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProbe
+internal sealed partial class InMemoryConnection : IWatchedConnection
 {
     private ITimer? _timer;
     private TimeSpan _idleTimeout;
@@ -12,25 +12,14 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
 
     public PeerWatch? Watch { get; private set; }
 
-    bool IPeerProbe.IsProxied => false;
-
     private TimeProvider Time => _end.Transport.Time;
 
-    void IPeerProbe.Ask()
-    {
-        // The result is read from the peer's state, so there's nothing to send.
-    }
-
-    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) =>
-        _peer._halted || _peer._gone is not null ? ProbeResult.Gone
-        : _linkToPeer.IsPartitioned || _peer._linkToPeer.IsPartitioned || _peer._end.Transport.IsSuspended ? ProbeResult.Nothing
-        : _peer._end.Transport.IsReading ? ProbeResult.Answered
-        : ProbeResult.Acknowledged;
+    private bool IsPeerReachable => !_linkToPeer.IsPartitioned && !_peer._linkToPeer.IsPartitioned && !_peer._end.Transport.IsSuspended;
 
     private void Start()
     {
         _idleTimeout = _end.Options.GetIdleTimeout(_peer._end.Options.IdleTimeout);
-        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, this);
+        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, Time) { CanWait = true };
         _lastHeard = _lastPing = Time.GetTimestamp();
         _timer = Time.CreateTimer(
             static connection => ((InMemoryConnection)connection!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -40,8 +29,13 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
     // What arrives is acknowledged, which also resets the sender's idle timeout, unless the link back is cut.
     private void OnReceived()
     {
-        _lastHeard = Time.GetTimestamp();
-        Watch?.OnHeard();
+        // Like the real engines, a side whose own messages are lost counts its peer as silent.
+        if (!_linkToPeer.IsPartitioned || Watch?.ToleratesSilence != true)
+        {
+            _lastHeard = Time.GetTimestamp();
+            Watch?.OnHeard();
+        }
+
         if (!_linkToPeer.IsCut)
         {
             _peer._lastHeard = _peer.Time.GetTimestamp();
@@ -55,6 +49,15 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
         {
             if (_gone is not null)
             {
+                return;
+            }
+
+            // This stands for the tether: a machine that can be reached says that its process has ended.
+            var hasPeerEnded = _peer._halted || (_peer._gone is not null && _peer._out.IsEmpty);
+            if (Watch?.ToleratesSilence == true && hasPeerEnded && IsPeerReachable)
+            {
+                End(new TransportException(TransportError.ConnectionAborted, $"The process at {RemoteEndPoint} has ended."));
+                _out.Dispose();
                 return;
             }
 
@@ -80,6 +83,15 @@ internal sealed partial class InMemoryConnection : IWatchedConnection, IPeerProb
             {
                 Arm(nextCheck);
             }
+        }
+    }
+
+    /// <summary>The other end was killed. This end learns that after a round trip, or when the link is back.</summary>
+    private void OnPeerKilled()
+    {
+        if (_gone is null && !_halted && Watch?.ToleratesSilence == true)
+        {
+            Arm(_linkToPeer.NextDelay() + _peer._linkToPeer.NextDelay());
         }
     }
 

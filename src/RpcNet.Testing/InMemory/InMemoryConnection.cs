@@ -110,6 +110,7 @@ internal sealed partial class InMemoryConnection : ITransportConnection
         {
             End(new TransportException(TransportError.Disposed, $"The transport '{_end.Transport.Host}' was killed."));
             _out.Dispose();
+            _peer.OnPeerKilled();
         }
     }
 
@@ -121,6 +122,7 @@ internal sealed partial class InMemoryConnection : ITransportConnection
             _halted = true;
             _timer?.Dispose();
             _out.Dispose();
+            _peer.OnPeerKilled();
         }
     }
 

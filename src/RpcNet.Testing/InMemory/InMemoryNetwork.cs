@@ -82,7 +82,7 @@ public sealed partial class InMemoryNetwork
     public void SetConditions(InMemoryTransport from, InMemoryTransport to, LinkConditions? conditions) =>
         GetLink(from, to).Conditions = conditions?.Validated();
 
-    /// <summary>Cuts both directions of a link. Messages wait until <see cref="Heal"/>, or until the connection's idle timeout.</summary>
+    /// <summary>Cuts both directions of a link. Messages wait until <see cref="Heal"/>, or until their connection ends.</summary>
     public void Partition(InMemoryTransport one, InMemoryTransport other)
     {
         PartitionOneWay(one, other);
@@ -130,8 +130,9 @@ public sealed partial class InMemoryNetwork
     }
 
     /// <summary>
-    /// Kills a transport, as SIGKILL kills a process. Its listeners disappear, and its connections go silent without a close, so peers run
-    /// into their idle timeouts. At its own end, every operation fails with Disposed. A new transport may use its address.
+    /// Kills a transport, as SIGKILL kills a process. Its listeners disappear, and its connections go silent without a close. RpcNet's
+    /// clients and servers notice that at once if they can reach its machine, and others at their idle timeouts. At its own end,
+    /// every operation fails with Disposed. A new transport may use its address.
     /// </summary>
     public void Kill(InMemoryTransport transport)
     {

@@ -10,6 +10,8 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
     /// <summary>Connections to this address are refused without touching the network.</summary>
     public static readonly IPAddress Unused = IPAddress.IPv6Loopback;
 
+    public ITransport Engine => engine;
+
     public string Name => engine.Name;
 
     public bool CompletesOnCallersContext => engine.CompletesOnCallersContext;

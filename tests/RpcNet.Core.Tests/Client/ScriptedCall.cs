@@ -91,6 +91,10 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public bool IsConnected(RpcEndpoint server) => ((ScriptedServer)server).Connection(Time) == Link.Connected;
 
+    public bool HasOnlyLost => false;
+
+    public bool IsSteady(RpcEndpoint server) => IsConnected(server);
+
     public bool Lacks(RpcEndpoint server, RpcMethod method) => RetryPolicy.IsUnknownMethod(((ScriptedServer)server).Answer(Time));
 
     public bool HasRoom(RpcEndpoint[] excluded) => servers.Except(excluded).Any();

@@ -18,11 +18,11 @@ public sealed class TetherDialerTests
         using var end = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var dialer = new TetherDialer(new Tether(), (IPEndPoint)listener.LocalEndpoint, token: 1, time);
+        var dialer = new TetherDialer(new PeerWatch(TimeSpan.FromSeconds(2.5), time) { CanWait = true, Tether = new() }, (IPEndPoint)listener.LocalEndpoint, token: 1, time);
         var running = dialer.RunAsync(end.Token);
         using var peer = await listener.AcceptTcpClientAsync(end.Token);
         await peer.GetStream().ReadExactlyAsync(new byte[Tether.HelloBytes], end.Token);
-        peer.GetStream().WriteByte(Tether.AcceptedDirect);
+        peer.GetStream().WriteByte(Tether.Accepted);
         await dialer.FirstAttempt;
 
         time.Advance(TimeSpan.FromSeconds(40 - attachedAt));

@@ -10,12 +10,12 @@ public sealed class TcpStallTests
     [InlineData(true, 1, 3, false)] // slow, but it advances
     [InlineData(true, 0, 2, false)] // a very long path
     [InlineData(false, 0, 3, false)] // the peer has no room
-    public void Connection_AfterTheTimeout_HasFailedOnlyIfRetransmissionsAchieveNothing(
+    public void Connection_AfterTheTimeout_IsStalledOnlyIfRetransmissionsAchieveNothing(
         bool isWaiting, uint bytesPerCheck, int retransmissions, bool fails)
     {
         var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
         bool HasFailed(uint second) =>
-            stall.Check(new TcpProgress(isWaiting, second * bytesPerCheck, retransmissions), TimeSpan.FromSeconds(second)) is null;
+            stall.Check(new TcpProgress(isWaiting, second * bytesPerCheck, retransmissions), TimeSpan.FromSeconds(second)) == DeliveryState.Stalled;
 
         Assert.Equal([false, false, false, fails], new uint[] { 1, 2, 3, 4 }.Select(HasFailed));
     }
@@ -29,8 +29,17 @@ public sealed class TcpStallTests
     {
         var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
         bool HasFailed(uint second) =>
-            stall.Check(new TcpProgress(true, second * acknowledged, 0, second * repeated), TimeSpan.FromSeconds(second)) is null;
+            stall.Check(new TcpProgress(true, second * acknowledged, 0, second * repeated), TimeSpan.FromSeconds(second)) == DeliveryState.Broken;
 
         Assert.Equal([false, false, false, fails], new uint[] { 1, 2, 3, 4 }.Select(HasFailed));
+    }
+
+    [Fact]
+    public void Connection_ThatAdvancesAfterAnOutage_IsNotTakenForATrickle()
+    {
+        var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
+        stall.Check(new TcpProgress(true, 0, 1), TimeSpan.Zero);
+        Assert.Equal(DeliveryState.Stalled, stall.Check(new TcpProgress(true, 0, 20, 30_000), TimeSpan.FromSeconds(20)));
+        Assert.Equal(DeliveryState.Works, stall.Check(new TcpProgress(true, 1500, 0, 45_000), TimeSpan.FromSeconds(20.1)));
     }
 }

@@ -20,6 +20,7 @@ internal sealed class EndpointSelector
     private readonly EndpointPool _pool;
     private readonly ILoadBalancer _balancer;
     private ulong _lot;
+    private volatile Fallback? _fallback;
 
     /// <param name="pool">The pool with the endpoints.</param>
     /// <param name="health">The target's endpoints.</param>
@@ -45,6 +46,15 @@ internal sealed class EndpointSelector
     /// <summary>Whether calls can wait at a connection, as a channel's can. Then the default limit is left to the connection.</summary>
     public bool HasQueues { get; set; }
 
+    /// <summary>Returns failed members that may only be silent. It returns the same object until they change.</summary>
+    public Func<IReadOnlyList<RpcEndpoint>>? FindLost { get; set; }
+
+    /// <summary>The endpoints that calls choose from: the target's own or, if none of them takes calls, its lost members.</summary>
+    public EndpointSnapshot Snapshot => Health.Snapshot is var listed && listed.LastResort.Count > 0 ? listed : FindFallback() ?? listed;
+
+    /// <summary>Whether the target has only lost members.</summary>
+    public bool HasOnlyLost => Health.Snapshot.LastResort.Count == 0 && FindFallback() is not null;
+
     /// <summary>Whether a call that finds all endpoints at the limit waits at its channel.</summary>
     public bool WaitsWhenFull => HasQueues && Health.Options.WaitWhenFull == true && MaxCalls < int.MaxValue;
 
@@ -60,7 +70,7 @@ internal sealed class EndpointSelector
     public ImmutableArray<RpcEndpoint> Endpoints => Health.Snapshot.All;
 
     /// <summary>The endpoints that calls are currently sent to.</summary>
-    public EndpointSet Candidates => Health.Snapshot.Candidates;
+    public EndpointSet Candidates => Snapshot.Candidates;
 
     /// <summary>RpcNet's own calls aren't counted, so they neither take nor lose the room of MaxCallsPerServer.</summary>
     public static bool IsLoad(object? kind) => kind is not RpcMethod method || !BuiltInServices.Contains(method);
@@ -83,7 +93,7 @@ internal sealed class EndpointSelector
     /// <returns>False when no endpoint can take the call.</returns>
     public bool TrySelect(in CallRoute route, ReadOnlySpan<RpcEndpoint> exclude, out RpcEndpoint endpoint, object? kind = null)
     {
-        var all = Health.Snapshot;
+        var all = Snapshot;
         if (route.IsSticky && route.FindOwner(all, exclude) is { } owner)
         {
             endpoint = owner;
@@ -112,7 +122,7 @@ internal sealed class EndpointSelector
 
     /// <summary>An ejected endpoint is only worth a wait as the owner of a key.</summary>
     public EndpointSet FindWorthWaitingFor(ReadOnlySpan<RpcEndpoint> exclude) =>
-        HasStickyKeys ? Health.Snapshot.Without(exclude) : Candidates.Without(exclude);
+        HasStickyKeys ? Snapshot.Without(exclude) : Candidates.Without(exclude);
 
     /// <summary>Creates the fault that says why a selection failed.</summary>
     public RpcFaultException CreateFault(ReadOnlySpan<RpcEndpoint> exclude)
@@ -134,7 +144,7 @@ internal sealed class EndpointSelector
     /// <summary>Returns whether a selection would succeed now, because something has changed since the last one.</summary>
     public bool HasRoom(ReadOnlySpan<RpcEndpoint> exclude)
     {
-        foreach (var candidate in Health.Snapshot.Without(exclude).Endpoints)
+        foreach (var candidate in Snapshot.Without(exclude).Endpoints)
         {
             if (candidate.Load < MaxCalls)
             {
@@ -162,6 +172,23 @@ internal sealed class EndpointSelector
         return Health.FindShortestStreak(all.GetSide(canary, route.IsCanary).Candidates, method) - limit is >= 0 and int excess
             && Health.FindShortestStreak(all.GetSide(canary, !route.IsCanary).Candidates, method) < limit
             && _pool.Random.NextDouble() >= Math.Max(LeastTrialShare, Math.Pow(0.5, excess + 1.0));
+    }
+
+    private EndpointSnapshot? FindFallback()
+    {
+        if (FindLost?.Invoke() is not { Count: > 0 } lost)
+        {
+            return null;
+        }
+
+        var fallback = _fallback;
+        if (!ReferenceEquals(fallback?.Lost, lost))
+        {
+            var snapshot = new EndpointSnapshot([.. lost.Where(Health.Includes)], static _ => RpcEndpointState.Suspect, static _ => null);
+            _fallback = fallback = new Fallback(lost, snapshot);
+        }
+
+        return fallback.Snapshot.All.IsEmpty ? null : fallback.Snapshot;
     }
 
     /// <summary>The first lot is random, so that callers who make only one call meet the share together.</summary>
@@ -215,4 +242,6 @@ internal sealed class EndpointSelector
         !snapshot.WarmingSince.TryGetValue(endpoint, out var since)
         || (request.AffinityKey is not null && _balancer is ConsistentHashBalancer)
         || _pool.Random.NextDouble() < Math.Max(LeastWarmShare, _pool.Time.GetElapsedTime(since) / Health.Options.SlowStart);
+
+    private sealed record Fallback(IReadOnlyList<RpcEndpoint> Lost, EndpointSnapshot Snapshot);
 }

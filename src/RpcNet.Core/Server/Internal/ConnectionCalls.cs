@@ -12,6 +12,7 @@ internal sealed class ConnectionCalls
     private readonly RunningCalls _running = new();
     private int _inLanes;
     private int _onStreams;
+    private int _builtIn;
 
     public ConnectionCalls(Admission admission, ConnectionGate gate, int limit)
     {
@@ -23,6 +24,9 @@ internal sealed class ConnectionCalls
 
     /// <summary>Calls that count against the limits: their last frame isn't written yet.</summary>
     public int InFlight => Volatile.Read(ref _inLanes) + Volatile.Read(ref _onStreams);
+
+    /// <summary>Whether a call besides RpcNet's own is in flight.</summary>
+    public bool HasApplicationCalls => InFlight > Volatile.Read(ref _builtIn);
 
     /// <summary>Calls that haven't ended, including those whose last frame is being sent.</summary>
     public int Running => _running.Count;
@@ -61,12 +65,22 @@ internal sealed class ConnectionCalls
             return refusal;
         }
 
+        if (method.IsBuiltIn)
+        {
+            Interlocked.Increment(ref _builtIn);
+        }
+
         return null;
     }
 
     /// <summary>Stops counting a call against the limits, right before its last frame is written.</summary>
     public void Release(ServerMethod method, bool isInLane)
     {
+        if (method.IsBuiltIn)
+        {
+            Interlocked.Decrement(ref _builtIn);
+        }
+
         Interlocked.Decrement(ref isInLane ? ref _inLanes : ref _onStreams);
         _admission.Leave(method);
     }

@@ -1,5 +1,6 @@
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -21,6 +22,7 @@ internal sealed partial class ServerConnection
         }
 
         var drained = false;
+        var hadCalls = Calls.HasApplicationCalls || !_arrivals.IsEmpty;
         try
         {
             // Calls that wait for a stream are refused from now on.
@@ -31,7 +33,7 @@ internal sealed partial class ServerConnection
 
             // The handlers have ended, but the client may still be reading their responses, or sending a request that will be refused.
             var patience = Calls.HasCalledApplication || !_arrivals.IsEmpty ? Timeout.InfiniteTimeSpan : ServerTimeouts.ClientClose;
-            await Transport.Closed.WaitAsync(patience, Time, cancellationToken).ConfigureAwait(false);
+            await WaitForCloseAsync(patience, givesUpOnSilence: !hadCalls, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
@@ -44,6 +46,23 @@ internal sealed partial class ServerConnection
 
     /// <summary>Asks the client to make its next calls on a new connection. Calls on this one are still served.</summary>
     public void AskToReconnect(string reason) => Track(SendGoAwayAsync(reason, CancellationToken.None));
+
+    /// <param name="givesUpOnSilence">True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.</param>
+    /// <exception cref="TimeoutException">The client hasn't closed the connection.</exception>
+    private async Task WaitForCloseAsync(TimeSpan patience, bool givesUpOnSilence, CancellationToken cancellationToken)
+    {
+        Task ended = Transport.Closed;
+        if (givesUpOnSilence && PeerWatch.Of(Transport) is { } watch)
+        {
+            ended = Task.WhenAny(ended, watch.Status.WhenSilentAsync(cancellationToken));
+        }
+
+        await ended.WaitAsync(patience, Time, cancellationToken).ConfigureAwait(false);
+        if (!Transport.Closed.IsCompleted)
+        {
+            throw new TimeoutException();
+        }
+    }
 
     private async Task SendGoAwayAsync(string reason, CancellationToken cancellationToken)
     {

@@ -75,7 +75,7 @@ internal sealed partial class ServerConnection
         ITransportStream stream, FrameReader reader, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, CallsEnded);
-        using var timer = new PeerTimeout(Transport, ServerTimeouts.StreamType, Time, limit);
+        using var timer = new PeerTimeout(PauseAllowance.For(Transport, Server.Options.PauseTimeout), ServerTimeouts.StreamType, Time, limit);
         try
         {
             var type = await reader.ReadVarIntAsync(limit.Token).ConfigureAwait(false);

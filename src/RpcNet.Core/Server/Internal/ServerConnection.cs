@@ -39,7 +39,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
         ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
         CallsEnded = _callsEnded.Token;
-        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint, PeerWatch.Of(transport));
+        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint) { Pauses = PauseAllowance.For(transport, server.Options.PauseTimeout) };
     }
 
     public RpcServer Server { get; }
@@ -69,6 +69,9 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     /// <summary>The client's SETTINGS. Known once the client can make calls.</summary>
     public PeerSettings Peer => _peerSettings.Task is { IsCompletedSuccessfully: true } known ? known.Result : default;
+
+    /// <summary>Completes when the connection no longer counts against the server's limit.</summary>
+    public TaskCompletionSource Left { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public bool IsOfAgent { get; }
 
@@ -106,6 +109,9 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         _pauses = new PauseTolerance(Transport, Server.Options.PauseTimeout, Time);
+        using var closed = new CancellationTokenSource();
+        var following = PeerStatus.FollowAsync(
+            PeerStatus.HopsOf(Transport), state => Server.SilentClients.Set(Transport, state == PeerState.Silent), closed.Token);
         try
         {
             Track(OpenControlAsync());
@@ -125,6 +131,9 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
+            await closed.CancelAsync().ConfigureAwait(false);
+            await following.ConfigureAwait(false);
+            Server.SilentClients.Set(Transport, isSilent: false);
             await _pauses.DisposeAsync().ConfigureAwait(false);
             await EndAsync().ConfigureAwait(false);
         }

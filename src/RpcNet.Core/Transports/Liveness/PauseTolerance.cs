@@ -2,7 +2,7 @@ using System.Net;
 
 namespace RpcNet.Transports.Liveness;
 
-/// <summary>Makes one side of a connection for calls outlive pauses. It does nothing if the engine has no <see cref="PeerWatch"/>.</summary>
+/// <summary>Makes one side of a connection for calls outlive silence. It does nothing if the engine has no <see cref="PeerWatch"/>.</summary>
 internal sealed class PauseTolerance : IAsyncDisposable
 {
     /// <summary>Well below the time after which a call gives up on a server that is still connecting.</summary>
@@ -11,19 +11,18 @@ internal sealed class PauseTolerance : IAsyncDisposable
     private readonly ITransportConnection _connection;
     private readonly PeerWatch? _watch;
     private readonly TimeProvider _time;
-    private readonly Lock _reporting = new();
+    private readonly TimeSpan _pauseTimeout;
     private readonly CancellationTokenSource _ended = new();
     private Task _dialing = Task.CompletedTask;
     private bool _isDisposed;
 
     public PauseTolerance(ITransportConnection connection, TimeSpan pauseTimeout, TimeProvider time)
     {
-        (_connection, _watch, _time) = (connection, PeerWatch.Of(connection), time);
-        _watch?.PauseTimeout = pauseTimeout;
-        if (_watch?.Probe is Tether tether)
+        (_connection, _watch, _time, _pauseTimeout) = (connection, PeerWatch.Of(connection), time, pauseTimeout);
+        if (_watch?.Tether is { } tether)
         {
             var acceptor = pauseTimeout == TimeSpan.Zero ? null : tether.GetAcceptor?.Invoke();
-            Settings = new((int)_watch.IdleTimeout.TotalMilliseconds, acceptor?.Expect(tether, _ended.Token) ?? 0, acceptor?.LoopbackPort ?? 0);
+            Settings = new((int)_watch.IdleTimeout.TotalMilliseconds, acceptor?.Expect(_watch, _ended.Token) ?? 0, acceptor?.LoopbackPort ?? 0);
         }
     }
 
@@ -48,27 +47,19 @@ internal sealed class PauseTolerance : IAsyncDisposable
         }
     }
 
-    /// <summary>Reports on the thread pool when the peer falls silent and when it's heard again. The last report is the current state.</summary>
-    public void Report(Action onSilent, Action onHeard) =>
-        _watch?.SilenceChanged = () => ThreadPool.UnsafeQueueUserWorkItem(
-            _ =>
-            {
-                lock (_reporting)
-                {
-                    (_watch.IsSilent ? onSilent : onHeard)();
-                }
-            },
-            null);
-
+    /// <summary>Starts to tolerate silence, unless the peer's QUIC handshake has announced when it will give up.</summary>
     public void Apply(PauseSettings ofPeer)
     {
-        if (_watch?.Probe is Tether)
+        if (_watch?.Tether is null)
         {
-            IsIgnoredByPeer = ofPeer.IdleMilliseconds == 0;
-            if (!IsIgnoredByPeer)
-            {
-                _watch.LimitIdleTimeout(TimeSpan.FromMilliseconds(ofPeer.IdleMilliseconds));
-            }
+            _watch?.SetTimeouts(_watch.IdleTimeout, _pauseTimeout);
+            return;
+        }
+
+        IsIgnoredByPeer = ofPeer.IdleMilliseconds == 0;
+        if (!IsIgnoredByPeer)
+        {
+            _watch.SetTimeouts(TimeSpan.FromMilliseconds(ofPeer.IdleMilliseconds), _pauseTimeout);
         }
     }
 
@@ -79,21 +70,23 @@ internal sealed class PauseTolerance : IAsyncDisposable
 
         // A server on another machine can't direct the client to one of the client's own ports.
         var isNear = IsWithinMachine(_connection);
-        if (_watch?.Probe is not Tether tether || ofServer.TetherToken == 0 || (ofServer.TetherPort != 0 && !isNear))
+        if (_watch?.Tether is null || ofServer.TetherToken == 0 || (ofServer.TetherPort != 0 && !isNear))
         {
             return;
         }
 
         var server = ofServer.TetherPort == 0 ? _connection.RemoteEndPoint : new IPEndPoint(IPAddress.Loopback, ofServer.TetherPort);
-        var dialer = new TetherDialer(tether, server, ofServer.TetherToken, _time);
+        var dialer = new TetherDialer(_watch, server, ofServer.TetherToken, _time);
         _dialing = dialer.RunAsync(_ended.Token);
 
-        // The very first call may hit a breakpoint. Elsewhere it isn't worth two round trips.
-        if (isNear || _watch.PauseTimeout == Timeout.InfiniteTimeSpan)
+        // The very first call may crash the server. Elsewhere it isn't worth two round trips.
+        if (isNear)
         {
             await dialer.FirstAttempt.WaitAsync(s_longestWaitForTether, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    public void CheckTether() => _watch?.Tether?.KeepAlive();
 
     public async ValueTask DisposeAsync()
     {

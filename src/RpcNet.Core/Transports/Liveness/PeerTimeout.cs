@@ -6,15 +6,14 @@ internal sealed class PeerTimeout : IDisposable
     private const int Steps = 5;
 
     private readonly CancellationTokenSource _source;
-    private readonly PeerWatch? _watch;
+    private readonly PauseAllowance _pauses;
     private readonly TimeSpan _step;
     private readonly ITimer _timer;
-    private PauseAllowance? _pauses;
     private int _steps;
 
-    public PeerTimeout(ITransportConnection connection, TimeSpan timeout, TimeProvider time, CancellationTokenSource source)
+    public PeerTimeout(PauseAllowance pauses, TimeSpan timeout, TimeProvider time, CancellationTokenSource source)
     {
-        (_source, _watch, _step) = (source, PeerWatch.Of(connection), timeout / Steps);
+        (_source, _pauses, _step) = (source, pauses, timeout / Steps);
         _timer = time.CreateTimer(static self => ((PeerTimeout)self!).OnStep(), this, _step, _step);
     }
 
@@ -22,7 +21,7 @@ internal sealed class PeerTimeout : IDisposable
 
     private void OnStep()
     {
-        if (!(_pauses ??= new(_watch)).Excuses(_step) && Interlocked.Increment(ref _steps) == Steps)
+        if (!_pauses.Excuses(_step) && Interlocked.Increment(ref _steps) == Steps)
         {
             try
             {

@@ -1,144 +1,280 @@
+using System.Net;
+
 namespace RpcNet.Transports.Liveness;
 
 /// <summary>
-/// Decides for every engine whether a silent peer is paused or lost (docs/decisions/0003-silence-ends-a-connection.md). It has no clock: the
-/// engine says how long the silence has lasted. Thread-safe.
+/// Decides for every engine what a peer's silence means (docs/decisions/0003-silence-is-not-death.md). Silence changes
+/// the <see cref="Status"/>. The peer is lost only after the pause timeout, or when its machine says that the process
+/// has ended and pings confirm it. Thread-safe.
 /// </summary>
-/// <param name="idleTimeout">The silence after which a peer that isn't paused is lost; not infinite.</param>
-/// <param name="probe">Null if there's no way to ask.</param>
-internal sealed class PeerWatch(TimeSpan idleTimeout, IPeerProbe? probe)
+/// <param name="idleTimeout">The silence after which the peer counts as silent; not infinite.</param>
+/// <param name="time">The clock of the pings. The engine says how long the silence has lasted.</param>
+internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 {
-    // Parts of the idle timeout. The first question comes after the keep-alives of both sides, and leaves time for a second one.
-    private const double FirstQuestion = 0.7;
-    private const double QuestionInterval = 0.15;
+    // Parts of the idle timeout. The keep-alives of both sides are due before the first.
+    private const double OverdueShare = 0.7;
+    private const double LateShare = 0.15;
+    private const double PingShare = 0.05;
+
+    // An answer to the first ping can't be told from the last packets of a dead process. The second one can be lost.
+    private const int Pings = 3;
 
     private readonly Lock _gate = new();
-    private volatile bool _isAsking;
-    private volatile bool _isSilent;
-    private volatile bool _wasAnswered;
-    private bool _wasAcknowledged;
-    private TimeSpan _askedAt;
-    private TimeSpan _lostAt;
 
-    public IPeerProbe? Probe => probe;
+    /// <summary>Added to the engine's silence: less for this process's own pauses, and more after a stall.</summary>
+    private TimeSpan _correction;
+    private TimeSpan? _expectedCheck;
+    private bool _owesPing;
+    private bool _isUdpRefused;
+
+    // An inquiry follows a refusal, and finds out by pings whether the refusal is true.
+    private volatile bool _isInquiring;
+    private TimeSpan _nextPingAt;
+    private int _pingsSent;
+    private bool _isProcessGone;
+
+    /// <summary>Whether the engine can keep a silent connection. QUIC can't if its handshake announced an idle timeout.</summary>
+    public required bool CanWait { get; init; }
+
+    /// <summary>Null unless the connection uses QUIC and <see cref="CanWait"/>.</summary>
+    public Tether? Tether { get; init; }
+
+    /// <summary>Sends a packet that the peer must answer. Called by <see cref="Check"/>.</summary>
+    public Action? Ping { get; init; }
+
+    /// <summary>Tells the engine to call <see cref="Check"/> now. Called on any thread. It must not block.</summary>
+    public Action? RequestCheck { get; init; }
+
+    /// <summary>Tells the engine that <see cref="IdleTimeout"/> or <see cref="PauseTimeout"/> has changed.</summary>
+    public Action? TimeoutsChanged { get; init; }
+
+    public PeerStatus Status { get; } = new();
 
     public TimeSpan IdleTimeout { get; private set; } = idleTimeout;
 
-    /// <summary>The longest silence of a paused peer. With zero, a pause counts like any other silence.</summary>
-    public TimeSpan PauseTimeout { get; set; }
+    /// <summary>The longest silence. It's zero until both sides have exchanged their settings.</summary>
+    public TimeSpan PauseTimeout { get; private set; }
 
-    /// <summary>Whether the peer has been silent for the idle timeout, and the connection is kept because it's paused.</summary>
-    public bool IsSilent => _isSilent;
+    public bool IsSilent => Status.State == PeerState.Silent;
 
-    /// <summary>Whether the peer has answered a question during the silence, so that only the connection's path has failed.</summary>
-    public bool IsPathBroken => _wasAnswered;
+    /// <summary>Whether a refusal is being checked, so that <see cref="Check"/> must be called even if packets arrive.</summary>
+    public bool IsInquiring => _isInquiring;
 
-    /// <summary>Called when <see cref="IsSilent"/> has changed, on the engine's thread. It must not block.</summary>
-    public Action? SilenceChanged { get; set; }
-
-    /// <summary>Tells the engine that <see cref="IdleTimeout"/> has changed.</summary>
-    public Action? IdleTimeoutChanged { get; set; }
+    /// <summary>Whether the connection outlasts the idle timeout. If it doesn't, the peer is always alive or lost.</summary>
+    public bool ToleratesSilence => PauseTimeout == Timeout.InfiniteTimeSpan || PauseTimeout > IdleTimeout;
 
     /// <summary>The silence after which the engine must call <see cref="Check"/>.</summary>
-    public TimeSpan FirstCheck => FirstQuestion * IdleTimeout;
-
-    /// <summary>
-    /// Whether a paused peer is waited for. A proxy also acknowledges for a peer that it can't reach, so it's believed only where pauses have no
-    /// limit anyway.
-    /// </summary>
-    public bool ToleratesPauses =>
-        probe is not null && (PauseTimeout == Timeout.InfiniteTimeSpan || (PauseTimeout > IdleTimeout && !probe.IsProxied));
+    public TimeSpan FirstCheck => OverdueShare * IdleTimeout;
 
     public static PeerWatch? Of(ITransportConnection connection) => (connection as IWatchedConnection)?.Watch;
 
-    /// <summary>Applies the peer's idle timeout if it's the smaller one.</summary>
-    public void LimitIdleTimeout(TimeSpan ofPeer)
+    /// <param name="idleTimeoutOfPeer">Applies if it's the smaller one.</param>
+    /// <param name="pauseTimeout">Applies if the engine <see cref="CanWait"/>.</param>
+    public void SetTimeouts(TimeSpan idleTimeoutOfPeer, TimeSpan pauseTimeout)
     {
-        if (ofPeer < IdleTimeout)
-        {
-            IdleTimeout = ofPeer;
-            IdleTimeoutChanged?.Invoke();
-        }
+        IdleTimeout = Min(IdleTimeout, idleTimeoutOfPeer);
+        PauseTimeout = CanWait ? pauseTimeout : TimeSpan.Zero;
+        TimeoutsChanged?.Invoke();
     }
 
-    /// <summary>Something has arrived. Cheap enough for every packet.</summary>
+    /// <summary>Something has arrived that only the peer can have sent. Cheap enough for every packet.</summary>
     public void OnHeard()
     {
-        if (_isAsking)
+        if (Status.State != PeerState.Alive)
         {
             lock (_gate)
             {
-                _isAsking = _wasAcknowledged = _wasAnswered = false;
-                SetSilent(false);
+                _correction = TimeSpan.Zero;
+                _expectedCheck = null;
+                _isUdpRefused = false;
+                Status.Set(PeerState.Alive);
             }
         }
+    }
+
+    /// <summary>
+    /// The peer is heard, but acknowledges nothing, as in an outage of one direction. That counts as silence. The engine
+    /// reports neither packets nor the end of the silence until an acknowledgement arrives.
+    /// </summary>
+    /// <returns>False if the connection doesn't tolerate silence, so that it must end.</returns>
+    public bool TryStall()
+    {
+        lock (_gate)
+        {
+            if (ToleratesSilence && !IsSilent)
+            {
+                _correction = IdleTimeout;
+                _expectedCheck = null;
+                Worsen(PeerState.Silent);
+            }
+        }
+
+        RequestCheck?.Invoke();
+        return ToleratesSilence;
+    }
+
+    /// <summary>The tether was closed. A middlebox can do that too.</summary>
+    public void OnHint() => Doubt(startsInquiry: false);
+
+    /// <summary>The peer's machine has said by TCP that the process has ended. That isn't authenticated.</summary>
+    public void OnProcessGone() => Doubt(startsInquiry: true, isProcessGone: true);
+
+    /// <summary>ICMP has said that the peer's UDP port is closed. If a tether is open, only a firewall may have said so.</summary>
+    public void OnUdpRefused()
+    {
+        var isTethered = Tether?.IsAttached == true;
+        if (isTethered)
+        {
+            // A machine that has restarted answers with a reset.
+            Tether!.KeepAlive();
+        }
+
+        Doubt(startsInquiry: !isTethered, isUdpRefused: true);
     }
 
     /// <summary>Returns the time until the next check, or null if the peer is lost. Earlier checks do no harm.</summary>
     /// <param name="silence">The time since something arrived.</param>
-    public TimeSpan? Check(TimeSpan silence)
+    /// <param name="roundTrip">The path's round trip, if the engine reports refusals.</param>
+    public TimeSpan? Check(TimeSpan silence, TimeSpan roundTrip = default)
     {
-        if (silence < FirstCheck)
-        {
-            OnHeard();
-            return FirstCheck - silence;
-        }
-
-        if (!ToleratesPauses)
+        if (!ToleratesSilence)
         {
             return silence < IdleTimeout ? IdleTimeout - silence : null;
         }
 
+        TimeSpan? forSilence;
+        TimeSpan? forInquiry;
+        bool pings;
         lock (_gate)
         {
-            var interval = QuestionInterval * IdleTimeout;
-            var dueAt = _isAsking ? Min(_askedAt + interval, _lostAt) : FirstCheck;
-            if (silence < dueAt)
-            {
-                return dueAt - silence;
-            }
-
-            UpdateDeadline(silence, isLate: silence - dueAt > interval);
-            if (silence >= _lostAt || (_wasAcknowledged && PauseTimeout != Timeout.InfiniteTimeSpan && silence >= PauseTimeout))
-            {
-                return null;
-            }
-
-            (_isAsking, _askedAt) = (true, silence);
-            probe!.Ask();
-            SetSilent(_wasAcknowledged && silence >= IdleTimeout);
-            return Min(interval, _lostAt - silence);
+            forSilence = CheckSilence(silence);
+            forInquiry = CheckInquiry(roundTrip);
+            pings = _owesPing;
+            _owesPing = false;
         }
+
+        if (pings)
+        {
+            Ping?.Invoke();
+        }
+
+        return forSilence is null || forInquiry is null ? null : Min(forSilence.Value, forInquiry.Value);
+    }
+
+    /// <summary>Says why <see cref="Check"/> has returned null.</summary>
+    public TransportException DescribeLoss(IPEndPoint peer)
+    {
+        if (_isInquiring)
+        {
+            return new(TransportError.ConnectionAborted, $"The process at {peer} has ended.");
+        }
+
+        var limit = ToleratesSilence ? "the pause timeout" : "the idle timeout";
+        return new(TransportError.ConnectionIdle, $"Nothing was received from {peer} within {limit}.");
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    private void UpdateDeadline(TimeSpan silence, bool isLate)
+    private TimeSpan? CheckSilence(TimeSpan measured)
     {
-        var result = probe!.GetResult(silence - _askedAt);
-        _wasAnswered |= _isAsking && result == ProbeResult.Answered;
-        if (result == ProbeResult.Gone)
+        // A late check means that this process was paused itself. It has sent nothing that the peer could answer.
+        var lateness = measured - (_expectedCheck ?? FirstCheck);
+        if (lateness > LateShare * IdleTimeout)
         {
-            _lostAt = IdleTimeout;
+            _correction -= lateness;
         }
-        else if (!_isAsking)
+
+        var silence = measured + _correction;
+        if (silence < FirstCheck)
         {
-            // A late check means that this process was paused itself. It has sent nothing that the peer could answer.
-            _lostAt = isLate ? silence + IdleTimeout : IdleTimeout;
+            return FirstCheck - silence;
         }
-        else if (result == ProbeResult.Acknowledged)
+
+        if (PauseTimeout != Timeout.InfiniteTimeSpan && silence >= PauseTimeout)
         {
-            _wasAcknowledged = true;
-            _lostAt = silence + IdleTimeout;
+            return null;
         }
+
+        Worsen(silence < IdleTimeout ? PeerState.Overdue : PeerState.Silent);
+        var wait = silence < IdleTimeout ? IdleTimeout - silence : IdleTimeout;
+        if (PauseTimeout != Timeout.InfiniteTimeSpan)
+        {
+            wait = Min(wait, PauseTimeout - silence);
+        }
+
+        _expectedCheck = measured + wait;
+        return wait;
     }
 
-    private void SetSilent(bool isSilent)
+    // It counts pings, not time, so that a pause of this process can't use up the peer's chances.
+    private TimeSpan? CheckInquiry(TimeSpan roundTrip)
     {
-        if (_isSilent != isSilent)
+        if (!_isInquiring)
         {
-            _isSilent = isSilent;
-            SilenceChanged?.Invoke();
+            return TimeSpan.MaxValue;
+        }
+
+        if (_isProcessGone && _isUdpRefused)
+        {
+            // The machine has refused the ping too.
+            return null;
+        }
+
+        var now = time.GetElapsedTime(0);
+        if (now < _nextPingAt)
+        {
+            return _nextPingAt - now;
+        }
+
+        if (_pingsSent > 1 && Status.State == PeerState.Alive)
+        {
+            _isInquiring = false;
+            _isProcessGone = false;
+            return TimeSpan.MaxValue;
+        }
+
+        if (_pingsSent == Pings)
+        {
+            return null;
+        }
+
+        var interval = (PingShare * IdleTimeout) + roundTrip;
+        _pingsSent++;
+        _nextPingAt = now + interval;
+        _owesPing = true;
+        Worsen(PeerState.Doubted);
+        return interval;
+    }
+
+    private void Doubt(bool startsInquiry, bool isProcessGone = false, bool isUdpRefused = false)
+    {
+        if (!ToleratesSilence)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            Worsen(PeerState.Doubted);
+            _isProcessGone |= isProcessGone;
+            _isUdpRefused |= isUdpRefused;
+            if (startsInquiry && !_isInquiring)
+            {
+                _isInquiring = true;
+                _nextPingAt = time.GetElapsedTime(0);
+                _pingsSent = 0;
+            }
+        }
+
+        RequestCheck?.Invoke();
+    }
+
+    private void Worsen(PeerState state)
+    {
+        if (state > Status.State)
+        {
+            _owesPing |= state >= PeerState.Doubted;
+            Status.Set(state);
         }
     }
 }

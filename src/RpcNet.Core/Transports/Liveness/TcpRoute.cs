@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 
 namespace RpcNet.Transports.Liveness;
 
-/// <summary>The ends of a TCP connection as one side sees them. The views of both sides reveal a proxy between them.</summary>
+/// <summary>The ends of a TCP connection as one side sees them. A peer of version 0.4 needs them to outlast a pause.</summary>
 /// <param name="Value">From the highest bits: 16 bits of the SHA-256 of the server's address as IPv6, the server's port, the client's port.</param>
 internal readonly record struct TcpRoute(long Value)
 {
@@ -19,7 +19,4 @@ internal readonly record struct TcpRoute(long Value)
         long address = BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(server.Address.MapToIPv6().GetAddressBytes()));
         return new((address << 32) + ((long)server.Port << 16) + client.Port);
     }
-
-    /// <summary>A proxy changes both ends. Address translation, which passes acknowledgements on, mostly changes one.</summary>
-    public bool IsProxied(TcpRoute ofPeer) => (ushort)Value != (ushort)ofPeer.Value && Value >> 16 != ofPeer.Value >> 16;
 }

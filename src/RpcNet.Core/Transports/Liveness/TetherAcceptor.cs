@@ -13,7 +13,7 @@ internal sealed class TetherAcceptor(int loopbackPort)
     // Each one takes a file descriptor.
     private const int MaxTethers = 4096;
 
-    private readonly ConcurrentDictionary<long, (Tether Tether, CancellationToken Ended)> _expected = new();
+    private readonly ConcurrentDictionary<long, (PeerWatch Watch, CancellationToken Ended)> _expected = new();
     private readonly ClientLimit _attached = new(MaxTethers);
 
     public int LoopbackPort => loopbackPort;
@@ -26,10 +26,10 @@ internal sealed class TetherAcceptor(int loopbackPort)
     }
 
     /// <summary>Returns the token with which a client can attach until its connection has <paramref name="ended"/>.</summary>
-    public long Expect(Tether tether, CancellationToken ended)
+    public long Expect(PeerWatch watch, CancellationToken ended)
     {
         var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | 1;
-        _expected[token] = (tether, ended);
+        _expected[token] = (watch, ended);
         ended.Register(() => _expected.TryRemove(token, out _));
         return token;
     }
@@ -45,7 +45,6 @@ internal sealed class TetherAcceptor(int loopbackPort)
         using var stream = new NetworkStream(socket, ownsSocket: false);
         await stream.ReadExactlyAsync(hello, limit).ConfigureAwait(false);
         var client = ((IPEndPoint)socket.RemoteEndPoint!).Address;
-        var isProxied = TcpRoute.Of(socket, isServer: true).IsProxied(new(BinaryPrimitives.ReadInt64BigEndian(hello.AsSpan(1 + sizeof(long)))));
         if (!_expected.TryGetValue(BinaryPrimitives.ReadInt64BigEndian(hello.AsSpan(1)), out var expected) || _attached.TryEnter(client) is not null)
         {
             socket.Dispose();
@@ -53,13 +52,20 @@ internal sealed class TetherAcceptor(int loopbackPort)
         }
 
         track(HoldAsync());
-        await socket.SendAsync(new[] { isProxied ? Tether.AcceptedProxied : Tether.AcceptedDirect }, limit).ConfigureAwait(false);
+        await socket.SendAsync(new[] { Tether.Accepted }, limit).ConfigureAwait(false);
 
         async Task HoldAsync()
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(expected.Ended, stop);
-            await expected.Tether.HoldAsync(socket, isProxied, end.Token).ConfigureAwait(false);
+            var isWithinMachine = IPAddress.IsLoopback(client) || client.Equals(((IPEndPoint)socket.LocalEndPoint!).Address);
+            var how = await expected.Watch.Tether!.HoldAsync(socket, end.Token).ConfigureAwait(false);
             _attached.Leave(client);
+
+            // A server can't dial to check a reset, so it believes one only where there's no middlebox.
+            if (how == TetherEnd.Closed || (how == TetherEnd.Reset && isWithinMachine))
+            {
+                expected.Watch.OnProcessGone();
+            }
         }
     }
 }

@@ -4,8 +4,11 @@ using System.Net.Sockets;
 
 namespace RpcNet.Transports.Liveness;
 
-/// <summary>Attaches a client's tether, keeps it open, and replaces it if it's lost.</summary>
-internal sealed class TetherDialer(Tether tether, IPEndPoint server, long token, TimeProvider time)
+/// <summary>
+/// Attaches a client's tether and keeps it open. If the other end closes it, the dialer connects again at once. A server's
+/// machine that refuses this says that the process has ended.
+/// </summary>
+internal sealed class TetherDialer(PeerWatch watch, IPEndPoint server, long token, TimeProvider time)
 {
     private const int MaxFailuresInARow = 3;
 
@@ -14,47 +17,95 @@ internal sealed class TetherDialer(Tether tether, IPEndPoint server, long token,
 
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private enum Outcome
+    {
+        /// <summary>The tether was attached, and the other end has closed or reset it.</summary>
+        Closed,
+
+        /// <summary>The tether was attached, and has ended for another reason.</summary>
+        Ended,
+
+        /// <summary>Nobody listens, or the listener doesn't know the token.</summary>
+        Refused,
+        Unanswered,
+    }
+
     /// <summary>Completes when the first attempt has succeeded or failed.</summary>
     public Task FirstAttempt => _tried.Task;
 
     public async Task RunAsync(CancellationToken ended)
     {
-        for (var failures = 0; failures < MaxFailuresInARow && !ended.IsCancellationRequested;)
+        var failures = 0;
+        var redials = 0;
+        while (failures < MaxFailuresInARow && !ended.IsCancellationRequested)
         {
-            failures = await TryHoldAsync(ended).ConfigureAwait(false) ? 0 : failures + 1;
+            var startedAt = time.GetTimestamp();
+            var outcome = await TryHoldAsync(ended).ConfigureAwait(false);
             _tried.TrySetResult();
+            if (outcome == Outcome.Refused && redials > 0)
+            {
+                watch.OnProcessGone();
+            }
+
+            if (time.GetElapsedTime(startedAt) >= s_interval)
+            {
+                redials = 0;
+            }
+
+            // A middlebox that closes each new tether must not cause a busy loop.
+            if (outcome == Outcome.Closed && redials < MaxFailuresInARow)
+            {
+                watch.OnHint();
+                redials++;
+                continue;
+            }
+
+            redials = 0;
+            failures = outcome is Outcome.Closed or Outcome.Ended ? 0 : failures + 1;
             await Task.Delay(s_interval, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<bool> TryHoldAsync(CancellationToken ended)
+    private async Task<Outcome> TryHoldAsync(CancellationToken ended)
     {
         try
         {
             using var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            var reply = await GreetAsync(socket, ended).ConfigureAwait(false);
-            if (reply is not (Tether.AcceptedDirect or Tether.AcceptedProxied))
+            if (!await GreetAsync(socket, ended).ConfigureAwait(false))
             {
-                return false;
+                return Outcome.Refused;
             }
 
-            var holding = tether.HoldAsync(socket, reply == Tether.AcceptedProxied, ended);
+            var holding = watch.Tether!.HoldAsync(socket, ended);
 
             // All tethers of a process send at the same moments, so that an idle process wakes up once for them.
             var untilNext = s_interval - TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks % s_interval.Ticks);
-            using var keepAlive = time.CreateTimer(static held => ((Tether)held!).KeepAlive(), tether, untilNext, s_interval);
+            using var keepAlive = time.CreateTimer(_ => KeepAlive(), null, untilNext, s_interval);
             _tried.TrySetResult();
-            await holding.ConfigureAwait(false);
-            return true;
+            return await holding.ConfigureAwait(false) == TetherEnd.Here ? Outcome.Ended : Outcome.Closed;
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
+        {
+            return Outcome.Refused;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
             // The network doesn't let TCP through, or the connection has ended.
-            return false;
+            return Outcome.Unanswered;
         }
     }
 
-    private async Task<byte?> GreetAsync(Socket socket, CancellationToken ended)
+    // A middlebox can answer with a reset, and a silent server couldn't disprove that.
+    private void KeepAlive()
+    {
+        if (watch.Status.State == PeerState.Alive)
+        {
+            watch.Tether!.KeepAlive();
+        }
+    }
+
+    /// <returns>Whether the server has accepted the tether. One of version 0.4 has two answers that say so.</returns>
+    private async Task<bool> GreetAsync(Socket socket, CancellationToken ended)
     {
         using var timeout = new CancellationTokenSource(s_interval, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ended, timeout.Token);
@@ -64,6 +115,7 @@ internal sealed class TetherDialer(Tether tether, IPEndPoint server, long token,
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1), token);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1 + sizeof(long)), TcpRoute.Of(socket, isServer: false).Value);
         await socket.SendAsync(bytes, limit.Token).ConfigureAwait(false);
-        return await socket.ReceiveAsync(bytes.AsMemory(0, 1), limit.Token).ConfigureAwait(false) == 1 ? bytes[0] : null;
+        var read = await socket.ReceiveAsync(bytes.AsMemory(0, 1), limit.Token).ConfigureAwait(false);
+        return read == 1 && bytes[0] is Tether.Accepted or (byte)'P';
     }
 }

@@ -23,7 +23,7 @@ internal sealed class JointListener(ITransportListener quic, ITransportListener 
         cancellationToken.ThrowIfCancellationRequested();
         await Task.WhenAny(Begin()).WaitAsync(cancellationToken).ConfigureAwait(false);
         var connection = await Take().ConfigureAwait(false);
-        if (PeerWatch.Of(connection)?.Probe is Tether tether && tcp is TcpTransportListener listener)
+        if (PeerWatch.Of(connection)?.Tether is { } tether && tcp is TcpTransportListener listener)
         {
             tether.GetAcceptor = () => listener.Tethers;
         }

@@ -10,9 +10,15 @@ internal sealed class MissingAckDetector
     private const double InFlightShare = 0.2;
     private const double DeadlineShare = 0.6;
 
+    // Half of what every QUIC path carries (RFC 9000 section 14).
+    private const int SmallPacketBytes = 600;
+
     private PathCounts _previous;
     private TimeSpan? _waitingSince;
     private bool _isPeerRunning;
+
+    /// <summary>Whether small packets wait for an acknowledgement too, so that the path's MTU isn't the cause.</summary>
+    public bool HasSentSmallPackets { get; private set; }
 
     /// <summary>Takes a sample, and returns whether the connection is stalled.</summary>
     /// <param name="now">The time of the sample.</param>
@@ -26,9 +32,11 @@ internal sealed class MissingAckDetector
         {
             _waitingSince = null;
             _isPeerRunning = false;
+            HasSentSmallPackets = false;
             return false;
         }
 
+        HasSentSmallPackets |= recent.SentBytes < SmallPacketBytes * (recent.SentPackets - recent.AckOnlyPackets);
         if (_waitingSince is not { } waitingSince)
         {
             _waitingSince = recent.SentBytes > 0 ? now : null;

@@ -27,7 +27,8 @@ internal sealed class PathMonitor : IDisposable
     private readonly MissingAckDetector _acks = new();
     private readonly MsQuicParameters _parameters;
     private readonly Func<TimeSpan> _getIdleTimeout;
-    private readonly Action _onStalled;
+    private readonly Action<DeliveryState> _onUndelivered;
+    private readonly bool _isServer;
     private readonly LivenessTimer _timer;
     private PathMeasurement _measurement;
     private PathCounts _totals;
@@ -35,7 +36,7 @@ internal sealed class PathMonitor : IDisposable
     private long _written;
     private volatile bool _isPolling;
 
-    public PathMonitor(QuicConnection connection, Func<TimeSpan> getIdleTimeout, Action onStalled)
+    public PathMonitor(QuicConnection connection, bool isServer, Func<TimeSpan> getIdleTimeout, Action<DeliveryState> onUndelivered)
     {
         _parameters = new MsQuicParameters(connection);
 
@@ -43,7 +44,8 @@ internal sealed class PathMonitor : IDisposable
         // whenever the path drops large packets, and the detectors wouldn't notice that.
         _parameters.SetPingPadding(PingPadding);
         _getIdleTimeout = getIdleTimeout;
-        _onStalled = onStalled;
+        _isServer = isServer;
+        _onUndelivered = onUndelivered;
         _timer = new LivenessTimer(TimeProvider.System, () => Poll());
     }
 
@@ -94,10 +96,10 @@ internal sealed class PathMonitor : IDisposable
         _totals = totals;
         var idleTimeout = _getIdleTimeout();
         var interval = GetInterval(idleTimeout);
-        var isStalled = CheckProgress(now, idleTimeout);
-        if (isStalled)
+        var delivery = CheckDelivery(now, idleTimeout);
+        if (delivery != DeliveryState.Works)
         {
-            _onStalled();
+            _onUndelivered(delivery);
         }
         else if (now - _activeAt < (idleTimeout > interval ? idleTimeout : interval))
         {
@@ -110,16 +112,23 @@ internal sealed class PathMonitor : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private bool CheckProgress(TimeSpan now, TimeSpan idleTimeout)
+    private DeliveryState CheckDelivery(TimeSpan now, TimeSpan idleTimeout)
     {
         if (idleTimeout == Timeout.InfiniteTimeSpan)
         {
-            return false;
+            return DeliveryState.Works;
         }
 
         var losesData = _losses.AddSample(now, _totals, idleTimeout);
         var getsNoAcks = _acks.AddSample(now, _totals, idleTimeout);
-        return losesData || getsNoAcks;
+
+        // A client that hears acknowledgements makes no new connection. So a server can't wait unless small packets are lost too.
+        if (losesData || (getsNoAcks && _isServer && !_acks.HasSentSmallPackets))
+        {
+            return DeliveryState.Broken;
+        }
+
+        return getsNoAcks ? DeliveryState.Stalled : DeliveryState.Works;
     }
 
     private static TimeSpan GetInterval(TimeSpan idleTimeout) =>

@@ -6,8 +6,8 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Transports.SystemNetQuic;
 
 /// <summary>
-/// Applies an idle timeout that the handshake didn't announce. msquic's own timer does that until a tether is attached. From then on, the watch
-/// decides. msquic doesn't say when a packet arrives, so the monitor polls their number.
+/// Applies an idle timeout that the handshake didn't announce. msquic's own timer does that until the connection tolerates silence. From then on,
+/// the watch decides. msquic doesn't say when a packet arrives, so the monitor polls their number.
 /// </summary>
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
@@ -16,15 +16,18 @@ internal sealed class SilenceMonitor : IDisposable
 {
     private const int PollsPerIdleTimeout = 8;
 
+    /// <summary>New calls wait for the answer of a doubted peer, so it's noticed sooner.</summary>
+    private static readonly TimeSpan s_intervalInDoubt = TimeSpan.FromMilliseconds(10);
+
     private readonly Lock _gate = new();
     private readonly MsQuicParameters _parameters;
     private readonly PathMonitor _path;
     private readonly TimeSpan _keepAliveInterval;
     private readonly Action _onLost;
     private readonly LivenessTimer _timer;
-    private bool _isPolling;
-    private long _packets;
-    private long _heardAt;
+    private PathCounts _counts;
+    private long _heardAt = TimeProvider.System.GetTimestamp();
+    private bool _isStalled;
 
     public SilenceMonitor(QuicConnection connection, PathMonitor path, TransportConnectionOptions options, Action onLost)
     {
@@ -33,61 +36,80 @@ internal sealed class SilenceMonitor : IDisposable
         _keepAliveInterval = options.KeepAliveInterval;
         _onLost = onLost;
         _timer = new LivenessTimer(TimeProvider.System, Poll);
-        Watch = new PeerWatch(options.IdleTimeout, new Tether { Attached = StartPolling }) { IdleTimeoutChanged = ApplyIdleTimeout };
-        ApplyIdleTimeout();
+        Watch = new PeerWatch(options.IdleTimeout, TimeProvider.System)
+        {
+            CanWait = true,
+            Tether = new Tether(),
+            Ping = Ping,
+            RequestCheck = () => _timer.Set(TimeSpan.Zero),
+            TimeoutsChanged = ApplyTimeouts,
+        };
+        ApplyTimeouts();
     }
 
     public PeerWatch Watch { get; }
 
     public static bool IsUsedFor(TransportConnectionOptions options) => options.DefersIdleTimeout && MsQuicParameters.IsAvailable;
 
+    /// <inheritdoc cref="PeerWatch.TryStall"/>
+    /// <remarks>Only for the thread of <see cref="LivenessTimer"/>.</remarks>
+    public bool TryStall()
+    {
+        if (!_isStalled && Watch.ToleratesSilence)
+        {
+            _isStalled = Watch.TryStall();
+        }
+
+        return _isStalled;
+    }
+
     public void Dispose() => _timer.Dispose();
 
-    private void ApplyIdleTimeout()
+    private void ApplyTimeouts()
     {
         lock (_gate)
         {
-            var (idle, keepAlive) = NativeOptions.Silence(Watch.IdleTimeout, _keepAliveInterval);
-            if (_isPolling)
+            if (Watch.ToleratesSilence)
             {
                 _parameters.RemoveTimeouts();
                 _timer.Set(TimeSpan.Zero);
             }
             else
             {
-                _parameters.SetIdleTimeout(idle);
+                _parameters.SetIdleTimeout(NativeOptions.Silence(Watch.IdleTimeout, _keepAliveInterval).Idle);
             }
 
-            // The packet that this sends makes msquic set its idle timer again.
-            _parameters.SetKeepAliveInterval(keepAlive);
+            // This packet makes msquic set its idle timer again.
+            Ping();
         }
     }
 
-    private void StartPolling()
-    {
-        lock (_gate)
-        {
-            _isPolling = true;
-            ApplyIdleTimeout();
-        }
-    }
+    private void Ping() => _parameters.SetKeepAliveInterval(NativeOptions.Silence(Watch.IdleTimeout, _keepAliveInterval).KeepAlive);
 
     private void Poll()
     {
-        if (_path.Poll()?.ValidReceivedPackets is { } packets && packets != _packets)
+        if (!Watch.ToleratesSilence || _path.Poll() is not { } statistics)
         {
-            _heardAt = packets > _packets ? TimeProvider.System.GetTimestamp() : _heardAt;
-            _packets = packets;
+            return;
         }
 
-        if (Watch.Check(TimeProvider.System.GetElapsedTime(_heardAt)) is { } wait)
+        var counts = statistics.GetCounts(writtenBytes: 0);
+        var recent = counts - _counts;
+        _counts = counts;
+        _isStalled &= recent.ReceivedAcks <= 0;
+        if (recent.ReceivedPackets > 0 && !_isStalled)
         {
-            var interval = Watch.IdleTimeout / PollsPerIdleTimeout;
-            _timer.Set(wait < interval ? wait : interval);
+            _heardAt = TimeProvider.System.GetTimestamp();
+            Watch.OnHeard();
         }
-        else
+
+        if (Watch.Check(TimeProvider.System.GetElapsedTime(_heardAt), statistics.MinRoundTrip) is not { } wait)
         {
             _onLost();
+            return;
         }
+
+        var interval = Watch.Status.State == PeerState.Doubted ? s_intervalInDoubt : Watch.IdleTimeout / PollsPerIdleTimeout;
+        _timer.Set(wait < interval ? wait : interval);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         _inbound = Channel.CreateBounded<QuicStream>(new BoundedChannelOptions(Math.Max(capacity, 1)));
         if (MsQuicParameters.IsAvailable)
         {
-            _path = new PathMonitor(native, () => Watch?.IdleTimeout ?? options.IdleTimeout, EndAsStalled);
+            _path = new PathMonitor(native, options is TransportListenerOptions, () => Watch?.IdleTimeout ?? options.IdleTimeout, OnUndelivered);
             _silence = SilenceMonitor.IsUsedFor(options) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
         }
 
@@ -170,18 +170,22 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
             : e;
     }
 
-    private void EndAsIdle() =>
-        EndAsLost(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} within the idle timeout.");
+    private void EndAsIdle() => EndAsLost(Watch!.DescribeLoss(RemoteEndPoint));
 
-    private void EndAsStalled() => EndAsLost(
-        TransportError.ConnectionAborted,
-        $"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.");
+    private void OnUndelivered(DeliveryState delivery)
+    {
+        if (delivery == DeliveryState.Broken || _silence?.TryStall() != true)
+        {
+            var reason = $"Packets from {RemoteEndPoint} arrive, but it doesn't acknowledge data. The path's MTU may have shrunk.";
+            EndAsLost(new TransportException(TransportError.ConnectionAborted, reason));
+        }
+    }
 
     // The close begins first. Otherwise, the application could abort a stream, and the call would count as cancelled.
     // Closing waits for the peer, but the application hears of the end at once.
-    private void EndAsLost(TransportError error, string reason)
+    private void EndAsLost(TransportException reason)
     {
-        var loss = _loss ??= new TransportException(error, reason);
+        var loss = _loss ??= reason;
         _ = CloseOnce(_options.DefaultCloseErrorCode);
         _closed.TrySetResult(loss);
         _inbound.Writer.TryComplete();

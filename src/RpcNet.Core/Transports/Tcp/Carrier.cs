@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -23,6 +24,12 @@ internal abstract class Carrier(Stream stream, IPEndPoint local, IPEndPoint remo
 
     /// <summary>The socket whose kernel knows what the peer has received; null if something else lies between.</summary>
     public virtual Socket? Socket => null;
+
+    /// <summary>The socket of the first hop, if it's known.</summary>
+    public virtual Socket? SocketBelow { get => field ?? Socket; init; }
+
+    /// <summary>The hops of a relayed connection, which has no keep-alives of its own. It's silent while one of them is.</summary>
+    public IReadOnlyList<PeerStatus> Hops { get; init; } = [];
 
     /// <summary>Whether data has arrived and waits for a thread.</summary>
     public virtual bool HasUnreadData => false;

@@ -16,7 +16,7 @@ internal sealed class LoopbackTethers(TransportListenerOptions options, ILoggerF
 
     public void OfferTo(ITransportConnection connection)
     {
-        if (PeerWatch.Of(connection)?.Probe is Tether { GetAcceptor: null } tether && PauseTolerance.IsWithinMachine(connection))
+        if (PeerWatch.Of(connection)?.Tether is { GetAcceptor: null } tether && PauseTolerance.IsWithinMachine(connection))
         {
             tether.GetAcceptor = Listen;
         }
@@ -35,7 +35,7 @@ internal sealed class LoopbackTethers(TransportListenerOptions options, ILoggerF
             }
             catch (Exception e) when (e is TransportException or SocketException)
             {
-                // Without a tether, the connection has its idle timeout.
+                // Without a tether, a crash takes longer to notice.
                 return null;
             }
         }

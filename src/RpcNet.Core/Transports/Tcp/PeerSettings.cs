@@ -22,9 +22,6 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         Route = 5,
     }
 
-    /// <summary>The connection as the peer sees it; null from a peer that doesn't wait for paused ones.</summary>
-    public TcpRoute? Route { get; init; }
-
     public static async Task SendAsync(Stream stream, TransportConnectionOptions options, TcpRoute route, CancellationToken cancellationToken)
     {
         var idle = options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : (long)options.IdleTimeout.TotalMilliseconds;
@@ -95,7 +92,6 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
                 Id.StreamWindow => settings with { StreamWindow = value },
                 Id.BidirectionalStreams => settings with { BidirectionalStreams = value },
                 Id.UnidirectionalStreams => settings with { UnidirectionalStreams = value },
-                Id.Route => settings with { Route = new TcpRoute(value) },
                 _ => settings,
             };
         }

@@ -8,6 +8,8 @@ internal static class Sockets
     private const int TcpLevel = 6;
     private const int MaxSegment = 2;
     private const int NotSentLowWaterMark = 25;
+    private const int UserTimeout = 18;
+    private const int LongestRetransmission = 44;
     private const int MostUnsentBytes = 128 * 1024;
 
     // What Linux falls back to when it's told to probe (tcp_base_mss).
@@ -33,6 +35,31 @@ internal static class Sockets
         if (OperatingSystem.IsLinux())
         {
             socket.SetRawSocketOption(TcpLevel, MaxSegment, BitConverter.GetBytes(SmallSegmentBytes));
+        }
+    }
+
+    /// <summary>
+    /// Has the kernel retransmit every second and never give up, or restores its defaults. It does nothing before Linux 6.15.
+    /// </summary>
+    public static void HurryRetransmissions(Socket socket, bool isHurried)
+    {
+        // The range of TCP_RTO_MAX_MS. At the shortest value, the kernel's 15 retransmissions would end the connection after 15 s.
+        const int ShortestMilliseconds = 1000;
+        const int DefaultMilliseconds = 120_000;
+        if (!OperatingSystem.IsLinux())
+        {
+            return;
+        }
+
+        try
+        {
+            var longest = isHurried ? ShortestMilliseconds : DefaultMilliseconds;
+            socket.SetRawSocketOption(TcpLevel, LongestRetransmission, BitConverter.GetBytes(longest));
+            socket.SetRawSocketOption(TcpLevel, UserTimeout, BitConverter.GetBytes(isHurried ? int.MaxValue : 0));
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The kernel lacks the option, or the socket is closed.
         }
     }
 

@@ -3,7 +3,7 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
+internal sealed partial class TcpConnection : IWatchedConnection
 {
     private readonly TimeSpan _idleTimeout;
     private readonly TcpStall? _stall;
@@ -11,24 +11,26 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
+    private volatile bool _isStalled;
+    private bool _isHurried;
 
     /// <summary>Whether the peer has sent something since this side last did. Then it needs a sign that this side is alive.</summary>
     private bool _owesSign;
 
     public PeerWatch? Watch { get; }
 
-    public bool IsProxied { get; }
+    public IReadOnlyList<PeerStatus> Hops => Watch is null ? Carrier.Hops : [Watch.Status];
 
     /// <summary>At a client, where to note that the path may drop large packets.</summary>
     public RecentFailures? Stalls { get; set; }
 
-    void IPeerProbe.Ask() => Ping();
-
-    ProbeResult IPeerProbe.GetResult(TimeSpan sinceAsked) =>
-        Carrier.Socket is { } socket ? TcpAcknowledgements.GetResult(socket, sinceAsked) : ProbeResult.Acknowledged;
-
     private void OnHeard()
     {
+        if (_isStalled)
+        {
+            return;
+        }
+
         Volatile.Write(ref _lastHeard, _time.GetTimestamp());
         Watch?.OnHeard();
     }
@@ -62,23 +64,22 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
                 return;
             }
 
-            NoticeUnreadData();
-            ExcusePause();
-            var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-            if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
-            {
-                End(
-                    new TransportException(TransportError.ConnectionIdle, $"Nothing was received from {RemoteEndPoint} for {silence.TotalSeconds:0.#} s."),
-                    new Frame(FrameKind.Fail, (long)Failure.Idle));
-                return;
-            }
-
-            if (CheckProgress() is not { } nextProgressCheck)
+            if (!CheckDelivery())
             {
                 EndStalled();
                 return;
             }
 
+            NoticeUnreadData();
+            ExcusePause();
+            var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
+            if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
+            {
+                End(Watch!.DescribeLoss(RemoteEndPoint), new Frame(FrameKind.Fail, (long)Failure.Idle));
+                return;
+            }
+
+            HurryRetransmissions(Watch?.IsSilent == true);
             if (PingDueIn() <= TimeSpan.Zero)
             {
                 Ping();
@@ -89,16 +90,52 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
                 WakeSender();
             }
 
-            Arm(Min(nextCheck, nextProgressCheck));
+            Arm(_stall?.IsWaiting == true ? Min(nextCheck, TcpStall.CheckInterval) : nextCheck);
         }
 
         // The pool may have no thread for the sender.
         RunQueuedSender();
     }
 
-    private TimeSpan? CheckProgress() => _stall is not null && Carrier.Socket is { } socket
-        ? _stall.Check(TcpAcknowledgements.GetProgress(socket), _time.GetElapsedTime(0))
-        : TimeSpan.MaxValue;
+    /// <returns>False if the connection must end.</returns>
+    private bool CheckDelivery()
+    {
+        if (_stall is null || Carrier.Socket is not { } socket)
+        {
+            return true;
+        }
+
+        var delivery = _stall.Check(TcpProgress.Of(socket), _time.GetElapsedTime(0));
+        var hasRecovered = _isStalled && delivery == DeliveryState.Works;
+        _isStalled = delivery == DeliveryState.Stalled;
+        if (hasRecovered)
+        {
+            OnHeard();
+        }
+
+        return delivery == DeliveryState.Works || (_isStalled && Watch!.TryStall());
+    }
+
+    // The kernel doubles the time between retransmissions, so calls would go on long after the network is back.
+    private void HurryRetransmissions(bool isHurried)
+    {
+        if (isHurried == _isHurried)
+        {
+            return;
+        }
+
+        _isHurried = isHurried;
+        if (Carrier.SocketBelow is { } socket)
+        {
+            Sockets.HurryRetransmissions(socket, isHurried);
+        }
+
+        // If the server's large packets are dropped, so are the signs of life behind them. The next connection uses small ones.
+        if (isHurried)
+        {
+            Stalls?.Add(RemoteEndPoint, TransportError.ConnectionIdle);
+        }
+    }
 
     // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
     private void EndStalled()
@@ -134,7 +171,7 @@ internal sealed partial class TcpConnection : IWatchedConnection, IPeerProbe
     {
         var now = _time.GetTimestamp();
         var quarter = _idleTimeout / 4;
-        if (Watch is { ToleratesPauses: false } && _time.GetElapsedTime(_lastLook, now) > 2 * quarter)
+        if (Watch is { ToleratesSilence: false } && _time.GetElapsedTime(_lastLook, now) > 2 * quarter)
         {
             var excused = now - (long)((_idleTimeout - quarter).TotalSeconds * _time.TimestampFrequency);
             Volatile.Write(ref _lastHeard, Math.Max(Volatile.Read(ref _lastHeard), excused));

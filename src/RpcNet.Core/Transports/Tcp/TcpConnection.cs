@@ -53,8 +53,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
         _idleTimeout = options.GetIdleTimeout(peerSettings.IdleTimeout);
         _stall = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new TcpStall(_idleTimeout);
-        IsProxied = carrier.Socket is not { } socket || peerSettings.Route?.IsProxied(TcpRoute.Of(socket, tls.IsServer)) == true;
-        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, peerSettings.Route is null ? null : this);
+        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, time) { CanWait = true };
     }
 
     public SslApplicationProtocol ApplicationProtocol { get; }
@@ -138,6 +137,7 @@ internal sealed partial class TcpConnection : ITransportConnection
                 _end = why;
                 _lastFrame = last;
                 NoteStall(why);
+                HurryRetransmissions(isHurried: false);
                 EndStreams(why);
                 _timer?.Dispose();
                 _closed.TrySetResult(why);

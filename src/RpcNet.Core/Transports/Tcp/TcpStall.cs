@@ -3,7 +3,7 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>
-/// Decides when a TCP connection has failed although the peer is heard: the kernel sends the same data again and again,
+/// Notices that data doesn't get through although the peer may be heard: the kernel sends the same data again and again,
 /// as on a path that drops large packets. A paused peer isn't such a case, because its kernel acknowledges.
 /// </summary>
 /// <param name="timeout">How long data may stay unacknowledged.</param>
@@ -16,28 +16,45 @@ internal sealed class TcpStall(TimeSpan timeout)
     private const int RepeatsOfTrickle = 2;
     private const int LeastRepeatedBytes = 8 * 1024;
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
-
     private TcpProgress _atProgress;
     private TimeSpan? _since;
+    private bool _wasCutOff;
 
-    /// <summary>Returns the time until the next check, or null if the connection has failed.</summary>
-    public TimeSpan? Check(TcpProgress progress, TimeSpan now)
+    /// <summary>How often to check while <see cref="IsWaiting"/>.</summary>
+    public static TimeSpan CheckInterval { get; } = TimeSpan.FromMilliseconds(100);
+
+    public bool IsWaiting => _since is not null;
+
+    public DeliveryState Check(TcpProgress progress, TimeSpan now)
     {
         var acknowledged = progress.AcknowledgedBytes - _atProgress.AcknowledgedBytes;
         var repeated = progress.RepeatedBytes - _atProgress.RepeatedBytes;
-        if (!progress.IsWaiting || RepeatsOfTrickle * acknowledged > repeated)
+
+        // The bytes that were repeated during an outage are no sign of a trickle.
+        var isCutOff = progress.Retransmissions >= FailedRetransmissions;
+        var isBack = _wasCutOff && !isCutOff;
+        _wasCutOff = isCutOff;
+        if (!progress.IsWaiting || isBack || RepeatsOfTrickle * acknowledged > repeated)
         {
             (_atProgress, _since, acknowledged) = (progress, null, 0);
         }
 
         if (!progress.IsWaiting)
         {
-            return TimeSpan.MaxValue;
+            return DeliveryState.Works;
         }
 
         _since ??= now - (progress.Retransmissions > 0 ? TcpProgress.ShortestRetransmission : TimeSpan.Zero);
-        var isFutile = progress.Retransmissions >= FailedRetransmissions || (acknowledged > 0 && repeated >= LeastRepeatedBytes);
-        return now - _since >= timeout && isFutile ? null : CheckInterval;
+        if (now - _since < timeout)
+        {
+            return DeliveryState.Works;
+        }
+
+        if (isCutOff)
+        {
+            return DeliveryState.Stalled;
+        }
+
+        return acknowledged > 0 && repeated >= LeastRepeatedBytes ? DeliveryState.Broken : DeliveryState.Works;
     }
 }

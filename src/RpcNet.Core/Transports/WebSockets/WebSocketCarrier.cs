@@ -11,6 +11,8 @@ internal sealed class WebSocketCarrier(WebSocketBytes bytes, EndPoint? local, En
 {
     public const string SubProtocol = "rpcnet";
 
+    public override Socket? SocketBelow => below ?? base.SocketBelow;
+
     public override bool HasUnreadData => below is not null && Sockets.HasUnreadData(below);
 
     public override ValueTask EndWritesAsync() => ((WebSocketBytes)Stream).EndWritesAsync();

@@ -24,7 +24,7 @@ internal sealed class AgentChanges(AgentDirectory directory, ClusterNode node)
         }
 
         // A route can change at any time, so each is read once.
-        var routes = view.Agents.ToDictionary(static a => a.Resolved.Id, static a => a.Route);
+        var routes = view.Agents.ToDictionary(static a => a.Resolved.Id, static a => a.AnsweringRoute);
         var changed = routes.Where(r => _sent?.Contains(r) != true).Select(static r => r.Key).ToHashSet();
         var update = new AgentUpdate(
             [.. view.Agents.Where(a => changed.Contains(a.Resolved.Id)).Select(a => Describe(a, routes[a.Resolved.Id]))],

@@ -45,6 +45,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);
         KeepAlive = new KeepAlive(this);
+        Prober = new Prober(this);
         Congestion = new CongestionControl(this);
         Delivery = new DeliveryWatch(this);
     }
@@ -80,6 +81,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     public PacketSender Sender { get; }
 
     public KeepAlive KeepAlive { get; }
+
+    public Prober Prober { get; }
 
     public CongestionControl Congestion { get; }
 
@@ -209,6 +212,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         }
 
         var info = new NgPacketInfo { Ecn = ecn };
+        var unacknowledged = KeepAlive.IsStalled ? Native.BytesInFlight : 0;
         int result;
         ConnectionCallbacks.SetReading(this);
         fixed (SockAddr* from = &local, to = &remote)
@@ -222,6 +226,11 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         {
             Closer.OnReadFailed(result);
             return;
+        }
+
+        if (KeepAlive.IsStalled && Native.BytesInFlight < unacknowledged)
+        {
+            KeepAlive.EndStall();
         }
 
         Sender.OnReceived(length);
@@ -256,7 +265,13 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             return;
         }
 
-        var result = KeepAlive.IsPeerLost() ? NgError.IdleClose : NgApi.HandleExpiry(Native.Handle, Native.Clock.Now);
+        if (KeepAlive.FindLoss() is { } loss)
+        {
+            Closer.EndSilently(loss);
+            return;
+        }
+
+        var result = NgApi.HandleExpiry(Native.Handle, Native.Clock.Now);
         if (result != 0)
         {
             // A connection that is idle, or was never answered, ends silently (RFC 9000 section 10.1).
@@ -283,7 +298,13 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         }
 
         Scheduler.ResumeWaiting();
-        var result = Sender.Send(out var more);
+        var more = false;
+        var result = Prober.Send();
+        if (result == 0)
+        {
+            result = Sender.Send(out more);
+        }
+
         if (result != 0)
         {
             Closer.OnWriteFailed(result);
@@ -299,7 +320,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         }
 
         Congestion.AfterSending();
-        var deadline = Math.Min(KeepAlive.Deadline, Math.Min(Delivery.Deadline, Congestion.Deadline));
+        var deadline = Math.Min(Math.Min(KeepAlive.Deadline, Prober.Deadline), Math.Min(Delivery.Deadline, Congestion.Deadline));
         Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), deadline));
         if (more)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -67,8 +68,8 @@ internal sealed unsafe class ConnectionPath
     }
 
     /// <summary>
-    /// The socket has reported an error. If nobody listens at the peer's address, a client's handshake ends; an established connection
-    /// notices a lost peer by its timers. If the local address is gone, as when a machine changes its network, a client migrates.
+    /// The socket has reported an error. If nobody listens at the peer's address, a client's handshake ends, and an established
+    /// connection doubts its peer. If the local address is gone, as when a machine changes its network, a client migrates.
     /// </summary>
     public void OnSocketError(int error)
     {
@@ -81,8 +82,12 @@ internal sealed unsafe class ConnectionPath
         {
             if (error is LibC.ErrNo_ConnRefused or LibC.ErrNo_HostUnreach or LibC.ErrNo_NetUnreach)
             {
-                _connection.Loop.Post(EndRefusedHandshake);
+                _connection.Loop.Post(() => EndRefusedHandshake(error));
             }
+        }
+        else if (_connection.State == ConnectionState.Established && error == LibC.ErrNo_ConnRefused)
+        {
+            _connection.Watch?.OnUdpRefused();
         }
         else if (_connection.State == ConnectionState.Established && _connection.Loop.Now >= _nextMigrationAt
             && error is LibC.ErrNo_AddrNotAvail or LibC.ErrNo_NetDown or LibC.ErrNo_NetUnreach)
@@ -124,12 +129,13 @@ internal sealed unsafe class ConnectionPath
         return true;
     }
 
-    private void EndRefusedHandshake()
+    private void EndRefusedHandshake(int error)
     {
         if (_connection.State == ConnectionState.Handshaking)
         {
+            var cause = error == LibC.ErrNo_ConnRefused ? null : new SocketException((int)SocketError.HostUnreachable);
             _connection.Closer.EndSilently(
-                new TransportException(TransportError.ConnectionRefused, $"Nobody listens at {RemoteEndPoint}."));
+                new TransportException(TransportError.ConnectionRefused, $"Nobody listens at {RemoteEndPoint}.", innerException: cause));
         }
     }
 }

@@ -5,7 +5,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 /// <summary>
 /// Watches whether the data of a connection's streams gets through, which keep-alives don't show: they're small. If
-/// data stalls, packets become smaller. If that doesn't help within about the idle timeout, the connection ends. Part of
+/// data stalls, packets become smaller. If data is still lost after about the idle timeout, the connection ends. If nothing
+/// is acknowledged at all, the peer counts as silent. Part of
 /// <see cref="Connection"/>; I/O thread only, except for <see cref="Measurement"/>.
 /// </summary>
 internal sealed class DeliveryWatch(Connection connection)
@@ -17,7 +18,7 @@ internal sealed class DeliveryWatch(Connection connection)
     private const ulong StallProbes = 3;
     private const ulong FailureProbes = 8;
 
-    // A stream that waits while others advance has failed only if it was sent again and lost this often.
+    // A stream has failed only if it was sent again and lost this often.
     private const int FailureLosses = 4;
 
     private readonly PacketSizeLimit _sizeLimit = new();
@@ -38,6 +39,9 @@ internal sealed class DeliveryWatch(Connection connection)
     /// it may be what they drop.
     /// </summary>
     public bool AvoidsBatches => _sizeLimit.IsActive && !_isSizeTheCause;
+
+    /// <summary>Whether data has waited for an acknowledgement for longer than ordinary losses explain.</summary>
+    public bool IsSlow { get; private set; }
 
     /// <summary>When <see cref="Check"/> must be called, even if nothing else happens.</summary>
     public ulong Deadline { get; private set; } = ulong.MaxValue;
@@ -104,7 +108,7 @@ internal sealed class DeliveryWatch(Connection connection)
 
         // KeepAlive judges a silent peer. A side that was paused has had no chance to send or to acknowledge.
         var keepAlive = connection.KeepAlive;
-        if (Math.Max(keepAlive.Silence, now - _checkedAt) >= keepAlive.LongestOrdinarySilence)
+        if (keepAlive.IsStalled || Math.Max(keepAlive.Silence, now - _checkedAt) >= keepAlive.LongestOrdinarySilence)
         {
             _excusedAt = now;
         }
@@ -112,7 +116,7 @@ internal sealed class DeliveryWatch(Connection connection)
         _checkedAt = now;
         Volatile.Write(ref _losses, connection.Congestion.PacketsLost);
         Volatile.Write(ref _roundTripTicks, Nanoseconds.ToTimeSpan(connection.Congestion.RoundTrips.Base).Ticks);
-        var (longestWait, longestFailure) = CheckStreams(now);
+        var (longestWait, longestLoss) = CheckStreams(now);
         if (longestWait == 0 && knowsRoundTrip)
         {
             _probeTimeout = NgApi.GetPto(connection.Native.Handle);
@@ -120,7 +124,8 @@ internal sealed class DeliveryWatch(Connection connection)
 
         Deadline = longestWait > 0 && !connection.Native.Clock.IsStopped ? now + CheckInterval : ulong.MaxValue;
         var stall = Math.Max(ShortestStall, StallProbes * _probeTimeout);
-        if (longestWait >= stall)
+        IsSlow = longestWait >= stall;
+        if (IsSlow)
         {
             LimitPackets(isCertain: false);
         }
@@ -131,14 +136,21 @@ internal sealed class DeliveryWatch(Connection connection)
 
         // The last fifth of the idle timeout is left for making a new connection.
         var limit = Math.Max(keepAlive.IdleTimeout / 5 * 4, FailureProbes * _probeTimeout);
-        return Math.Min(longestFailure, now - _excusedAt) < limit;
+        if (now - _excusedAt < limit)
+        {
+            return true;
+        }
+
+        // A loss shows only when a later packet is acknowledged, which proves that there's no outage.
+        var isUnanswered = Math.Min(longestWait, now - _acknowledgedAt) >= limit;
+        return longestLoss < limit && (!isUnanswered || keepAlive.TryStall());
     }
 
-    /// <returns>How long a stream has waited for an acknowledgement, and how long one has failed to get any.</returns>
-    private (ulong Wait, ulong Failure) CheckStreams(ulong now)
+    /// <returns>How long a stream has waited for an acknowledgement, and how long one whose data is lost again and again has.</returns>
+    private (ulong Wait, ulong Loss) CheckStreams(ulong now)
     {
         ulong longestWait = 0;
-        ulong longestFailure = 0;
+        ulong longestLoss = 0;
         foreach (var stream in connection.Streams.All)
         {
             ref var progress = ref stream.Progress;
@@ -160,11 +172,13 @@ internal sealed class DeliveryWatch(Connection connection)
 
             var wait = now - progress.WaitingSince;
             longestWait = Math.Max(longestWait, wait);
-            var failure = progress.LossyChecks >= FailureLosses ? wait : Math.Min(wait, now - _acknowledgedAt);
-            longestFailure = Math.Max(longestFailure, failure);
+            if (progress.LossyChecks >= FailureLosses)
+            {
+                longestLoss = Math.Max(longestLoss, wait);
+            }
         }
 
-        return (longestWait, longestFailure);
+        return (longestWait, longestLoss);
     }
 
     private uint CountNewLosses(Stream stream)

@@ -12,13 +12,14 @@ internal sealed class KeepAlive(Connection connection)
 {
     private ulong _heardAt;
     private ulong _firstCheck;
-    private ulong _nextCheck;
+    private ulong _checkAt;
+    private bool _isStalled;
 
     /// <summary>Null without keep-alives: the peer may then be silent for as long as libngtcp2 allows.</summary>
     public PeerWatch? Watch { get; private set; }
 
-    /// <summary>When <see cref="IsPeerLost"/> must be called.</summary>
-    public ulong Deadline => Watch is null ? ulong.MaxValue : _heardAt + _nextCheck;
+    /// <summary>When <see cref="FindLoss"/> must be called.</summary>
+    public ulong Deadline => Watch is null ? ulong.MaxValue : _checkAt;
 
     /// <summary>The time since the peer's last packet.</summary>
     public ulong Silence => connection.Loop.Now - _heardAt;
@@ -28,6 +29,9 @@ internal sealed class KeepAlive(Connection connection)
 
     /// <summary>A longer silence than this isn't explained by the interval of keep-alives.</summary>
     public ulong LongestOrdinarySilence => Watch is null ? IdleTimeout / 2 : _firstCheck;
+
+    /// <summary>Whether the peer's packets don't count until it acknowledges something. See <see cref="PeerWatch.TryStall"/>.</summary>
+    public bool IsStalled => _isStalled;
 
     /// <summary>The handshake is over. Has libngtcp2 send keep-alives, if the options say so.</summary>
     public void Start()
@@ -42,9 +46,13 @@ internal sealed class KeepAlive(Connection connection)
 
         if (idleTimeout != Timeout.InfiniteTimeSpan)
         {
-            Watch = new PeerWatch(idleTimeout, options.DefersIdleTimeout ? new Tether() : null)
+            Watch = new PeerWatch(idleTimeout, TimeProvider.System)
             {
-                IdleTimeoutChanged = () => connection.Loop.Post(ApplyIdleTimeout),
+                CanWait = options.DefersIdleTimeout,
+                Tether = options.DefersIdleTimeout ? new Tether() : null,
+                Ping = connection.Prober.RequestPing,
+                RequestCheck = () => connection.Loop.Post(CheckSoon),
+                TimeoutsChanged = () => connection.Loop.Post(ApplyIdleTimeout),
             };
         }
 
@@ -54,27 +62,70 @@ internal sealed class KeepAlive(Connection connection)
     /// <summary>A packet was decrypted, so it's the peer's.</summary>
     public void OnPacket()
     {
-        (_heardAt, _nextCheck) = (connection.Loop.Now, _firstCheck);
+        if (_isStalled)
+        {
+            return;
+        }
+
+        if (Watch?.IsSilent == true)
+        {
+            connection.Prober.OnSilenceEnded();
+        }
+
+        _heardAt = connection.Loop.Now;
+
+        // Packets don't postpone the next ping of an inquiry.
+        _checkAt = Watch?.IsInquiring == true ? Math.Min(_checkAt, _heardAt + _firstCheck) : _heardAt + _firstCheck;
         Watch?.OnHeard();
-        connection.Native.Clock.IsStopped = false;
     }
 
-    public bool IsPeerLost()
+    /// <inheritdoc cref="PeerWatch.TryStall"/>
+    public bool TryStall()
+    {
+        _isStalled = Watch?.TryStall() == true;
+        return _isStalled;
+    }
+
+    /// <summary>The peer has acknowledged a packet, so the path works in both directions.</summary>
+    public void EndStall()
+    {
+        _isStalled = false;
+        OnPacket();
+    }
+
+    /// <summary>Returns why the peer is lost, or null.</summary>
+    public TransportException? FindLoss()
     {
         if (connection.Loop.Now < Deadline)
         {
-            return false;
+            return null;
         }
 
         var silence = Silence;
-        if (Watch!.Check(Nanoseconds.ToTimeSpan(silence)) is not { } wait)
+        var roundTrip = Nanoseconds.ToTimeSpan(connection.Native.Info.SmoothedRtt);
+        if (Watch!.Check(Nanoseconds.ToTimeSpan(silence), roundTrip) is not { } wait)
         {
-            return true;
+            return Watch.DescribeLoss(connection.RemoteEndPoint);
         }
 
-        _nextCheck = silence + wait.ToNanoseconds();
-        connection.Native.Clock.IsStopped = Watch.IsSilent;
-        return false;
+        _checkAt = connection.Loop.Now + wait.ToNanoseconds();
+        return null;
+    }
+
+    /// <summary>Restores the interval of keep-alives, after the <see cref="Prober"/> has forced one.</summary>
+    public void ApplyInterval()
+    {
+        var idleTimeout = Watch?.IdleTimeout ?? Timeout.InfiniteTimeSpan;
+        NgApi.SetKeepAlive(connection.Native.Handle, connection.Options.GetKeepAliveInterval(idleTimeout).ToNanoseconds());
+    }
+
+    private void CheckSoon()
+    {
+        if (connection.IsLive)
+        {
+            _checkAt = connection.Loop.Now;
+            connection.Loop.ScheduleWrite(connection);
+        }
     }
 
     private void ApplyIdleTimeout()
@@ -84,12 +135,12 @@ internal sealed class KeepAlive(Connection connection)
             return;
         }
 
-        var idleTimeout = Watch?.IdleTimeout ?? Timeout.InfiniteTimeSpan;
-        NgApi.SetKeepAlive(connection.Native.Handle, connection.Options.GetKeepAliveInterval(idleTimeout).ToNanoseconds());
+        ApplyInterval();
         if (Watch is not null)
         {
-            IdleTimeout = idleTimeout.ToNanoseconds();
-            _firstCheck = _nextCheck = Watch.FirstCheck.ToNanoseconds();
+            IdleTimeout = Watch.IdleTimeout.ToNanoseconds();
+            _firstCheck = Watch.FirstCheck.ToNanoseconds();
+            _checkAt = _heardAt + _firstCheck;
             connection.Native.Clock.LongestStep = _firstCheck;
             connection.Loop.ScheduleWrite(connection);
         }

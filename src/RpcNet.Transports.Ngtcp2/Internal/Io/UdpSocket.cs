@@ -108,7 +108,9 @@ internal sealed unsafe class UdpSocket : IDisposable
             {
                 var error = Marshal.GetLastPInvokeError();
                 throw new TransportException(
-                    TransportError.ConnectionRefused, $"{endPoint} can't be reached: {Marshal.GetPInvokeErrorMessage(error)}.");
+                    TransportError.ConnectionRefused,
+                    $"{endPoint} can't be reached: {Marshal.GetPInvokeErrorMessage(error)}.",
+                    innerException: new SocketException((int)SocketError.NetworkUnreachable));
             }
 
             return new UdpSocket(fd, LocalAddress(fd), connected: true, wildcard: false, sink, options.SegmentationOffload);

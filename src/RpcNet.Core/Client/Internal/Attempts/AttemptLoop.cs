@@ -139,10 +139,18 @@ internal sealed class AttemptLoop(ClientCall call)
 
         // Outside of the lock, because balancers and event handlers are the application's code.
         var attempt = call.Pick(excluded);
+        if (attempt.Exists)
+        {
+            return attempt;
+        }
 
-        // The exclusions keep the call on its route. Where they allow more, failover expects the picker to offer it.
-        var mayLeaveRoute = !attempt.Exists && call.HasRoute && _channel.Picker.HasRoom(excluded);
-        return mayLeaveRoute ? call.Pick(excluded, keepsRoute: false) : attempt;
+        CallRoute? wider;
+        lock (_gate)
+        {
+            wider = Failover.FindWiderRoute();
+        }
+
+        return wider is null ? attempt : call.Pick(excluded, wider);
     }
 
     private bool HasServers()

@@ -16,6 +16,7 @@ internal sealed class ChannelContext
         (Selector, DefaultTimeout, Time) = (selector, options.DefaultTimeout, selector.Pool.Time);
         (Retries, WaitsForBusyServers) = (filter?.Replace(options.Retries) ?? options.Retries, filter is not null);
         selector.HasQueues = true;
+        selector.FindLost = subchannels.FindLost;
         ForwardContext = options.ForwardContext;
         AgentBorder = options.AgentBorder;
         Connections = subchannels.Options;

@@ -50,8 +50,6 @@ internal class ClientCall : ICallOwner
 
     public string? AffinityKey => _route.Key;
 
-    public bool HasRoute => _route.IsSticky || _route.Canary is not null;
-
     public CallLine? Line => Channel.Picker.FindLine(_route);
 
     public bool IsFirstInLine { get; set; }
@@ -128,17 +126,24 @@ internal class ClientCall : ICallOwner
         _metadata = Options?.Metadata?.TakeSnapshot();
     }
 
-    public bool CanMove() => _invoker?.Channel is { } channel && Method.Idempotent && !HasOneServer && !IsCommitted
-        && _keyOwner is null or { State: RpcEndpointState.Gone }
-        && (_loop?.HasAttemptsLeft ?? channel.Retries.MaxAttempts > 1) && channel.Picker.HasConnectedServer(Method);
+    public bool CanMove()
+    {
+        if (_invoker?.Channel is not { } channel)
+        {
+            return false;
+        }
+
+        var hasAttemptsLeft = _loop?.HasAttemptsLeft ?? channel.Retries.MaxAttempts > 1;
+        return Failover.Moves(new StuckAttempt(Method, IsCommitted, hasAttemptsLeft, _keyOwner), channel.Picker);
+    }
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;
 
-    public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded, bool keepsRoute = true) => _invoker!.OnlyServer is { } only
+    public Attempt Pick(ReadOnlySpan<RpcEndpoint> excluded, CallRoute? route = null) => _invoker!.OnlyServer is { } only
         ? Channel.Picker.Pick(Method, only)
         : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
-        : Channel.Picker.Pick(Method, keepsRoute ? _route : new CallRoute(AffinityKey), excluded);
+        : Channel.Picker.Pick(Method, route ?? _route, excluded);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>
     public Attempt Begin(in Attempt attempt)

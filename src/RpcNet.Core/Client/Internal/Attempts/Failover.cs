@@ -16,6 +16,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     private const int MaxReconnects = 3;
 
+    /// <summary>A call that waits for a connection notices a new server after at most this share of its wait.</summary>
+    private const double LookShare = 0.05;
+
     /// <summary>How often a waiting call looks for new servers, and the first pause before it returns to a busy one.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
@@ -46,6 +49,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private int? _outage;
     private TimeSpan? _resolveUntil;
     private TimeSpan? _nextRound;
+    private TimeSpan? _waitingSince;
     private int _rounds;
 
     /// <summary>Whether the call has tried all servers, and waits for one to come.</summary>
@@ -69,7 +73,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
     /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
-    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage);
+    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.HasOnlyLost);
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
@@ -83,6 +87,40 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public static bool EndsHedgedCall(RpcFaultException fault) => fault is { ErrorName: not null }
         or { ValidationErrors.Count: > 0 }
         or { MayHaveExecuted: true, Status: not RpcStatusCode.Unavailable };
+
+    /// <summary>Whether a call gives up an attempt at a silent server, and is sent again. Any thread may ask.</summary>
+    public static bool Moves(in StuckAttempt attempt, IServerView servers)
+    {
+        var method = attempt.Method;
+        if (!method.Idempotent || attempt.IsCommitted || !attempt.HasAttemptsLeft)
+        {
+            return false;
+        }
+
+        // A key stays with its owner, so only a new connection to the owner helps.
+        if (attempt.KeyOwner is { State: not RpcEndpointState.Gone } owner)
+        {
+            return servers.IsSteady(owner);
+        }
+
+        foreach (var server in servers.Snapshot.LastResort.Endpoints)
+        {
+            if (!servers.Lacks(server, method) && servers.IsSteady(server))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the route to ask the picker for after it has found nothing on the call's own; null if there's none.</summary>
+    /// <remarks><see cref="Excluded"/> keeps the call on its route, so any server that it leaves open is allowed.</remarks>
+    public CallRoute? FindWiderRoute()
+    {
+        var isNarrow = call.Route.IsSticky || call.Route.Canary is not null;
+        return isNarrow && HasUntriedServer ? new CallRoute(call.Route.Key) : null;
+    }
 
     /// <summary>Decides what the call does with the picker's offer, which is null if no server is left.</summary>
     public Step Next(Candidate? candidate, CallTime now) =>
@@ -316,18 +354,26 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
         var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
-        var waits = isOutage && (call.WaitsForReady || awaitsReplacement);
+        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || servers.HasOnlyLost);
         if (waits)
         {
             _isWaiting = true;
             Reopen(With(Standing.Lost, Standing.Unavailable, Standing.Tried).FindAll(s => !servers.Lacks(s, call.Method)));
         }
 
-        var step = Connecting(now).Count > 0 ? new Step(StepKind.WaitForConnection, "a server is connecting", ShortestPause)
-            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a replacement may come", ShortestPause)
+        var step = Connecting(now).Count > 0 ? new Step(StepKind.WaitForConnection, "a server is connecting", FindLookInterval(now))
+            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a server may come", ShortestPause)
             : last is not null && (!isFull || MayHaveExecuted) ? Fail("no other server is left", last)
             : new Step(StepKind.Fail, "no server can take it") { Fault = _faults.Conclude(shortage, server: null) };
         return step with { IsOutage = isOutage && !IsRunning };
+    }
+
+    /// <summary>Thousands of calls can wait out an outage. A connection wakes them itself, so they look for new servers ever less often.</summary>
+    private TimeSpan FindLookInterval(CallTime now)
+    {
+        _waitingSince ??= now.Time;
+        var interval = (now.Time - _waitingSince.Value) * LookShare;
+        return TimeSpan.FromTicks(Math.Clamp(interval.Ticks, ShortestPause.Ticks, LongestPause.Ticks));
     }
 
     private Step Fail(string reason, FailedAttempt attempt) =>

@@ -42,12 +42,17 @@ internal enum Link
 internal readonly record struct Candidate(
     RpcEndpoint Server, Link Link, TimeSpan Since = default, RpcFaultException? LastFailure = null);
 
+/// <summary>An attempt that is running at a silent or failed server.</summary>
+/// <param name="IsCommitted">See <see cref="RetryState.IsCommitted"/>.</param>
+/// <param name="KeyOwner">The attempt's server if the call has a sticky key; otherwise null.</param>
+internal readonly record struct StuckAttempt(RpcMethod Method, bool IsCommitted, bool HasAttemptsLeft, RpcEndpoint? KeyOwner);
+
 /// <summary>An attempt that has ended with a fault.</summary>
 /// <param name="IsKnownServer">False for an address that may never have had a server, such as ::1 of "localhost".</param>
 internal sealed record FailedAttempt(
     RpcEndpoint Server, RpcFaultException Fault, ReceivedMetadata? Received = null, bool IsKnownServer = true);
 
-/// <summary>A target's servers as they are now. Asking changes nothing.</summary>
+/// <summary>A target's servers as they are now.</summary>
 internal interface IServerView
 {
     /// <summary>Whether the first answer of the target's resolver is still missing.</summary>
@@ -58,7 +63,13 @@ internal interface IServerView
 
     EndpointSnapshot Snapshot { get; }
 
+    /// <summary>Whether the servers are failed members that may only be silent. See <see cref="LostMembers"/>.</summary>
+    bool HasOnlyLost { get; }
+
     bool IsConnected(RpcEndpoint server);
+
+    /// <summary>See <see cref="ISubchannel.IsSteady"/>. If there's no connection, one is started for the next time.</summary>
+    bool IsSteady(RpcEndpoint server);
 
     /// <summary>Whether the server has said that it doesn't know the method.</summary>
     bool Lacks(RpcEndpoint server, RpcMethod method);

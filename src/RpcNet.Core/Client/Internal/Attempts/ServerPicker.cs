@@ -17,7 +17,9 @@ internal sealed class ServerPicker(
 
     public bool IsResolving => !selector.Pool.Attempted.IsCompleted;
 
-    public EndpointSnapshot Snapshot => selector.Health.Snapshot;
+    public EndpointSnapshot Snapshot => selector.Snapshot;
+
+    public bool HasOnlyLost => selector.HasOnlyLost;
 
     public int? RecentOutage => _fixed is null ? outage.FindRecent(selector.Health.EmptySince) : null;
 
@@ -50,20 +52,11 @@ internal sealed class ServerPicker(
         return attempt;
     }
 
-    /// <summary>Whether a server is connected that has the method. If none is, connects for the next time.</summary>
-    public bool HasConnectedServer(RpcMethod method)
+    public bool IsSteady(RpcEndpoint server)
     {
-        foreach (var endpoint in selector.Health.Snapshot.LastResort.Without(unimplemented.Of(method)).Endpoints)
-        {
-            using var lease = subchannels.TryUse(endpoint);
-            var pending = lease?.Subchannel.StartConnecting(isUrgent: false);
-            if (pending is null && lease is { Subchannel.IsConnected: true })
-            {
-                return true;
-            }
-        }
-
-        return false;
+        using var lease = subchannels.TryUse(server);
+        lease?.Subchannel.StartConnecting(isUrgent: false);
+        return lease is { Subchannel.IsSteady: true };
     }
 
     /// <summary>Leases a subchannel for a call that isn't load.</summary>

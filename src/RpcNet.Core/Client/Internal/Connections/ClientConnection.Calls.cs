@@ -259,15 +259,6 @@ internal sealed partial class ClientConnection
         }
     }
 
-    private void MoveCalls()
-    {
-        if (!IsReady)
-        {
-            WakeAllWaiters();
-            Recall(static call => call.CanMove(), $"The server at {_options.EndPoint} has stopped answering.");
-        }
-    }
-
     private void WakeAllWaiters()
     {
         Streams.Interrupt();

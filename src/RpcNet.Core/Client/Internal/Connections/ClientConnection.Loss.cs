@@ -4,7 +4,7 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Client.Internal;
 
-// What calls are told when their connection has ended.
+// What happens to calls when their server falls silent, and what they're told when their connection has ended.
 internal sealed partial class ClientConnection
 {
     /// <summary>
@@ -15,8 +15,6 @@ internal sealed partial class ClientConnection
     /// <param name="mayHaveExecuted">Whether the server may have received the call.</param>
     public RpcFaultException CreateLostFault(Exception? error, bool mayHaveExecuted)
     {
-        error = Explain(error);
-
         // A stream may notice the loss first. If the caller retries immediately, it must not get this connection again.
         _lost |= error is TransportException
         {
@@ -29,18 +27,25 @@ internal sealed partial class ClientConnection
             error);
     }
 
-    private void FailTransport(Exception error)
+    private void OnPeerChanged(PeerState state)
     {
-        var cause = Explain(error);
-        Fail(Faults.Unavailable(DescribeLoss(cause), mayHaveExecuted: true, cause));
+        Silence.Set(state);
+        if (!IsReady)
+        {
+            WakeAllWaiters();
+        }
     }
 
-    // A call waits only briefly for a silent server. One that answers on the tether is worth waiting for a connection by TCP.
-    private Exception? Explain(Exception? error) =>
-        error is TransportException { Error: TransportError.ConnectionIdle } && PeerWatch.Of(_transport) is { IsPathBroken: true }
-            ? new TransportException(
-                TransportError.ConnectionAborted, "The server answers by TCP, but nothing arrives by UDP.", innerException: error)
-            : error;
+    private void MoveCalls()
+    {
+        if (Silence.IsSilent)
+        {
+            WakeAllWaiters();
+            Recall(static call => call.CanMove(), $"The server at {_options.EndPoint} has stopped answering.");
+        }
+    }
+
+    private void FailTransport(Exception error) => Fail(Faults.Unavailable(DescribeLoss(error), mayHaveExecuted: true, error));
 
     private string DescribeLoss(Exception? error) => error switch
     {

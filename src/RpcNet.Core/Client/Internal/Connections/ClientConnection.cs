@@ -18,7 +18,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly DeadlineMonitor _deadlines;
-    private readonly Silence _silence;
     private readonly LaneChoice _laneChoice;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
@@ -34,6 +33,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private ControlStream? _control;
     private PeerSettings _peer = PeerSettings.Default;
     private Task _accepting = Task.CompletedTask;
+    private Task _following = Task.CompletedTask;
     private volatile string? _goAway;
     private volatile bool _lost;
     private bool _mayHaveYieldingCalls;
@@ -51,16 +51,17 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _time = time;
         _logger = logger;
         _deadlines = new DeadlineMonitor(time, Expire);
-        _silence = new Silence(time, MoveCalls);
+        Silence = new Silence(time, MoveCalls);
         _laneChoice = new LaneChoice(transport as IMeasuredPath, time);
         Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
-        Pauses.Report(OnSilent, OnHeard);
         Ended = _ended.Token;
     }
 
     public ITransportConnection Transport => _transport;
 
     public PauseTolerance Pauses { get; }
+
+    public Silence Silence { get; }
 
     public RpcLimits Limits => _options.Limits;
 
@@ -76,10 +77,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public bool IsUsable => _goAway is null && !_lost && Volatile.Read(ref _failure) is null;
 
     /// <summary>Whether new calls may start now.</summary>
-    public bool IsReady => IsUsable && _silence.Over is null;
-
-    /// <summary>Completes when a silent server is heard again or the connection ends; null while the server answers.</summary>
-    public Task? SilenceOver => _silence.Over;
+    public bool IsReady => IsUsable && Silence.Changed is null;
 
     public RequestExtension Extension { get; private set; } = null!;
 
@@ -161,6 +159,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         await _transport.CloseAsync(code).ConfigureAwait(false);
         await Pauses.DisposeAsync().ConfigureAwait(false);
         await _accepting.ConfigureAwait(false);
+        await _following.ConfigureAwait(false);
         await Task.WhenAll(_readers.Keys).ConfigureAwait(false);
         foreach (var lane in _lanes)
         {
@@ -182,12 +181,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _goAway = "another connection has replaced this one";
         Retire();
     }
-
-    /// <summary>The server has stopped answering, but may only be paused. New calls and those that can move go elsewhere.</summary>
-    public void OnSilent() => _silence.Begin();
-
-    /// <summary>The server answers again.</summary>
-    public void OnHeard() => _silence.End(isClosed: false);
 
     /// <summary>Waits until all calls have ended or the connection is lost. Call it after the connection stopped accepting calls.</summary>
     public Task WaitUntilDrainedAsync(CancellationToken cancellationToken)
@@ -270,7 +263,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             lane.Writer.Abort(failure);
         }
 
-        _silence.End(isClosed: true);
+        Silence.Close();
         _peerSettings.TrySetException(failure);
         _calls.TakeAll(call => CompleteFailed(call, failure));
         List<LaneAttempt> large;
@@ -302,6 +295,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         WakeAllWaiters();
         OnCallEnded();
         Retired?.Invoke(this);
+        Silence.Wake();
     }
 
     public IRpcSerializer SerializerOf(RpcMethod method) => _options.SerializerOf(method);
@@ -333,6 +327,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
 
         _lanes = lanes;
+        _following = PeerStatus.FollowAsync(PeerStatus.HopsOf(_transport), OnPeerChanged, Ended);
         ConnectionMetrics.Client.Add(this);
         if (_failure is { } failure)
         {

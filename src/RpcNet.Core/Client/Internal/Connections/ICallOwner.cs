@@ -28,6 +28,6 @@ internal interface ICallOwner
     /// <summary>Whether it's a long call of RpcNet that ends when the application needs its room. Its caller asks again.</summary>
     bool Yields => false;
 
-    /// <summary>Returns whether the call may run again, and another server is connected that can take it.</summary>
+    /// <summary>Returns whether the call may run again, and another connection can take it.</summary>
     bool CanMove();
 }

@@ -32,6 +32,7 @@ internal sealed partial class Connector(
     private long _readySince;
     private int _failures;
     private bool _disposed;
+    private bool _wasConnected;
     private Task? _disposal;
     private string? _closeReason;
 
@@ -43,6 +44,11 @@ internal sealed partial class Connector(
 
     /// <summary>Why the last try to connect has failed; null if it hasn't.</summary>
     public RpcFaultException? LastFailure => _lastFailure;
+
+    /// <inheritdoc cref="ISubchannel.IsKnownDown"/>
+    public bool IsKnownDown => Usable is null && (_wasConnected || (_lastFailure is { } failure && !Faults.IsUnanswered(failure)));
+
+    private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
     /// <summary>Returns the connection, and connects first if necessary.</summary>
     /// <param name="wait">How long to try.</param>
@@ -64,7 +70,7 @@ internal sealed partial class Connector(
                 return Ready ?? throw (_lastFailure is { } last ? Copy(last) : Faults.Unavailable($"The connection to {options.EndPoint} was lost.", mayHaveExecuted: false));
             }
 
-            if (Usable?.SilenceOver is { } silence)
+            if (FindSilenceEnd() is { } silence)
             {
                 await silence.WaitAsync(cancellationToken).ConfigureAwait(false);
                 continue;
@@ -101,9 +107,9 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.StartConnecting"/>
     public PendingConnection? StartConnecting(bool isUrgent)
     {
-        if (Usable is { } usable)
+        if (Usable is not null)
         {
-            return usable.SilenceOver is { } silence ? new(silence, StartedAt: null) : null;
+            return FindSilenceEnd() is { } silence ? new(silence, StartedAt: null) : null;
         }
 
         lock (_gate)
@@ -143,6 +149,20 @@ internal sealed partial class Connector(
             }
 
             return new ValueTask(_disposal);
+        }
+    }
+
+    /// <summary>Returns what a call waits for while the server doesn't answer; null at other times.</summary>
+    private Task? FindSilenceEnd()
+    {
+        if (Usable is not { IsReady: false } current)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            return _disposed ? current.Silence.Changed : Bypass.StartOrJoin(current);
         }
     }
 
@@ -247,31 +267,20 @@ internal sealed partial class Connector(
         changes.Raise();
         try
         {
-            var connection = await EstablishAsync().ConfigureAwait(false);
+            var connection = await EstablishAsync(isQuicRequired: false, CancellationToken.None).ConfigureAwait(false);
             connection.Retired = OnRetired;
             lock (_gate)
             {
                 _ready = connection;
                 _readySince = time.GetTimestamp();
+                _wasConnected = true;
                 _connecting = null;
                 _lastFailure = null;
                 changes.Add(RpcChannelState.Ready, null);
             }
 
             changes.Raise();
-            if (!connection.IsUsable)
-            {
-                OnRetired(connection);
-            }
-            else if (connection.Transport.Path.QuicFailure is not null)
-            {
-                _background.Add(Task.Run(() => TryQuicAsync(connection)));
-            }
-            else if (Carrier.Of(connection.Transport)?.Outdated is { } outdated)
-            {
-                _background.Add(StandDownAsync(connection, outdated));
-            }
-
+            Maintain(connection);
             return connection;
         }
         catch (Exception e)
@@ -291,6 +300,22 @@ internal sealed partial class Connector(
         }
     }
 
+    private void Maintain(ClientConnection connection)
+    {
+        if (!connection.IsUsable)
+        {
+            OnRetired(connection);
+        }
+        else if (connection.Transport.Path.QuicFailure is not null)
+        {
+            _background.Add(Task.Run(() => TryQuicAsync(connection)));
+        }
+        else if (Carrier.Of(connection.Transport)?.Outdated is { } outdated)
+        {
+            _background.Add(StandDownAsync(connection, outdated));
+        }
+    }
+
     /// <summary>
     /// Tries QUIC again while a connection by TCP is in use. When it works, new calls go over the new connection, and those in flight finish on the
     /// old one.
@@ -303,7 +328,8 @@ internal sealed partial class Connector(
             try
             {
                 await Task.Delay(QuicAndTcpTransport.Memory, time, ended.Token).ConfigureAwait(false);
-                await ReplaceAsync(current, await EstablishAsync(isQuicRequired: true).ConfigureAwait(false)).ConfigureAwait(false);
+                var better = await EstablishAsync(isQuicRequired: true, CancellationToken.None).ConfigureAwait(false);
+                await ReplaceAsync(current, better).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (ended.IsCancellationRequested)
             {
@@ -347,18 +373,14 @@ internal sealed partial class Connector(
         }
 
         current.StandDown();
-        if (!better.IsUsable)
-        {
-            OnRetired(better);
-        }
-
+        Maintain(better);
         await RetireAsync(current).ConfigureAwait(false);
     }
 
-    private async Task<ClientConnection> EstablishAsync(bool isQuicRequired = false)
+    private async Task<ClientConnection> EstablishAsync(bool isQuicRequired, CancellationToken giveUp)
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _disposing.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _disposing.Token, giveUp);
         ITransportConnection? connection = null;
         try
         {
@@ -482,8 +504,8 @@ internal sealed partial class Connector(
         // Let calls in flight finish. This side closes the connection, because only it knows when all responses have arrived.
         var drained = connection.WaitUntilDrainedAsync(_disposing.Token);
 
-        // An agent must not hold its caller and its hub with calls that were abandoned.
-        var interval = options.EndPoint is CarriedEndPoint ? MinLifetime : Timeout.InfiniteTimeSpan;
+        // An agent must not hold its caller and its hub with calls that were abandoned, and a silent server may never end them.
+        var interval = options.EndPoint is CarriedEndPoint || connection.Silence.IsSilent ? MinLifetime : Timeout.InfiniteTimeSpan;
         do
         {
             await drained.WaitAsync(interval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

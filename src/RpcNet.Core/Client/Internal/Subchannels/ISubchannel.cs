@@ -8,6 +8,12 @@ internal interface ISubchannel
     /// <summary>Whether a connection is ready for calls.</summary>
     bool IsConnected { get; }
 
+    /// <summary>Whether it's worth restarting a call here that waits at a silent server. See <see cref="Silence.IsSteady"/>.</summary>
+    bool IsSteady => IsConnected;
+
+    /// <summary>Whether its connection has ended or the server's machine has refused one, so that there's no hope of an outage.</summary>
+    bool IsKnownDown => true;
+
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 

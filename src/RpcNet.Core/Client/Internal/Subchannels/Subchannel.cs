@@ -63,6 +63,11 @@ internal sealed partial class Subchannel : ISubchannel
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
+    public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true });
+
+    public bool IsKnownDown =>
+        Array.Exists(_connectors, static c => c.IsKnownDown) && Array.TrueForAll(_connectors, static c => c.Usable is null);
+
     public IEnumerable<ClientConnection> Connections =>
         _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
             .Concat(_forwarded.Additional.Concat(_builtIn.Additional).SelectMany(static s => s.Connections));

@@ -8,7 +8,7 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>
 /// A subchannel for each endpoint in use. It's created on the first call. It's closed after the last call once the endpoint has been
-/// removed, or after five minutes without calls if there are others.
+/// removed and isn't among the <see cref="LostMembers"/>, or after five minutes without calls if there are others.
 /// </summary>
 /// <remarks>All members may be called concurrently. Several channels may share a pool.</remarks>
 /// <param name="create">Creates the subchannel of an endpoint, which reports its states to the callback. Must not connect yet.</param>
@@ -24,6 +24,7 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private EndpointPool? _followed;
+    private LostMembers? _lost;
     private ITimer? _timer;
 
     /// <summary>Raised when a connection changes its state. Handlers must not block.</summary>
@@ -41,8 +42,17 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     public void Follow(EndpointPool endpoints)
     {
         _followed = endpoints;
+        _lost = new LostMembers(
+            Options?.PauseTimeout ?? TimeSpan.Zero,
+            time,
+            member => Find(member) is { IsKnownDown: true },
+            member => Retire(member, $"{member.Name} was removed because it failed"));
         endpoints.Removed += OnRemoved;
+        endpoints.Added += OnAdded;
     }
+
+    /// <inheritdoc cref="LostMembers.Find"/>
+    public IReadOnlyList<RpcEndpoint> FindLost() => _lost?.Find() ?? [];
 
     /// <summary>Returns the subchannel of an endpoint if there's one, to look at it.</summary>
     public ISubchannel? Find(RpcEndpoint endpoint) => _leases.GetValueOrDefault(endpoint)?.Subchannel;
@@ -75,6 +85,8 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
         {
             _closed.TrySetResult();
             _followed?.Removed -= OnRemoved;
+            _followed?.Added -= OnAdded;
+            _lost?.Dispose();
             _timer?.Dispose();
             foreach (var (endpoint, _) in _leases)
             {
@@ -91,7 +103,8 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     {
         lock (_gate)
         {
-            if (IsClosed || endpoint.State == RpcEndpointState.Gone)
+            var isRemoved = endpoint.State == RpcEndpointState.Gone && _lost?.Contains(endpoint) != true;
+            if (IsClosed || isRemoved)
             {
                 return null;
             }
@@ -109,10 +122,31 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     private void OnRemoved(RpcEndpointChange change, bool failed)
     {
         var reason = $"{change.Endpoint.Name} was removed because {change.Reason}";
-        if (Retire(change.Endpoint, reason) is { } subchannel && failed)
+        var subchannel = Find(change.Endpoint);
+        if (!failed || !_lost!.TryAdd(change.Endpoint))
         {
-            // The server may only be paused. Whether it's dead is left to the connection.
-            subchannel.Recall(static call => call.CanMove(), reason);
+            subchannel = Retire(change.Endpoint, reason);
+        }
+
+        if (failed)
+        {
+            // The server may only be silent. Whether it's dead is left to the connection.
+            subchannel?.Recall(static call => call.CanMove(), reason);
+        }
+    }
+
+    private void OnAdded(RpcEndpointChange change)
+    {
+        foreach (var lost in _lost!.FindReplacedBy(change.Endpoint))
+        {
+            var subchannel = Find(lost);
+            _lost.Forget(lost);
+
+            // A member that returns has the same id. Another id is another process.
+            if (lost.EndpointId != change.Endpoint.EndpointId && subchannel is { IsConnected: false })
+            {
+                subchannel.Recall(static _ => true, $"another process has taken the place of {lost.Name}");
+            }
         }
     }
 

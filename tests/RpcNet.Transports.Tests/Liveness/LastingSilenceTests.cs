@@ -10,15 +10,16 @@ using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Liveness;
 
-/// <summary>Silence that could be taken for a pause. Only the client's idle timeout is short enough to end a connection within a test.</summary>
+/// <summary>Silence that doesn't end. Only the client's idle timeout is short enough to be noticed within a test.</summary>
 [Tier(Tier.System)]
-public sealed class FalsePauseTests : IConnectionHandler
+public sealed class LastingSilenceTests : IConnectionHandler
 {
     private static readonly TimeSpan s_long = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_pauseTimeout = TimeSpan.FromSeconds(2);
     private static readonly IPEndPoint s_anyPort = new(IPAddress.Loopback, 0);
     private static readonly TlsServerOptions s_tls = new() { SelectIdentity = static _ => TestCertificates.Shared.Server };
 
-    private readonly RpcServer _server = new(new RpcServiceMap(), new RpcServerOptions { PauseTimeout = s_long });
+    private readonly RpcServer _server = new(new RpcServiceMap(), new RpcServerOptions { PauseTimeout = s_pauseTimeout });
     private ITransportConnection _accepted = null!;
     private volatile bool _isClientLost;
 
@@ -38,7 +39,7 @@ public sealed class FalsePauseTests : IConnectionHandler
         await using var listener = await ListenAsync(Create(server));
         await using var proxy = new UdpFaultProxy(listener.LocalEndPoint);
         await using var channel = await ConnectAsync(Create(client), proxy.EndPoint);
-        await Eventually.True(() => PeerWatch.Of(_accepted)!.Probe!.GetResult(TimeSpan.Zero) != ProbeResult.Gone, Limit);
+        await Eventually.True(() => PeerWatch.Of(_accepted)!.Tether!.IsAttached, Limit);
         proxy.ToClient = proxy.ToTarget = new UdpFaults { LossRate = 1 };
         await AssertBothEndAsync(channel);
     }
@@ -93,17 +94,6 @@ public sealed class FalsePauseTests : IConnectionHandler
         Assert.Equal(0, await socket.ReceiveAsync(new byte[1], Limit));
     }
 
-    [Theory]
-    [InlineData("[::ffff:10.0.0.1]:5000", "[::ffff:10.0.0.2]:61000", false)]
-    [InlineData("10.9.9.9:7000", "10.0.0.2:61000", false)]
-    [InlineData("10.9.9.9:5000", "10.1.1.1:443", false)]
-    [InlineData("10.0.0.2:7000", "10.1.1.1:61000", true)]
-    [InlineData("10.0.0.2:7000", "10.0.0.2:61001", true)]
-    public void Route_AsTheServerSeesIt_TellsProxiesFromAddressTranslation(string client, string server, bool isProxied) => Assert.Equal(
-        isProxied,
-        TcpRoute.Of(IPEndPoint.Parse("10.0.0.1:5000"), IPEndPoint.Parse("10.0.0.2:61000"))
-            .IsProxied(TcpRoute.Of(IPEndPoint.Parse(client), IPEndPoint.Parse(server))));
-
     private static TcpTransport CreateTcp() => new() { AllowTls12 = Needs.Tls12 };
 
     private static ITransport Create(string engine)
@@ -124,7 +114,7 @@ public sealed class FalsePauseTests : IConnectionHandler
             ConnectTimeout = TimeSpan.FromSeconds(30),
             IdleTimeout = TimeSpan.FromSeconds(1.5),
             KeepAliveInterval = TimeSpan.FromSeconds(0.3),
-            PauseTimeout = s_long,
+            PauseTimeout = s_pauseTimeout,
         });
         channel.StateChanged += (_, change) => _isClientLost |= change.State is RpcChannelState.Idle or RpcChannelState.TransientFailure;
         await channel.ConnectAsync(cancellationToken: Limit);

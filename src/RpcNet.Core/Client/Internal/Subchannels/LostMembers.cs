@@ -1,0 +1,91 @@
+using RpcNet.Balancing;
+using RpcNet.Resolvers;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// The members that the cluster considers failed, although they may only be silent. A caller that has lost all of a
+/// target's members is probably the one that's away, so its calls wait for these. Thread-safe.
+/// </summary>
+/// <param name="pauseTimeout">How long a member is kept.</param>
+/// <param name="time">The clock.</param>
+/// <param name="isKnownDown">Whether there's proof that a member has ended.</param>
+/// <param name="forgotten">Called when a member is no longer kept.</param>
+internal sealed class LostMembers(
+    TimeSpan pauseTimeout, TimeProvider time, Func<RpcEndpoint, bool> isKnownDown, Action<RpcEndpoint> forgotten) : IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<RpcEndpoint, ITimer> _timers = new(ReferenceEqualityComparer.Instance);
+    private volatile RpcEndpoint[] _members = [];
+
+    public bool Contains(RpcEndpoint endpoint) => _members.Contains(endpoint);
+
+    /// <returns>False if calls have no reason to wait for the member.</returns>
+    public bool TryAdd(RpcEndpoint failed)
+    {
+        var isMember = failed.Resolved.Expected is not null;
+        if (!isMember || pauseTimeout == TimeSpan.Zero || !WasServing(failed) || isKnownDown(failed))
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            _timers[failed] = time.CreateTimer(_ => Forget(failed), null, pauseTimeout, Timeout.InfiniteTimeSpan);
+            _members = [.. _timers.Keys];
+            return true;
+        }
+    }
+
+    /// <summary>Returns the members that are still kept. It's the same object until they change.</summary>
+    public IReadOnlyList<RpcEndpoint> Find()
+    {
+        foreach (var member in _members)
+        {
+            if (isKnownDown(member))
+            {
+                Forget(member);
+            }
+        }
+
+        return _members;
+    }
+
+    /// <summary>Returns the members that an endpoint stands for, because it has their node id or their address.</summary>
+    public RpcEndpoint[] FindReplacedBy(RpcEndpoint added) =>
+        Array.FindAll(_members, lost => lost.Resolved.ServerId == added.Resolved.ServerId || lost.Address.Equals(added.Address));
+
+    public void Forget(RpcEndpoint member)
+    {
+        lock (_gate)
+        {
+            if (!_timers.Remove(member, out var timer))
+            {
+                return;
+            }
+
+            timer.Dispose();
+            _members = [.. _timers.Keys];
+        }
+
+        forgotten(member);
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            foreach (var timer in _timers.Values)
+            {
+                timer.Dispose();
+            }
+
+            _timers.Clear();
+            _members = [];
+        }
+    }
+
+    private static bool WasServing(RpcEndpoint member) => member.ReportedState == ResolvedState.Ready
+        && !StateTags.IsSet(member.Tags, StateTags.Draining)
+        && !StateTags.IsSet(member.Tags, StateTags.Starting);
+}
