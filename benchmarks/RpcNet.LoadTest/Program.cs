@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Coordination;
+using RpcNet.LoadTest.Outages;
 using RpcNet.LoadTest.Systems;
 
 const string Help = """
@@ -26,6 +27,14 @@ const string Help = """
       --html FILE                  writes a self-contained page with bars
       --quick                      a smoke run: one short round of a few scenarios; options after it refine it
 
+    compare --scenarios outages    cuts links and kills, stops or freezes workers under load, and counts the calls that fail; each
+                                   process has a network namespace of its own; --help-scenarios lists the single events
+      --systems NAMES              default: rpcnet,grpc; rpcnet has Engine=Auto; rpcnet/Ngtcp2, rpcnet/SystemNetQuic and
+                                   rpcnet/Tcp name an engine; variables such as RpcNet__Transport__IdleTimeout change settings
+      --at-once N                  deployments that run at the same time (default: two for each core)
+      --logs FOLDER                writes the log of each process
+      --json FILE                  writes the rows
+
     server SYSTEM [--worker]       serves alone, or as one of several workers, and prints "ready {address}"; ends with its input
     client SYSTEM SCENARIO --server PORT,CERTIFICATE [--concurrency N] [--seconds S]
                                    runs one window against such a server, for instance under a profiler; repeat --server for workers
@@ -41,6 +50,8 @@ try
         case ["compare", .. var options]:
             var parsed = CompareOptions.Parse(options);
             return (parsed.Mtu == 0 ? null : await NetworkNamespace.TryCompareAsync(parsed.Mtu, options)) ?? await CompareCommand.RunAsync(parsed);
+        case [OutageProcess.Command]:
+            return await OutageProcess.RunAsync();
         case ["busy"]:
             return BusyProcess.Run();
         case ["server", _] or ["server", _, "--worker"]:
@@ -61,6 +72,11 @@ try
             foreach (var scenario in Scenario.All)
             {
                 Console.WriteLine($"{scenario.Name,-14} {scenario.Title}");
+            }
+
+            foreach (var outage in Outage.All)
+            {
+                Console.WriteLine($"{outage.Name,-14} {outage.Title}");
             }
 
             return 0;

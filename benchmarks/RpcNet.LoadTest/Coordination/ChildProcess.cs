@@ -16,12 +16,12 @@ internal sealed class ChildProcess : IAsyncDisposable
     private readonly Task _readingErrors;
     private string? _firstError;
 
-    private ChildProcess(Process process, string name)
+    private ChildProcess(Process process, string name, string? logFile)
     {
         _process = process;
         _name = name;
         _reading = ReadAsync();
-        _readingErrors = ReadErrorsAsync();
+        _readingErrors = ReadErrorsAsync(logFile);
     }
 
     /// <summary>The command that starts this program.</summary>
@@ -35,6 +35,22 @@ internal sealed class ChildProcess : IAsyncDisposable
     {
         // The runtime decides by the cores that it may use at the start, so it can't be restricted afterwards.
         string[] command = cores == Environment.ProcessorCount ? ThisProgram : ["taskset", "-c", $"0-{cores - 1}", .. ThisProgram];
+        return Start(name, command, environment, arguments, logFile: null);
+    }
+
+    /// <summary>Starts this program again behind a command that replaces itself with the program, such as nsenter.</summary>
+    /// <param name="wrapper">The command.</param>
+    /// <param name="name">The child's name in errors.</param>
+    /// <param name="environment">Further variables.</param>
+    /// <param name="logFile">The file for the child's standard error; null for none.</param>
+    /// <param name="arguments">The program's arguments.</param>
+    public static ChildProcess StartBehind(
+        string[] wrapper, string name, IReadOnlyDictionary<string, string> environment, string? logFile, params IReadOnlyList<string> arguments) =>
+        Start(name, [.. wrapper, .. ThisProgram], environment, arguments, logFile);
+
+    private static ChildProcess Start(
+        string name, string[] command, IReadOnlyDictionary<string, string> environment, IReadOnlyList<string> arguments, string? logFile)
+    {
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
@@ -52,7 +68,7 @@ internal sealed class ChildProcess : IAsyncDisposable
             start.Environment[key] = value;
         }
 
-        return new ChildProcess(Process.Start(start) ?? throw new InvalidOperationException($"{name} did not start."), name);
+        return new ChildProcess(Process.Start(start) ?? throw new InvalidOperationException($"{name} did not start."), name, logFile);
     }
 
     /// <summary>Writes a command.</summary>
@@ -84,6 +100,29 @@ internal sealed class ChildProcess : IAsyncDisposable
         {
             throw new ChildFailedException($"{_name} said nothing for {timeout.TotalSeconds:0} s");
         }
+    }
+
+    /// <summary>Takes all events that have arrived, and returns those of one kind.</summary>
+    public List<T> TakeAll<T>(string expected)
+    {
+        List<T> values = [];
+        while (_lines.Reader.TryRead(out var line))
+        {
+            var (word, json) = LineProtocol.Split(line);
+            if (word == expected)
+            {
+                values.Add(LineProtocol.Parse<T>(json));
+            }
+        }
+
+        return values;
+    }
+
+    /// <summary>Sends a signal, such as TERM.</summary>
+    public async Task SignalAsync(string signal)
+    {
+        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {_process.Id}"]);
+        await kill.WaitForExitAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -124,11 +163,13 @@ internal sealed class ChildProcess : IAsyncDisposable
     }
 
     // Read to the end, or the child would block when the pipe is full; an unhandled exception's first line says enough.
-    private async Task ReadErrorsAsync()
+    private async Task ReadErrorsAsync(string? logFile)
     {
+        await using var log = logFile is null ? TextWriter.Null : File.CreateText(logFile);
         while (await _process.StandardError.ReadLineAsync() is { } line)
         {
             _firstError ??= line;
+            await log.WriteLineAsync(line);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using RpcNet.LoadTest.Outages;
 using RpcNet.LoadTest.Reports;
 
 namespace RpcNet.LoadTest.Coordination;
@@ -18,22 +19,53 @@ internal static class CompareCommand
             stop.Cancel();
         }
 
-        await using var comparison = new Comparison(options, new Progress());
-        IReadOnlyList<ResultRow> rows;
         try
         {
-            rows = await comparison.RunAsync(stop.Token);
+            if (options.Outages.Count > 0)
+            {
+                return await CompareOutagesAsync(options, stop.Token);
+            }
+
+            return await CompareLoadAsync(options, stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             Console.Error.WriteLine("Interrupted; the children are ended.");
             return 130;
         }
+    }
 
+    /// <returns>1 if a process failed or a write ran twice. Failed calls are results.</returns>
+    private static async Task<int> CompareOutagesAsync(CompareOptions options, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<OutageRow> rows;
+        try
+        {
+            rows = await OutageComparison.RunAsync(options, cancellationToken);
+        }
+        catch (Exception e) when (e is ChildFailedException or IOException)
+        {
+            Console.Error.WriteLine($"rpcnet-loadtest: {e.Message}");
+            return 1;
+        }
+
+        Console.WriteLine(DescribeMachine());
+        OutageTable.Write(Console.Out, rows);
+        if (options.JsonFile is { } json)
+        {
+            JsonReport.Write(json, rows);
+        }
+
+        return rows.Any(static r => r.RanTwice > 0) ? 1 : 0;
+    }
+
+    private static async Task<int> CompareLoadAsync(CompareOptions options, CancellationToken cancellationToken)
+    {
+        await using var comparison = new Comparison(options, new Progress());
+        var rows = await comparison.RunAsync(cancellationToken);
         string[] facts =
         [
-            $"{DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm} UTC, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}, "
-                + $"{Environment.ProcessorCount} processors, load {LoadAverage()}",
+            DescribeMachine(),
             $"Medians of {options.Rounds} interleaved rounds of {options.Seconds:0.##} s; server and client in processes of their own on one machine.",
             $"The loopback's MTU is {NetworkNamespace.LoopbackMtu?.ToString("N0", CultureInfo.InvariantCulture) ?? "unknown"}.",
         ];
@@ -62,6 +94,10 @@ internal static class CompareCommand
 
         return rows.Any(static r => r.Errors > 0) ? 1 : 0;
     }
+
+    private static string DescribeMachine() =>
+        $"{DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm} UTC, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}, "
+        + $"{Environment.ProcessorCount} processors, load {LoadAverage()}";
 
     private static string LoadAverage() => File.Exists("/proc/loadavg") ? File.ReadAllText("/proc/loadavg").Split(' ')[0] : "unknown";
 }

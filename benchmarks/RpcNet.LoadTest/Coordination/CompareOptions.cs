@@ -1,4 +1,5 @@
 using System.Globalization;
+using RpcNet.LoadTest.Outages;
 
 namespace RpcNet.LoadTest.Coordination;
 
@@ -8,6 +9,17 @@ internal sealed record CompareOptions
     public IReadOnlyList<string> Systems { get; private init; } = ["rpcnet", "grpc", "http2", "signalr", "streamjsonrpc", "orleans", "bare"];
 
     public IReadOnlyList<Scenario> Scenarios { get; private init; } = Scenario.Select(["loopback"]);
+
+    /// <summary>The events to run instead of <see cref="Scenarios"/>.</summary>
+    public IReadOnlyList<Outage> Outages { get; private init; } = [];
+
+    public IReadOnlyList<string> OutageSystems { get; private init; } = [.. OutageSystem.All.Select(static s => s.Name).Distinct()];
+
+    /// <summary>Deployments of the outages that run at the same time. Each needs about a quarter of a core.</summary>
+    public int AtOnce { get; private init; } = 2 * Environment.ProcessorCount;
+
+    /// <summary>The folder for the logs of the outages' processes.</summary>
+    public string? LogFolder { get; private init; }
 
     /// <summary>Calls in flight of the 100-byte unary scenario.</summary>
     public IReadOnlyList<int> Concurrency { get; private init; } = [1, 64, 512];
@@ -55,8 +67,10 @@ internal sealed record CompareOptions
                     Connections = 100,
                     Scenarios = Scenario.Select(["unary", "unary-16k", "order-workers", "server-stream", "bulk", "connect", "mixed", "idle"]),
                 },
-                "--systems" => options with { Systems = Names(name, rest) },
-                "--scenarios" => options with { Scenarios = Scenario.Select(Names(name, rest)) },
+                "--systems" => options.WithSystems(Names(name, rest)),
+                "--scenarios" => options.WithScenarios(Names(name, rest)),
+                "--at-once" => options with { AtOnce = (int)Number(name, Value(name, rest), 1, 64) },
+                "--logs" => options with { LogFolder = Value(name, rest) },
                 "--concurrency" => options with { Concurrency = [.. Names(name, rest).Select(v => (int)Number(name, v, 1, 4096))] },
                 "--seconds" => options with { Seconds = Number(name, Value(name, rest), 0.1, 600) },
                 "--warmup" => options with { WarmUpSeconds = Number(name, Value(name, rest), 0, 600) },
@@ -71,6 +85,11 @@ internal sealed record CompareOptions
             };
         }
 
+        if (options is { Outages.Count: > 0, HtmlFile: not null })
+        {
+            throw new UsageException("the outages have no --html; use --json");
+        }
+
         return options;
     }
 
@@ -81,6 +100,23 @@ internal sealed record CompareOptions
         double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
             ? number
             : throw new UsageException($"{option} takes a number from {min} to {max}, not '{value}'");
+
+    private CompareOptions WithSystems(string[] names) => this with { Systems = names, OutageSystems = names };
+
+    private CompareOptions WithScenarios(string[] names)
+    {
+        if (!names.Any(Outage.IsName))
+        {
+            return this with { Scenarios = Scenario.Select(names), Outages = [] };
+        }
+
+        if (names.FirstOrDefault(static name => !Outage.IsName(name)) is { } other)
+        {
+            throw new UsageException($"'{other}' isn't an outage, and outages don't run together with other scenarios");
+        }
+
+        return this with { Outages = Outage.Select(names) };
+    }
 
     private static string[] Names(string option, Queue<string> rest) =>
         Value(option, rest).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -42,6 +42,23 @@ internal static class NetworkNamespace
         }
     }
 
+    /// <summary>Runs several commands of ip in one process.</summary>
+    /// <param name="enter">The command that enters another namespace; empty for this one.</param>
+    /// <param name="commands">The arguments of each command.</param>
+    /// <exception cref="IOException">A command failed.</exception>
+    public static void IpBatch(string[] enter, params string[] commands)
+    {
+        string[] command = [.. enter, "sh", "-c", "PATH=$PATH:/usr/sbin:/sbin exec ip -batch -"];
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true })!;
+        process.StandardInput.WriteLine(string.Join('\n', commands));
+        process.StandardInput.Close();
+        process.WaitForExit();
+        if (process.ExitCode != 0)
+        {
+            throw new IOException($"ip failed with '{string.Join("; ", commands)}'.");
+        }
+    }
+
     private static async Task<int?> RunAsync(int mtu, string[] command, bool isQuiet)
     {
         string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];

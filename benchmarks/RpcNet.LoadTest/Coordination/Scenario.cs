@@ -152,7 +152,7 @@ internal sealed record Scenario(
             "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, paths, loopback, all")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, paths, loopback, all, outages")).Distinct()];
 
     private static Scenario SmallCalls(string name, PathShape path, int callsPerSecond) =>
         new(name, $"Unary calls, 300 B, {callsPerSecond:N0} calls a second, {path}", WorkKind.Unary, 300, [1000])

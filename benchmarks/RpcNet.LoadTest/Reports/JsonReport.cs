@@ -1,5 +1,4 @@
 using System.Text.Json;
-using RpcNet.LoadTest.Coordination;
 
 namespace RpcNet.LoadTest.Reports;
 
@@ -8,5 +7,5 @@ internal static class JsonReport
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
-    public static void Write(string file, IReadOnlyList<ResultRow> rows) => File.WriteAllText(file, JsonSerializer.Serialize(rows, Options));
+    public static void Write<TRow>(string file, IReadOnlyList<TRow> rows) => File.WriteAllText(file, JsonSerializer.Serialize(rows, Options));
 }

@@ -122,7 +122,7 @@ internal static class Table
 
     private static string Small(double value) => value.ToString(value < 10 ? "0.00" : "N1", CultureInfo.InvariantCulture);
 
-    private static void WriteAligned(TextWriter output, IReadOnlyList<string[]> rows)
+    public static void WriteAligned(TextWriter output, IReadOnlyList<string[]> rows)
     {
         var widths = Enumerable.Range(0, rows[0].Length).Select(c => rows.Max(r => r[c].Length)).ToArray();
         for (var i = 0; i < rows.Count; i++)

@@ -1,0 +1,29 @@
+using Microsoft.Extensions.Hosting;
+
+namespace RpcNet.LoadTest.Outages;
+
+/// <summary>What a system runs on one host: a server or the caller.</summary>
+internal interface IOutageProgram
+{
+    /// <summary>Builds a server that isn't started yet. Its handlers are those of <see cref="OutageWork"/>.</summary>
+    IHost CreateServer();
+
+    /// <summary>Starts the caller, which runs until the process ends.</summary>
+    Task<IOutageCalls> StartCallerAsync();
+}
+
+/// <summary>The calls of the load. Each unary call returns the number of the server that answered.</summary>
+internal interface IOutageCalls
+{
+    /// <summary>An idempotent call.</summary>
+    Task<int> ReadAsync(TimeSpan timeout);
+
+    /// <summary>A call that must not run twice.</summary>
+    Task<int> WriteAsync(long id, TimeSpan timeout);
+
+    /// <summary>A long call that must not run twice.</summary>
+    Task<int> WorkAsync(long id, TimeSpan length, TimeSpan timeout);
+
+    /// <summary>A stream of the numbers from 0 up.</summary>
+    IAsyncEnumerable<int> CountAsync(long id, int items, TimeSpan timeout);
+}

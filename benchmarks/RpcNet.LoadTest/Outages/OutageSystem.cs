@@ -1,0 +1,27 @@
+using RpcNet.LoadTest.Coordination;
+using RpcNet.LoadTest.Systems;
+
+namespace RpcNet.LoadTest.Outages;
+
+/// <summary>A system that takes part in the outages.</summary>
+/// <param name="Name">The name in results and on the command line.</param>
+/// <param name="Engine">For RpcNet, the value of RpcNet:Transport:Engine.</param>
+/// <param name="Create">Makes the program of a host.</param>
+internal sealed record OutageSystem(string Name, string Engine, Func<HostPlan, IOutageProgram> Create)
+{
+    /// <summary>The first entry of each name has that system's defaults.</summary>
+    public static IReadOnlyList<OutageSystem> All { get; } =
+    [
+        .. new[] { "Auto", "Ngtcp2", "SystemNetQuic", "Tcp" }.Select(
+            static engine => new OutageSystem("rpcnet", engine, plan => new RpcNetOutageProgram(plan, engine))),
+#if PEER_GRPC
+        new("grpc", "HTTP/2", static plan => new GrpcOutageProgram(plan)),
+#endif
+    ];
+
+    public string Id => $"{Name}/{Engine}";
+
+    /// <exception cref="UsageException">There's no such system.</exception>
+    public static OutageSystem Find(string name) => All.FirstOrDefault(system => system.Id == name || system.Name == name)
+        ?? throw new UsageException($"the outages have no system '{name}'; known are {string.Join(", ", All.Select(static s => s.Id))}");
+}

@@ -1,0 +1,97 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RpcNet.LoadTest.Outages;
+
+namespace RpcNet.LoadTest.Systems;
+
+/// <summary>Hosts in the Production environment with default settings. Variables such as RpcNet__Transport__IdleTimeout change them.</summary>
+internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutageProgram
+{
+    private bool IsCluster => plan.Servers.Length > 1;
+
+    public IHost CreateServer()
+    {
+        var builder = CreateBuilder();
+        builder.Services.AddSingleton(new OutageWork(plan));
+        var rpc = AddListener(builder).AddService<IOutageService, Service>();
+        if (IsCluster)
+        {
+            builder.Configuration["RpcNet:Cluster:Tags:role"] = "worker";
+            rpc.AddCluster();
+        }
+
+        return builder.Build();
+    }
+
+    public async Task<IOutageCalls> StartCallerAsync()
+    {
+        var builder = CreateBuilder();
+        if (IsCluster)
+        {
+            AddListener(builder).AddCluster();
+            builder.Services.AddRpcClient<IOutageService>("cluster:role=worker");
+        }
+        else
+        {
+            builder.Services.AddRpcClient<IOutageService>($"{plan.Servers[0]}:{HostPlan.Port}");
+        }
+
+        var host = builder.Build();
+        await host.StartAsync();
+        return new Calls(host.Services.GetRequiredService<IOutageService>());
+    }
+
+    private HostApplicationBuilder CreateBuilder()
+    {
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings
+        {
+            EnvironmentName = Environments.Production,
+            ContentRootPath = plan.Certificates,
+        });
+        plan.Configure(builder.Logging);
+        builder.Configuration["RpcNet:Certificates:Directory"] = plan.Certificates;
+        builder.Configuration["RpcNet:Transport:Engine"] = engine;
+        if (IsCluster)
+        {
+            foreach (var (index, server) in plan.Servers.Index())
+            {
+                builder.Configuration[$"RpcNet:Cluster:Seeds:{index}"] = $"{server}:{HostPlan.Port}";
+            }
+        }
+
+        return builder;
+    }
+
+    private Hosting.IRpcNetBuilder AddListener(HostApplicationBuilder builder)
+    {
+        builder.Configuration["RpcNet:Listen:Address"] = $"{plan.Address}:{HostPlan.Port}";
+        return builder.Services.AddRpcNet();
+    }
+
+    internal sealed class Service(OutageWork work) : IOutageService
+    {
+        public Task<int> ReadAsync(CancellationToken cancellationToken) => work.ReadAsync(cancellationToken);
+
+        public Task<int> WriteAsync(long id, int milliseconds, CancellationToken cancellationToken) =>
+            work.WriteAsync(id, milliseconds, cancellationToken);
+
+        public Task<int> WorkAsync(long id, int milliseconds, CancellationToken cancellationToken) =>
+            work.WriteAsync(id, milliseconds, cancellationToken);
+
+        public IAsyncEnumerable<int> CountAsync(long id, int items, CancellationToken cancellationToken) =>
+            OutageWork.CountAsync(id, items, cancellationToken);
+    }
+
+    private sealed class Calls(IOutageService client) : IOutageCalls
+    {
+        public Task<int> ReadAsync(TimeSpan timeout) => client.WithTimeout(timeout).ReadAsync();
+
+        public Task<int> WriteAsync(long id, TimeSpan timeout) =>
+            client.WithTimeout(timeout).WriteAsync(id, (int)OutageWork.CallTime.TotalMilliseconds);
+
+        public Task<int> WorkAsync(long id, TimeSpan length, TimeSpan timeout) =>
+            client.WithTimeout(timeout).WorkAsync(id, (int)length.TotalMilliseconds);
+
+        public IAsyncEnumerable<int> CountAsync(long id, int items, TimeSpan timeout) => client.WithTimeout(timeout).CountAsync(id, items);
+    }
+}
