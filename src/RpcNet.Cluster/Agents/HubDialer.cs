@@ -61,46 +61,14 @@ internal sealed class HubDialer(
     private async Task<Found> RaceAsync(
         IEnumerable<EndPoint> candidates, Func<EndPoint, CancellationToken, Task<Found>> start, RandomSource random, CancellationToken stop)
     {
-        using var decided = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var waiting = new Queue<EndPoint>(candidates.OrderBy(c => _last.Contains(c)).ThenBy(_ => random.Next()));
-        var running = new Dictionary<Task<Found>, EndPoint>();
-        var failures = new Dictionary<EndPoint, string>();
-        Task<Found>? winner = null;
-        while (winner is null && (waiting.Count > 0 || running.Values.Any(hub => !failures.ContainsKey(hub))))
+        var race = new AddressRace<Found>(start, loser => _losers.Add(Link.IgnoreFailureAsync(DiscardAsync(loser))), time)
         {
-            if (waiting.Count > 0)
-            {
-                var next = waiting.Dequeue();
-                running[start(next, decided.Token)] = next;
-            }
-
-            Task any = Task.WhenAny(running.Keys);
-            await any.WaitAsync(waiting.Count > 0 ? s_headStart : Timeout.InfiniteTimeSpan, time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            winner = running.Keys.FirstOrDefault(static t => t.IsCompletedSuccessfully);
-            foreach (var (failed, hub) in running.Where(static r => r.Key.IsFaulted).ToList())
-            {
-                failures[hub] = failed.Exception!.InnerException!.Message;
-                running.Remove(failed);
-                running[RetryAsync(hub, decided.Token)] = hub;
-            }
-
-            if (stop.IsCancellationRequested)
-            {
-                break;
-            }
-        }
-
-        await decided.CancelAsync().ConfigureAwait(false);
-        running.Keys.Where(t => t != winner).ToList().ForEach(loser => _losers.Add(Link.IgnoreFailureAsync(DiscardAsync(loser))));
-        return winner?.Result ?? throw new IOException(string.Join(' ', failures.Values.Order(StringComparer.Ordinal).Take(5)));
-
-        // A silent address must not keep the agent from one that has refused once.
-        async Task<Found> RetryAsync(EndPoint hub, CancellationToken token)
-        {
-            await Task.Delay(BackOff.Jittered(2 * s_headStart, random), time, token).ConfigureAwait(false);
-            return await start(hub, token).ConfigureAwait(false);
-        }
+            HeadStart = s_headStart,
+            NextRetryDelay = () => BackOff.Jittered(2 * s_headStart, random),
+        };
+        var ordered = candidates.OrderBy(c => _last.Contains(c)).ThenBy(_ => random.Next());
+        return await race.RunAsync(ordered, stop).ConfigureAwait(false) ?? throw new IOException(
+            string.Join(' ', race.Failures.Values.Select(static e => e.Message).Order(StringComparer.Ordinal).Take(5)));
     }
 
     private sealed record Found(HubConnection Connection, EndPoint[] Way);

@@ -43,10 +43,10 @@ internal sealed class ConnectRace(ITransport first, ITransport second, ITranspor
 
         var failure = winner.IsCompletedSuccessfully || IsAnswer(winner) ? null : DescribeBoth(winner, favourite, other);
         await stop.CancelAsync().ConfigureAwait(false);
-        _ = DiscardAsync(winner == favourite ? other : favourite);
+        _ = HostAddresses.DiscardAsync(winner == favourite ? other : favourite);
         if (cancellationToken.IsCancellationRequested)
         {
-            _ = DiscardAsync(winner);
+            _ = HostAddresses.DiscardAsync(winner);
             throw new OperationCanceledException(cancellationToken);
         }
 
@@ -95,20 +95,6 @@ internal sealed class ConnectRace(ITransport first, ITransport second, ITranspor
     /// <summary>An engine that throws at once has failed like any other.</summary>
     private static async Task<ITransportConnection> StartAsync(ITransport engine, TransportConnectOptions options, CancellationToken cancellationToken) =>
         await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
-
-    /// <summary>Closes the connection of the slower engine, if it gets one at all.</summary>
-    public static async Task DiscardAsync(Task<ITransportConnection> loser)
-    {
-        await Task.WhenAny(loser).ConfigureAwait(false);
-        if (loser.IsCompletedSuccessfully)
-        {
-            await (await loser.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
-        }
-        else
-        {
-            _ = loser.Exception; // The winner has connected, or its error is reported.
-        }
-    }
 
     private async Task<bool> HasEndedAsync(Task<ITransportConnection> connecting, TimeSpan limit, CancellationToken cancellationToken)
     {

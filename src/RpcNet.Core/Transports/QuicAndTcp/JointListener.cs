@@ -49,7 +49,7 @@ internal sealed class JointListener(ITransportListener quic, ITransportListener 
         foreach (var accept in left)
         {
             // Nobody has taken it. An error only says that the listener was disposed.
-            await ConnectRace.DiscardAsync(accept).ConfigureAwait(false);
+            await HostAddresses.DiscardAsync(accept).ConfigureAwait(false);
         }
     }
 

@@ -59,6 +59,8 @@ public sealed class TcpTransport : ITransport
 
     internal SystemTls Platform { get; init; } = SystemTls.Current;
 
+    internal TimeProvider Time => _time;
+
     private TlsPolicy Policy => new(Platform, AllowTls12);
 
     private TcpHandshake Handshake => field ??= new TcpHandshake(Policy, _logger, _time);
@@ -86,7 +88,8 @@ public sealed class TcpTransport : ITransport
         options = ServerNames.ToAscii(options);
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
         return await HostAddresses.ConnectAsync(
-            host, addresses, port, target => ConnectAsync(options, host, target, cancellationToken)).ConfigureAwait(false);
+            host, addresses, port, (target, token) => ConnectAsync(options, host, target, token), _time, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options must have a TargetHost.</summary>
@@ -225,7 +228,7 @@ public sealed class TcpTransport : ITransport
         e is Win32Exception { NativeErrorCode: SchannelNoApplicationProtocol }
         || (!OperatingSystem.IsWindows() && (e.HResult & OpenSslReasonMask) == OpenSslNoApplicationProtocol);
 
-    private void ThrowIfUnsupported()
+    internal void ThrowIfUnsupported()
     {
         if (Policy.UnsupportedReason is { } reason)
         {
