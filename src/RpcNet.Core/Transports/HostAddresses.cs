@@ -125,24 +125,4 @@ internal static class HostAddresses
 
         return first;
     }
-
-    /// <summary>Tries the addresses in order, until one answers.</summary>
-    public static async ValueTask<ITransportConnection> ConnectAsync(
-        string host, IPAddress[] addresses, int port, Func<IPEndPoint, ValueTask<ITransportConnection>> connect)
-    {
-        TransportException? failure = null;
-        foreach (var address in addresses)
-        {
-            try
-            {
-                return await connect(new IPEndPoint(address, port)).ConfigureAwait(false);
-            }
-            catch (TransportException e) when (e.Error is TransportError.ConnectionRefused or TransportError.HandshakeTimeout)
-            {
-                failure = e;
-            }
-        }
-
-        throw failure ?? new TransportException(TransportError.HostNotFound, $"The host '{host}' has no address.");
-    }
 }

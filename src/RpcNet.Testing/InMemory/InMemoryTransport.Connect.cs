@@ -22,7 +22,8 @@ public sealed partial class InMemoryTransport
 
         var (host, addresses, port) = Resolve(options.EndPoint);
         return await HostAddresses.ConnectAsync(
-            host, addresses, port, target => ConnectAsync(options, host, target, cancellationToken)).ConfigureAwait(false);
+            host, addresses, port, (target, token) => ConnectAsync(options, host, target, token), Time, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc />

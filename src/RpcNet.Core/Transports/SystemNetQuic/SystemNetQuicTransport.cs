@@ -82,11 +82,12 @@ public sealed class SystemNetQuicTransport : ITransport
         }
 
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
-        return await HostAddresses.ConnectAsync(host, addresses, port, Connect).ConfigureAwait(false);
+        return await HostAddresses.ConnectAsync(host, addresses, port, Connect, TimeProvider.System, cancellationToken)
+            .ConfigureAwait(false);
 
         // The platform analyzer doesn't carry the check above into a delegate.
-        ValueTask<ITransportConnection> Connect(IPEndPoint target) =>
-            IsSupported ? ConnectAsync(options, host, target, cancellationToken) : throw Unavailable();
+        ValueTask<ITransportConnection> Connect(IPEndPoint target, CancellationToken token) =>
+            IsSupported ? ConnectAsync(options, host, target, token) : throw Unavailable();
     }
 
     [SupportedOSPlatform("linux")]

@@ -48,33 +48,30 @@ internal sealed class ClientEndpoint : ConnectionOwner
         }
     }
 
-    public async Task<Connection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
+    public async Task<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
-        var host = options.Tls.TargetHost ?? options.EndPoint switch
-        {
-            DnsEndPoint dns => dns.Host,
-            IPEndPoint ip => ip.Address.ToString(),
-            _ => throw new ArgumentException("The endpoint must be an IPEndPoint or a DnsEndPoint.", nameof(options)),
-        };
-        var addresses = await ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
+        var (name, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
+        var host = options.Tls.TargetHost ?? name;
+        return await HostAddresses.ConnectAsync(
+            name, addresses, port, (remote, token) => ConnectAsync(options, remote, host, token), _timeProvider, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private async ValueTask<ITransportConnection> ConnectAsync(
+        TransportConnectOptions options, IPEndPoint remote, string host, CancellationToken cancellationToken)
+    {
         var start = _timeProvider.GetTimestamp();
         var resets = 0;
-        for (var i = 0; ; i++)
+        while (true)
         {
             var attempt = new Attempt();
             try
             {
-                return await AttemptAsync(attempt, options, addresses[i % addresses.Length], host, start, cancellationToken)
-                    .ConfigureAwait(false);
+                return await AttemptAsync(attempt, options, remote, host, start, cancellationToken).ConfigureAwait(false);
             }
             catch (TransportException) when (attempt.Connection is { IsReset: true, IsEstablished: false } && resets++ < MaxResets)
             {
                 // The server has forgotten the handshake, after a restart or under load. It hasn't refused it, so try again.
-                i--;
-            }
-            catch (TransportException e) when (e.Error is TransportError.ConnectionRefused && i + 1 < addresses.Length)
-            {
-                // Try the next address.
             }
             catch (TransportException e) when (e.Error is TransportError.HandshakeTimeout
                 && options.HandshakeTimeout != Timeout.InfiniteTimeSpan
@@ -213,31 +210,6 @@ internal sealed class ClientEndpoint : ConnectionOwner
 
             return true;
         }
-    }
-
-    private static async ValueTask<IPEndPoint[]> ResolveAsync(EndPoint endPoint, CancellationToken cancellationToken)
-    {
-        if (endPoint is IPEndPoint ip)
-        {
-            return [ip];
-        }
-
-        var dns = (DnsEndPoint)endPoint;
-        try
-        {
-            var addresses = await Dns.GetHostAddressesAsync(dns.Host, dns.AddressFamily, cancellationToken).ConfigureAwait(false);
-            if (addresses.Length > 0)
-            {
-                return [.. addresses.Select(address => new IPEndPoint(address, dns.Port))];
-            }
-        }
-        catch (SocketException e)
-        {
-            throw new TransportException(
-                TransportError.HostNotFound, $"The host name '{dns.Host}' does not resolve: {e.Message}", innerException: e);
-        }
-
-        throw new TransportException(TransportError.HostNotFound, $"The host name '{dns.Host}' has no address.");
     }
 
     private sealed class Worker
