@@ -1,5 +1,4 @@
 using RpcNet.Cluster.Links;
-using RpcNet.Cluster.Membership;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 
@@ -30,9 +29,10 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
     public static async Task<HubConnection> OpenAsync(
         ITransport engine, TransportConnectOptions options, Action<BinaryWriter> request, TimeProvider time, CancellationToken stop)
     {
-        using var limit = new Deadline(options.HandshakeTimeout, time, stop);
+        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         options.DefersIdleTimeout = true;
-        var transport = await CarriedEndPoint.ConnectAsync(engine, options, limit.Token).ConfigureAwait(false);
+        var transport = await CarriedEndPoint.ConnectAsync(engine, options, timeout, limit.Token).ConfigureAwait(false);
         var pauses = new PauseTolerance(transport, options.PauseTimeout, time);
         try
         {

@@ -409,7 +409,7 @@ internal sealed partial class Connector(
         async Task<ClientConnection> StartAsync(bool defersIdleTimeout)
         {
             var connecting = ConnectOptions(isQuicRequired, defersIdleTimeout);
-            connection = await CarriedEndPoint.ConnectAsync(transport, connecting, linked.Token).ConfigureAwait(false);
+            connection = await CarriedEndPoint.ConnectAsync(transport, connecting, limit, linked.Token).ConfigureAwait(false);
             var started = await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
             if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
             {
