@@ -22,6 +22,9 @@ internal sealed class ServerConnection : IAsyncDisposable
     /// <summary>The most that a client allows. A longer timeout is meant for the call.</summary>
     private static readonly TimeSpan MaxConnectTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>Lets the channel report a timeout of its own first, because that error says more.</summary>
+    private static readonly TimeSpan OwnErrorTime = TimeSpan.FromSeconds(1);
+
     private readonly IHost _host;
 
     /// <param name="host">Has the certificates and the transport.</param>
@@ -193,6 +196,27 @@ internal sealed class ServerConnection : IAsyncDisposable
         throw first!;
     }
 
+    /// <summary>A channel waits longer than its ConnectTimeout for an ingress that holds the upgrade, but --timeout must hold.</summary>
+    private async Task ConnectChannelAsync(CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        if (WebSocketEndPoint.Matches(Channel.Target.Name) && Settings.Timeout <= MaxConnectTimeout)
+        {
+            limit.CancelAfter(Settings.Timeout + OwnErrorTime);
+        }
+
+        try
+        {
+            await Channel.ConnectAsync(cancellationToken: limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var message = $"Cannot connect to {Channel.Target.Name}: no answer within {Settings.Timeout.TotalSeconds:0.###} s.";
+            throw new RpcFaultException(RpcStatusCode.Unavailable, message);
+        }
+    }
+
     private static async Task<ServerConnection> ConnectAsync(
         string target, TargetFactory? members, ConnectionSettings settings, bool isDevelopment, CancellationToken cancellationToken)
     {
@@ -211,7 +235,7 @@ internal sealed class ServerConnection : IAsyncDisposable
         try
         {
             var started = TimeProvider.System.GetTimestamp();
-            await connection.Channel.ConnectAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            await connection.ConnectChannelAsync(cancellationToken).ConfigureAwait(false);
             connection.ConnectTime = TimeProvider.System.GetElapsedTime(started);
             return connection;
         }

@@ -195,7 +195,12 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         else if (Target.Url is { } url)
         {
             var engine = options.CarrierEngine ?? transport as TcpTransport ?? new TcpTransport(time: time);
-            endpoints.Follow(new WebSocketResolver(new WebSocketEndPoint(url, engine), time), _subchannels.IsConnected);
+            var route = new WebSocketEndPoint(url, engine)
+            {
+                Resolver = transport,
+                Headers = UpgradeHeaders.Create(options.ConfigureUpgrade, options.Services),
+            };
+            endpoints.Follow(new WebSocketResolver(route, time), _subchannels.IsConnected);
         }
         else
         {

@@ -40,6 +40,10 @@ public sealed class RpcChannelOptions
     public int Connections { get; init; } = 1;
 
     /// <summary>The time allowed for establishing a connection.</summary>
+    /// <remarks>
+    /// For a URL, it limits each step. A web server that has accepted the connection gets 12 times as long, and at most 5 min, to open
+    /// the WebSocket.
+    /// </remarks>
     /// <value>Default 5 s; 10 ms … 5 min.</value>
     [AllowedRange("00:00:00.01", "00:05:00")]
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -96,7 +100,14 @@ public sealed class RpcChannelOptions
     /// <summary>Filters that run around each attempt of a call, outermost first.</summary>
     public IReadOnlyList<IRpcFilter> Filters { get; init; } = [];
 
-    /// <summary>The services available to filters; null for none.</summary>
+    /// <summary>Sets headers on the request that opens a WebSocket, for example for an ingress that needs a token. Null sets none.</summary>
+    /// <remarks>
+    /// It runs before each attempt to connect to a "ws://" or "wss://" target, possibly several times at once. If it throws or takes longer
+    /// than <see cref="ConnectTimeout"/>, the attempt fails, and calls report Unavailable. Only "wss://" encrypts the headers.
+    /// </remarks>
+    public Func<WebSocketUpgradeContext, CancellationToken, ValueTask>? ConfigureUpgrade { get; init; }
+
+    /// <summary>The services available to filters and to <see cref="ConfigureUpgrade"/>; null for none.</summary>
     public IServiceProvider? Services { get; init; }
 
     /// <summary>The host that the channel belongs to, if that has a server.</summary>

@@ -25,6 +25,7 @@ internal sealed class HostedAgent(
     IHostEnvironment environment,
     TimeProvider time,
     ILoggerFactory loggers,
+    IServiceProvider services,
     TestHostMarker? test = null) : IHealthCheck
 {
     /// <summary>Null before the start.</summary>
@@ -48,8 +49,14 @@ internal sealed class HostedAgent(
             : HealthCheckResult.Healthy("connected to a member"));
 
     private EndPoint ReadAddress(string text) => WebSocketEndPoint.Read(text).Value is { } url
-        ? test?.Replace(url) ?? new WebSocketEndPoint(url, listener.Engine)
+        ? (EndPoint?)test?.Replace(url) ?? CreateRoute(url)
         : AddressText.Read(text).Value;
+
+    private WebSocketEndPoint CreateRoute(Uri url) => new WebSocketEndPoint(url, listener.Engine)
+    {
+        Resolver = transport,
+        Headers = UpgradeHeaders.Create(Options.Upgrade.Combine(services), services),
+    };
 
     private string FindName()
     {

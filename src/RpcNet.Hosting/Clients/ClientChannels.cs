@@ -134,7 +134,8 @@ internal sealed class ClientChannels(
     {
         var hasOwnWatch = client.Credentials.Count > 0
             && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
-        var key = client.Filters.Count > 0 || client.HasCertificate || client.ForwardsContext || hasOwnWatch ? null : ChannelKey.Of(client);
+        var hasOwnIdentity = client.HasCertificate || !client.Upgrade.IsEmpty;
+        var key = client.Filters.Count > 0 || hasOwnIdentity || client.ForwardsContext || hasOwnWatch ? null : ChannelKey.Of(client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
@@ -233,6 +234,7 @@ internal sealed class ClientChannels(
         ForwardContext = client.ForwardsContext || registration.HasCluster ? new ContextForwarder(client, ambient, pages, peers).Apply : null,
         AgentBorder = border,
         CarrierEngine = _carrierEngine,
+        ConfigureUpgrade = client.Upgrade.Combine(services),
         FindCanary = canary.Find,
         Zone = TagText.Find(settings.Options.Cluster.Tags, "zone"),
         Retries = client.Retries,

@@ -6,6 +6,7 @@ using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Serialization;
+using RpcNet.Transports;
 using RpcNet.Validation;
 
 namespace RpcNet.Hosting;
@@ -72,6 +73,8 @@ public sealed class RpcClientOptions
 
     /// <summary>They add the client's token to the metadata of its questions to directors.</summary>
     internal List<Func<RpcMetadata, IServiceProvider, CancellationToken, ValueTask>> Credentials { get; } = [];
+
+    internal UpgradeCallbacks Upgrade { get; } = new();
 
     internal HashSet<string> ForwardedKeys { get; } = new(StringComparer.OrdinalIgnoreCase);
 
@@ -209,6 +212,20 @@ public sealed class RpcClientOptions
         return this;
     }
 
+    /// <summary>Sets headers on the request that opens a WebSocket, for example for an ingress that needs a token.</summary>
+    /// <param name="configure">
+    /// Runs before each attempt to connect to a "ws://" or "wss://" URL, after the callbacks added before, and possibly several times at
+    /// once. If it throws or takes longer than <see cref="ConnectTimeout"/>, the attempt fails, and calls report Unavailable.
+    /// Only "wss://" encrypts the headers.
+    /// </param>
+    /// <returns>These options.</returns>
+    public RpcClientOptions ConfigureUpgrade(Func<WebSocketUpgradeContext, CancellationToken, ValueTask> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        Upgrade.Add(configure);
+        return this;
+    }
+
     /// <summary>Uses another serializer instead of MessagePack.</summary>
     /// <returns>These options.</returns>
     public RpcClientOptions UseSerializer(IRpcSerializer serializer)
@@ -231,6 +248,7 @@ public sealed class RpcClientOptions
         ForwardedClaims.UnionWith(other.ForwardedClaims);
         KeepsClaims |= other.KeepsClaims;
         Credentials.AddRange(other.Credentials);
+        Upgrade.AddRange(other.Upgrade);
         (Parts, OwnCertificate, _serializer) = (other.Parts, other.OwnCertificate, other._serializer);
     }
 

@@ -8,6 +8,9 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
 {
     public bool HasStatus => status != 0;
 
+    /// <summary>Whether the request had headers from the application.</summary>
+    public bool HasHeaders { get; init; }
+
     public bool MayNeedHttp2 => status == 400 || cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
 
     /// <summary>It has no inner exception, because .NET's messages can contain the proxy's password.</summary>
@@ -29,16 +32,24 @@ internal sealed class UpgradeFailure(Uri url, int status, Exception cause)
     {
         101 => "The WebSocket there isn't RpcNet's, or a proxy has dropped the header Sec-WebSocket-Protocol",
         >= 300 and < 400 => "RpcNet doesn't follow redirects. Use the final URL, which may start with wss://",
-        401 or 403 => "The route must allow anonymous HTTP requests, because callers authenticate inside the WebSocket",
+        401 or 403 when HasHeaders => "It didn't accept the headers that the ConfigureUpgrade callback set",
+        401 or 403 => "The route must allow anonymous HTTP requests, because callers authenticate inside the WebSocket. "
+            + "If an ingress needs a header, set it with ConfigureUpgrade",
         404 => "Use the path that the server passes to MapRpcNetWebSocket",
         429 or >= 500 => "The application may be down, stopping or overloaded",
         _ => "It didn't open a WebSocket. Check the URL, and that every proxy passes on the headers Upgrade and Connection",
     };
 
-    private TransportException Create(TransportError error, string reason)
+    /// <returns>Null if connections to the URL are direct.</returns>
+    public static Uri? FindProxy(Uri url) => HttpClient.DefaultProxy.IsBypassed(url) ? null : HttpClient.DefaultProxy.GetProxy(url);
+
+    /// <summary>Creates an error that names the proxy, if there is one.</summary>
+    public static TransportException Create(Uri url, TransportError error, string reason)
     {
-        var proxy = HttpClient.DefaultProxy.IsBypassed(url) ? null : HttpClient.DefaultProxy.GetProxy(url);
+        var proxy = FindProxy(url);
         var way = proxy is null ? "" : $" (through the proxy {proxy.Host}:{proxy.Port})";
         return new(error, $"{RpcText.ToPrintable(reason).TrimEnd('.')}{way}.");
     }
+
+    private TransportException Create(TransportError error, string reason) => Create(url, error, reason);
 }

@@ -1,8 +1,4 @@
-using System.Net;
-using System.Net.Sockets;
-using System.Net.WebSockets;
 using RpcNet.Input;
-using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports;
 
@@ -11,8 +7,26 @@ internal sealed class WebSocketEndPoint(Uri url, TcpTransport engine) : CarriedE
 {
     private const string Rule = "must be a URL such as \"wss://shop.example/rpc\"";
 
-    /// <summary>Connecting takes many round trips, and may lead to another server.</summary>
-    public override TimeSpan? ReconnectTime => TimeSpan.FromSeconds(5);
+    /// <summary>Longer than the default maxConnectionAge, so that a renewed connection doesn't begin with a dead address.</summary>
+    private static readonly TimeSpan s_addressMemory = TimeSpan.FromMinutes(5);
+
+    public Uri Url => url;
+
+    public TcpTransport Engine => engine;
+
+    /// <summary>Looks up names, as it does for targets with a name and a port.</summary>
+    public ITransport Resolver { get; init; } = engine;
+
+    /// <summary>The application's headers for the upgrade request; null for none.</summary>
+    public UpgradeHeaders? Headers { get; init; }
+
+    /// <summary>The addresses that have failed or lost a race. They're tried last.</summary>
+    public RecentFailures PassedOver { get; } = new(engine.Time, s_addressMemory);
+
+    /// <summary>An ingress may start another instance, so a call waits as long as an upgrade may take by default.</summary>
+    public override TimeSpan? ReconnectTime => TimeSpan.FromSeconds(60);
+
+    public override bool LimitsItsOwnTime => true;
 
     /// <summary>Whether a text has the scheme ws or wss. "ws:16000" is a host and a port.</summary>
     public static bool Matches(string text) =>
@@ -33,59 +47,13 @@ internal sealed class WebSocketEndPoint(Uri url, TcpTransport engine) : CarriedE
 
     public override string ToString() => Format(url);
 
-    public override ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
-        engine.ConnectAsync(OpenAsync, options.With(this, options.Tls.For(url.IdnHost, id: null)), cancellationToken);
-
-    private async Task<Carrier> OpenAsync(CancellationToken cancellationToken)
+    public override async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
-        // Every proxy has WebSockets over HTTP/1.1. A port that is set up for gRPC has only HTTP/2.
-        var (carrier, failure) = await TryOpenAsync(HttpVersion.Version11, cancellationToken).ConfigureAwait(false);
-        if (failure is { MayNeedHttp2: true })
-        {
-            var second = await TryOpenAsync(HttpVersion.Version20, cancellationToken).ConfigureAwait(false);
-            carrier = second.Carrier;
-            failure = second.Failure is { HasStatus: true } ? second.Failure : failure;
-        }
-
-        return carrier ?? throw failure!.ToException();
-    }
-
-    private async Task<(Carrier? Carrier, UpgradeFailure? Failure)> TryOpenAsync(Version version, CancellationToken cancellationToken)
-    {
-        // With a pool of its own, each connection lets the load balancer choose again. The WebSocket outlives the pool.
-        Socket? below = null;
-        using var http = new HttpMessageInvoker(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectCallback = DialAsync });
-        var socket = new ClientWebSocket();
-        socket.Options.AddSubProtocol(WebSocketCarrier.SubProtocol);
-        socket.Options.CollectHttpResponseDetails = true;
-        socket.Options.HttpVersion = version;
-        socket.Options.HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact;
-
-        // Web application firewalls refuse requests without it.
-        socket.Options.SetRequestHeader("User-Agent", "RpcNet");
-        try
-        {
-            await socket.ConnectAsync(url, http, cancellationToken).ConfigureAwait(false);
-            return socket.SubProtocol is null
-                ? throw new WebSocketException(WebSocketError.UnsupportedProtocol)
-                : (new WebSocketCarrier(new WebSocketBytes(socket, abort: null), below!.LocalEndPoint, below.RemoteEndPoint, below), null);
-        }
-        catch (Exception e)
-        {
-            var failure = new UpgradeFailure(url, (int)socket.HttpStatusCode, e.InnerException ?? e);
-            socket.Dispose();
-            below?.Dispose();
-            cancellationToken.ThrowIfCancellationRequested();
-            return (null, failure);
-        }
-
-        async ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken token)
-        {
-            var dialed = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            below = dialed;
-            await dialed.ConnectAsync(context.DnsEndPoint, token).ConfigureAwait(false);
-            Sockets.Prepare(dialed);
-            return new NetworkStream(dialed, ownsSocket: true);
-        }
+        var own = options.With(this, options.Tls.For(url.IdnHost, id: null));
+        own.Validate();
+        engine.ThrowIfUnsupported();
+        cancellationToken.ThrowIfCancellationRequested();
+        return await HeldUpgrade.ConnectAsync(() => new WebSocketDial(this, own), own.HandshakeTimeout, engine.Time, cancellationToken)
+            .ConfigureAwait(false);
     }
 }
