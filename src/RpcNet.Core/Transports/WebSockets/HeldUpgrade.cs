@@ -42,6 +42,12 @@ internal static class HeldUpgrade
             _ = HostAddresses.DiscardAsync(loser);
         }
 
+        if (!winner.IsCompletedSuccessfully && cancellationToken.IsCancellationRequested)
+        {
+            _ = HostAddresses.DiscardAsync(winner);
+            throw new OperationCanceledException(cancellationToken);
+        }
+
         return await winner.ConfigureAwait(false);
     }
 
