@@ -13,6 +13,25 @@ public sealed class SlotTests : TargetTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
+    [Fact]
+    public async Task Jobs_OfASilentCaller_HoldNoSlotsAndRunWhenItIsBack()
+    {
+        await using var d = await Deployment.StartAsync(2, Limit(1));
+        var clients = await AddCallersAsync(d, 2);
+        var away = await d.BeginAsync(clients[0], new Job(Milliseconds: 1000), count: 40);
+        await d.Cluster.PartitionAsync([d.Of("caller")[0].Name], d.Replicas.Except([d.Of("caller")[0]]).Select(static r => r.Name));
+        await d.AdvanceAsync(4);
+
+        var others = await d.BeginAsync(clients[1], new Job(Milliseconds: 100, Id: 1), count: 40);
+        await d.AdvanceAsync(3);
+        Assert.True(others.IsCompletedSuccessfully);
+
+        await d.AdvanceAsync(10);
+        await d.Cluster.HealAsync();
+        await d.FinishAsync(away);
+        Assert.Equal(80, d.Runs.Count);
+    }
+
     [Theory]
     [InlineData(2, 100, 120)]
     [TierData(Tier.Sweep, 1, 1000, 400)]

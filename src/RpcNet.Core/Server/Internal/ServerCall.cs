@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
 using RpcNet.Serialization;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -42,6 +43,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         _isForwarded && IPAddress.TryParse(Metadata?["x-forwarded-for"], out var outside) ? outside : Connection.Sender;
 
     public sealed override bool IsOfOwnHost => Connection.IsOfOwnHost;
+
+    public sealed override PeerStatus? CallerStatus => PeerStatus.HopsOf(Connection.Transport) is [var first, ..] ? first : null;
 
     public sealed override bool TakesTicket => _requestFlags.HasFlag(FrameFlags.TakesTicket);
 

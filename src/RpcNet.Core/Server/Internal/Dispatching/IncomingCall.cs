@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
@@ -47,6 +48,9 @@ internal abstract class IncomingCall
 
     /// <summary>Whether the server takes such calls until its host has stopped.</summary>
     public virtual bool IsOfOwnHost => true;
+
+    /// <summary>Whether the caller answers; null if the door can't tell.</summary>
+    public virtual PeerStatus? CallerStatus => null;
 
     /// <summary>Whether the caller would rather get a ticket than have the call wait for a slot here.</summary>
     public virtual bool TakesTicket => false;

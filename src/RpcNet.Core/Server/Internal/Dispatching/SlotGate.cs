@@ -87,7 +87,17 @@ internal sealed class SlotGate(Admission admission, CallerKeys callers, TimeProv
 
         ticket!.Expiry.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         ticket.Claim.Queue.Enter(ticket.Claim, waits: true);
-        var outcome = await WaitAsync(ticket.Claim, call).ConfigureAwait(false);
+
+        // A silent caller can't come for its slot, so each of its tickets would keep one idle. It asks again when it's back.
+        using var waited = new CancellationTokenSource();
+        var waiting = WaitAsync(ticket.Claim, call).AsTask();
+        if (call.CallerStatus is { } caller && await Task.WhenAny(waiting, caller.WhenSilentAsync(waited.Token)).ConfigureAwait(false) != waiting)
+        {
+            ticket.Claim.Dispose();
+        }
+
+        await waited.CancelAsync().ConfigureAwait(false);
+        var outcome = await waiting.ConfigureAwait(false);
         ticket.Expiry.Change(GrantLifetime, Timeout.InfiniteTimeSpan);
         return (int)outcome;
     }
