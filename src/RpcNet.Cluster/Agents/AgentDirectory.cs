@@ -174,12 +174,14 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
     /// <summary>A new process replaces absent ones of its name, so that an agent can't fill the list by restarting.</summary>
     private AgentEndPoint Add(AgentRecord record)
     {
-        _agents.Values.Where(known => known.Route is null && known.Resolved.Name == record.Name).ToList().ForEach(Remove);
+        _agents.Values.Where(known => known.Route is null && known.Resolved.Name == record.Name).ToList()
+            .ForEach(replaced => Remove(replaced, isReplaced: true));
         return _agents[record.Id] = new AgentEndPoint(record, access);
     }
 
-    private void Remove(AgentEndPoint agent)
+    private void Remove(AgentEndPoint agent, bool isReplaced = false)
     {
+        agent.IsReplaced = isReplaced;
         _agents.Remove(agent.Resolved.Id);
         agent.Set(route: null, isGone: true);
     }

@@ -31,6 +31,9 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     /// <summary>As <see cref="Route"/>, but also null while the agent is silent.</summary>
     public AgentRoute? AnsweringRoute => Route is { Status.State: not PeerState.Silent } route ? route : null;
 
+    /// <summary>Whether it's gone because another process has registered with its name.</summary>
+    public bool IsReplaced { get; set; }
+
     /// <summary>Completes with the next <see cref="Set"/>.</summary>
     public Task Changed => _phase.Over.Task;
 
@@ -75,6 +78,12 @@ internal sealed class AgentEndPoint : CarriedEndPoint
                     throw;
                 }
             }
+        }
+
+        if (IsReplaced)
+        {
+            // The calls that wait here must hear of the new process first.
+            await Task.Delay(s_newsDelay, _access.Time, cancellationToken).ConfigureAwait(false);
         }
 
         throw new TransportException(TransportError.ConnectionRefused, "it's no longer connected to a member");

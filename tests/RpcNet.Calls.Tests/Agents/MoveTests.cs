@@ -58,6 +58,11 @@ public sealed class MoveTests : TargetTests
 
         Assert.True((await d.BeginAsync(client, new Job())).IsCompletedSuccessfully);
         await d.AdvanceAsync(2);
+        Assert.All(calls.Where(static call => call.Key.IsIdempotent), static call => Assert.True(call.Value.IsCompletedSuccessfully));
+
+        // The other calls wait for a member that is only silent.
+        Assert.Equal(accident == "kill", calls.All(static call => call.Value.IsCompleted));
+        await d.Cluster.AdvanceAsync(TimeSpan.FromSeconds(35));
         Assert.All(calls, static call => Assert.True(call.Key.IsIdempotent
             ? call.Value.IsCompletedSuccessfully
             : call.Value.Exception?.InnerException is RpcFaultException { Status: RpcStatusCode.Unavailable, MayHaveExecuted: true }));
@@ -65,6 +70,8 @@ public sealed class MoveTests : TargetTests
 
     [Theory]
     [InlineData("caller", "Production")]
+    [InlineData("hub", "Production")]
+    [InlineData("agent", "Production")]
     [InlineData("hub", "Development")]
     [InlineData("agent", "Development")]
     public async Task Call_AProcessIsPaused_GoesOn(string who, string environment)

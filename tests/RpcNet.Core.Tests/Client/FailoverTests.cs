@@ -43,6 +43,13 @@ public sealed class FailoverTests
             (new([.. Enumerable.Range(0, 16).Select(static _ => Failing(NoSlot)), new("b")]), "b", 200, 520),
             (new(Failing(NoSlot)), "DeadlineExceeded", 30_000, 30_000),
         ],
+        ["finds only [silent servers]"] =
+        [
+            (new(Until(20_000, Link.Silent)), "a", 20_000, 21_000),
+            (new(Until(double.MaxValue, Link.Down), Until(20_000, Link.Silent)), "a", 20_000, 21_000),
+            (new(Until(20_000, Link.Down)) { HasOnlyLost = true }, "a", 20_000, 20_051),
+            (new(Until(double.MaxValue, Link.Silent)), "DeadlineExceeded", 30_000, 30_000),
+        ],
         ["lost its connection"] =
         [
             (Reconnecting(900, TransportError.ConnectionAborted), "a", 900, 951),
@@ -101,6 +108,23 @@ public sealed class FailoverTests
                 Assert.True(!expected.Contains("`MayHaveExecuted` is true", StringComparison.Ordinal) || call.Fault!.MayHaveExecuted);
             }
         }
+    }
+
+    [Theory]
+    [InlineData(true, false, true, false, true)]
+    [InlineData(false, false, true, false, false)]
+    [InlineData(true, true, true, false, false)]
+    [InlineData(true, false, false, false, false)]
+    [InlineData(true, false, true, true, false)]
+    public void Attempt_AtASilentServer_MovesOnlyIfItMayRunAgainElsewhere(
+        bool isIdempotent, bool isCommitted, bool hasAttemptsLeft, bool isSticky, bool moves)
+    {
+        var silent = Until(double.MaxValue, Link.Silent);
+        var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, isIdempotent);
+        var attempt = new StuckAttempt(method, isCommitted, hasAttemptsLeft, isSticky ? silent : null);
+
+        Assert.Equal(moves, Failover.Moves(attempt, new ScriptedCall(silent, new ScriptedServer("b"))));
+        Assert.False(Failover.Moves(attempt, new ScriptedCall(silent, Failing(Fault(Unimplemented)))));
     }
 
     [Theory]

@@ -91,11 +91,13 @@ public sealed class RetryTests
 
     [Fact]
     [Tier(Tier.System)]
-    public async Task Server_LostForGood_TheCallFailsSoon()
+    public async Task Server_LostForGoodWithAPauseTimeoutOfZero_TheCallFailsSoon()
     {
         await using var fixture = await RpcFixture.StartAsync(services: static map => map.AddService<IWhere>(new Here { Gate = new TaskCompletionSource<string>().Task }));
-        await fixture.Channel.ConnectAsync();
-        var call = fixture.Channel.CreateClient<IWhere>().AskAsync().AsTask();
+        await using var channel = fixture.CreateChannel(
+            static options => new RpcChannelOptions { Target = options.Target, Tls = options.Tls, PauseTimeout = TimeSpan.Zero });
+        await channel.ConnectAsync();
+        var call = channel.CreateClient<IWhere>().AskAsync().AsTask();
         await Eventually.True(() => fixture.Server.CallsInFlight == 1);
 
         fixture.Network.Partition(fixture.ClientTransport, fixture.ServerTransport);

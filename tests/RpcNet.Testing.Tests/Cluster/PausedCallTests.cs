@@ -30,7 +30,7 @@ public sealed class PausedCallTests : IAsyncDisposable
     public static MatrixTheoryData<string, string, string> Pauses { get; } = new(s_targets, s_sides, ["Production", "Development"]);
 
     public static MatrixTheoryData<string, string, string> Failures { get; } =
-        new(s_targets, s_sides, ["kill", "partition", "suspend", "pause kill", "pause partition"]);
+        new(s_targets, s_sides, ["kill", "pause kill", "partition kill heal"]);
 
     private IHeld Client => _cluster["client"].Services.GetRequiredService<IHeld>().WithTimeout(TimeSpan.FromHours(1));
 
@@ -80,8 +80,19 @@ public sealed class PausedCallTests : IAsyncDisposable
     }
 
     [Theory]
+    [MemberData(nameof(Sides))]
+    public async Task Suspension_OfEitherMachine_FailsNoCall(string target, string side)
+    {
+        await BeginAsync(target, "Production");
+        await _cluster.SuspendAsync(side);
+        await _cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        await _cluster.ResumeAsync(side);
+        await AssertCallsFinishAsync();
+    }
+
+    [Theory]
     [MemberData(nameof(Failures))]
-    public async Task Failure_IsNoticedInThreeSeconds(string target, string side, string steps)
+    public async Task Crash_IsNoticedAsSoonAsTheMachineCanBeReached(string target, string side, string steps)
     {
         await BeginAsync(target, "Development");
         foreach (var step in steps.Split(' '))
@@ -92,7 +103,7 @@ public sealed class PausedCallTests : IAsyncDisposable
             {
                 "kill" => _cluster.KillAsync(side),
                 "pause" => _cluster.PauseAsync(side),
-                "suspend" => _cluster.SuspendAsync(side),
+                "heal" => _cluster.HealAsync(),
                 _ => _cluster.PartitionAsync(["server"], ["client"]),
             });
         }
