@@ -31,6 +31,9 @@ internal sealed class Deployment(OutageSystem system, string? logPrefix) : IAsyn
 
     public Machine Caller => _machines[^1];
 
+    /// <summary>The protocols of the caller's connections after the start.</summary>
+    public string Protocols { get; private set; } = "";
+
     /// <summary>Returns when each server has answered the caller.</summary>
     public async Task StartAsync(int servers, CancellationToken cancellationToken)
     {
@@ -52,10 +55,12 @@ internal sealed class Deployment(OutageSystem system, string? logPrefix) : IAsyn
             await process.SendAsync(LineProtocol.Run, new HostPlan(system.Id, host.Address, addresses, certificates, level));
         }
 
-        foreach (var machine in _machines)
+        foreach (var server in Servers)
         {
-            await machine.Process.ReceiveAsync<bool>(LineProtocol.Ready, StartTimeout, cancellationToken);
+            await server.Process.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
         }
+
+        Protocols = await Caller.Process.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()

@@ -8,13 +8,19 @@ internal interface IOutageProgram
     /// <summary>Builds a server that isn't started yet. Its handlers are those of <see cref="OutageWork"/>.</summary>
     IHost CreateServer();
 
-    /// <summary>Starts the caller, which runs until the process ends.</summary>
+    /// <summary>Starts a caller.</summary>
     Task<IOutageCalls> StartCallerAsync();
 }
 
 /// <summary>The calls of the load. Each unary call returns the number of the server that answered.</summary>
-internal interface IOutageCalls
+internal interface IOutageCalls : IAsyncDisposable
 {
+    /// <summary>The protocols of the open connections, such as "quic".</summary>
+    string Protocols { get; }
+
+    /// <summary>Whether a connection doesn't use the protocol that the system prefers.</summary>
+    bool HasFallenBack { get; }
+
     /// <summary>An idempotent call.</summary>
     Task<int> ReadAsync(TimeSpan timeout);
 

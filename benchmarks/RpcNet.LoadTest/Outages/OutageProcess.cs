@@ -9,6 +9,8 @@ internal static class OutageProcess
 {
     public const string Command = "outage-host";
 
+    private const int MaxStarts = 4;
+
     public static async Task<int> RunAsync()
     {
         var plan = LineProtocol.Parse<HostPlan>(LineProtocol.Split(Console.In.ReadLine() ?? "").Json);
@@ -30,7 +32,7 @@ internal static class OutageProcess
         ReadCommands(static _ => { });
         using var host = program.CreateServer();
         await host.StartAsync();
-        LineProtocol.Send(LineProtocol.Ready, true);
+        LineProtocol.Send(LineProtocol.Ready, "");
         await host.WaitForShutdownAsync();
     }
 
@@ -38,12 +40,28 @@ internal static class OutageProcess
     {
         var orders = Channel.CreateUnbounded<TimeSpan>();
         ReadCommands(json => orders.Writer.TryWrite(LineProtocol.Parse<TimeSpan>(json)));
-        var load = new OutageLoad(await program.StartCallerAsync());
-        await load.WaitForServersAsync(plan.Servers.Length);
-        LineProtocol.Send(LineProtocol.Ready, true);
+        await using var calls = await ConnectAsync(program, plan);
+        var load = new OutageLoad(calls);
+        LineProtocol.Send(LineProtocol.Ready, calls.Protocols);
         await foreach (var length in orders.Reader.ReadAllAsync())
         {
             LineProtocol.Send(LineProtocol.Measured, await load.RunAsync(length));
+        }
+    }
+
+    // While many processes compile code at once, TCP can win the race against QUIC. A second caller in this process is warm.
+    private static async Task<IOutageCalls> ConnectAsync(IOutageProgram program, HostPlan plan)
+    {
+        for (var start = 1; ; start++)
+        {
+            var calls = await program.StartCallerAsync();
+            await new OutageLoad(calls).WaitForServersAsync(plan.Servers.Length);
+            if (!calls.HasFallenBack || start == MaxStarts)
+            {
+                return calls;
+            }
+
+            await calls.DisposeAsync();
         }
     }
 

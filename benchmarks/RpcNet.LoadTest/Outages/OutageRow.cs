@@ -5,6 +5,9 @@ namespace RpcNet.LoadTest.Outages;
 /// <summary>What the caller of one system saw during one event.</summary>
 internal sealed record OutageRow(string Scenario, string System, string Engine)
 {
+    /// <summary>The protocols of the caller's connections before the event.</summary>
+    public string Protocols { get; init; } = "";
+
     /// <summary>The number of reads and writes.</summary>
     public int Calls { get; init; }
 

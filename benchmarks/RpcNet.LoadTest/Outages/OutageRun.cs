@@ -41,7 +41,11 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
         var calls = await load;
         _begun.AddRange(_deployment.Servers.SelectMany(static server => server.Process.TakeAll<long>(LineProtocol.Begin)));
         int[] cutOff = outage.Disturbance == Disturbance.CutCaller ? [.. Enumerable.Range(0, outage.Servers)] : [worker];
-        return OutageRow.Create(outage, system, calls, _begun, linkReturned, cutOff) with { IsMachineBusy = WasSlow(calls, disturbed) };
+        return OutageRow.Create(outage, system, calls, _begun, linkReturned, cutOff) with
+        {
+            Protocols = _deployment.Protocols,
+            IsMachineBusy = WasSlow(calls, disturbed),
+        };
     }
 
     public ValueTask DisposeAsync() => _deployment.DisposeAsync();

@@ -11,7 +11,7 @@ internal static class OutageTable
 
     private static readonly string[] Header =
     [
-        "event", "system", "calls", "failed reads", "writes", "long calls", "streams", "ran twice", "over 1 s", "slowest, s",
+        "event", "system", "by", "calls", "failed reads", "writes", "long calls", "streams", "ran twice", "over 1 s", "slowest, s",
         "flow again, s", "to all servers, s",
     ];
 
@@ -38,7 +38,7 @@ internal static class OutageTable
 
     private static string[] Cells(OutageRow row) =>
     [
-        row.Scenario, $"{row.System}/{row.Engine}{(row.IsMachineBusy ? " *" : "")}",
+        row.Scenario, $"{row.System}/{row.Engine}{(row.IsMachineBusy ? " *" : "")}", row.Protocols,
         Count(row.Calls), Count(row.FailedReads), Count(row.FailedWrites),
         Count(row.FailedLongCalls), Count(row.FailedStreams), Count(row.RanTwice), Count(row.SlowCalls), Seconds(row.SlowestSeconds),
         AfterReturn(row, row.FirstAnswerSeconds), AfterReturn(row, row.AllAnswerSeconds),

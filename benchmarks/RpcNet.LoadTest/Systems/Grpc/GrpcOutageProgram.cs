@@ -38,6 +38,13 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
             listen.Protocols = HttpProtocols.Http2;
             listen.UseHttps(X509Certificate2.CreateFromPemFile(FindFile("tls.crt"), FindFile("tls.key")));
         }));
+
+        // With its minimum data rates, Kestrel aborts a connection that stalls for 5 s in the middle of a message.
+        builder.WebHost.ConfigureKestrel(static kestrel =>
+        {
+            kestrel.Limits.MinRequestBodyDataRate = null;
+            kestrel.Limits.MinResponseDataRate = null;
+        });
         builder.Services.AddSingleton(new OutageWork(plan)).AddGrpc();
         var application = builder.Build();
         application.MapGrpcService<Service>();
@@ -66,7 +73,7 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
                 MethodConfigs = { new MethodConfig { Names = { read }, RetryPolicy = ReadRetries } },
             },
         });
-        return Task.FromResult<IOutageCalls>(new Calls(new OutageService.OutageServiceClient(channel)));
+        return Task.FromResult<IOutageCalls>(new Calls(channel, new OutageService.OutageServiceClient(channel)));
     }
 
     private string FindFile(string name) => Path.Combine(plan.Certificates, name);
@@ -88,8 +95,18 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
         }
     }
 
-    private sealed class Calls(OutageService.OutageServiceClient client) : IOutageCalls
+    private sealed class Calls(GrpcChannel channel, OutageService.OutageServiceClient client) : IOutageCalls
     {
+        public string Protocols => "tcp";
+
+        public bool HasFallenBack => false;
+
+        public ValueTask DisposeAsync()
+        {
+            channel.Dispose();
+            return ValueTask.CompletedTask;
+        }
+
         public async Task<int> ReadAsync(TimeSpan timeout) => (await client.ReadAsync(new Job(), deadline: DateTime.UtcNow + timeout)).Value;
 
         public Task<int> WriteAsync(long id, TimeSpan timeout) => WorkAsync(id, OutageWork.CallTime, timeout);

@@ -38,7 +38,7 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
 
         var host = builder.Build();
         await host.StartAsync();
-        return new Calls(host.Services.GetRequiredService<IOutageService>());
+        return new Calls(host, host.Services.GetRequiredService<IOutageService>(), prefersQuic: engine == "Auto");
     }
 
     private HostApplicationBuilder CreateBuilder()
@@ -82,8 +82,14 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
             OutageWork.CountAsync(id, items, cancellationToken);
     }
 
-    private sealed class Calls(IOutageService client) : IOutageCalls
+    private sealed class Calls(IHost host, IOutageService client, bool prefersQuic) : IOutageCalls
     {
+        public string Protocols => ConnectionMeter.FindProtocols();
+
+        public bool HasFallenBack => prefersQuic && Protocols != "quic";
+
+        public async ValueTask DisposeAsync() => await LoadHost.StopAsync(host);
+
         public Task<int> ReadAsync(TimeSpan timeout) => client.WithTimeout(timeout).ReadAsync();
 
         public Task<int> WriteAsync(long id, TimeSpan timeout) =>
