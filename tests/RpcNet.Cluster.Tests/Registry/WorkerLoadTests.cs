@@ -112,7 +112,7 @@ public sealed class WorkerLoadTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Removal_FailedWorker_ClosesItsConnectionAtOnce()
+    public async Task Removal_FailedWorkerThatAnswers_ClosesItsConnection()
     {
         var node = await StartNodeAsync("a");
         await StartRegistryAsync();

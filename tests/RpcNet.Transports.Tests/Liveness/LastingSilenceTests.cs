@@ -125,7 +125,8 @@ public sealed class LastingSilenceTests : IConnectionHandler
 
     private async Task AssertBothEndAsync(RpcChannel channel)
     {
-        Assert.Equal(TransportError.ConnectionIdle, (await _accepted.Closed.WaitAsync(Limit)).Error);
+        // If the client gives up first, it closes its tether.
+        Assert.Contains((await _accepted.Closed.WaitAsync(Limit)).Error, new[] { TransportError.ConnectionIdle, TransportError.ConnectionAborted });
         await Eventually.True(() => _isClientLost && !channel.IsReady, Limit);
     }
 }

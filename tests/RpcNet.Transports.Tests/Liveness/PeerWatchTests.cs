@@ -63,7 +63,7 @@ public sealed class PeerWatchTests
             _watch.OnHeard();
         }
 
-        Assert.Equal((TimeSpan.FromMilliseconds(375), 3), (Run(), _pings));
+        Assert.Equal((375, 3), (Math.Round(Run().TotalMilliseconds), _pings));
     }
 
     [Theory]

@@ -44,7 +44,10 @@ public sealed class PathChangeTests
         // Only ngtcp2 can stop sending batches.
         var canCarry = change != "drop-large-batches" || KeepsConnection(engine, change);
         var survives = canCarry && (kind != "stream" || KeepsConnection(engine, change));
-        Assert.Matches(survives ? "large: answered" : "large: (answered|Unavailable)", output);
+
+        // Without UDP, the connection is silent as in an outage, and a stream waits for it.
+        var failure = change == "drop-udp" ? "DeadlineExceeded" : "Unavailable";
+        Assert.Matches(survives ? "large: answered" : $"large: (answered|{failure})", output);
         Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
     }
 

@@ -42,4 +42,18 @@ public sealed class TcpStallTests
         Assert.Equal(DeliveryState.Stalled, stall.Check(new TcpProgress(true, 0, 20, 30_000), TimeSpan.FromSeconds(20)));
         Assert.Equal(DeliveryState.Works, stall.Check(new TcpProgress(true, 1500, 0, 45_000), TimeSpan.FromSeconds(20.1)));
     }
+
+    [Theory]
+    [InlineData(4, false)] // the network is back, and the next retransmission is on its way
+    [InlineData(5, true)]
+    public void Connection_WhosePeerIsHeardDuringAStall_HasFailedOnlyIfARetransmissionFailsMeanwhile(int retransmissions, bool fails)
+    {
+        var stall = new TcpStall(TimeSpan.FromSeconds(2.5));
+        stall.Check(new TcpProgress(true, 0, 1), TimeSpan.Zero);
+        Assert.Equal(DeliveryState.Stalled, stall.Check(new TcpProgress(true, 0, 3), TimeSpan.FromSeconds(3), wasHeard: true));
+
+        var delivery = stall.Check(new TcpProgress(true, 0, retransmissions), TimeSpan.FromSeconds(5), wasHeard: true);
+
+        Assert.Equal(fails ? DeliveryState.Broken : DeliveryState.Stalled, delivery);
+    }
 }

@@ -12,6 +12,7 @@ internal sealed partial class TcpConnection : IWatchedConnection
     private long _lastPing;
     private long _lastLook;
     private volatile bool _isStalled;
+    private bool _wasHeardInStall;
     private bool _isHurried;
 
     /// <summary>Whether the peer has sent something since this side last did. Then it needs a sign that this side is alive.</summary>
@@ -28,6 +29,7 @@ internal sealed partial class TcpConnection : IWatchedConnection
     {
         if (_isStalled)
         {
+            _wasHeardInStall = true;
             return;
         }
 
@@ -105,7 +107,8 @@ internal sealed partial class TcpConnection : IWatchedConnection
             return true;
         }
 
-        var delivery = _stall.Check(TcpProgress.Of(socket), _time.GetElapsedTime(0));
+        var wasHeard = Interlocked.Exchange(ref _wasHeardInStall, false);
+        var delivery = _stall.Check(TcpProgress.Of(socket), _time.GetElapsedTime(0), wasHeard);
         var hasRecovered = _isStalled && delivery == DeliveryState.Works;
         _isStalled = delivery == DeliveryState.Stalled;
         if (hasRecovered)

@@ -20,12 +20,16 @@ internal sealed class TcpStall(TimeSpan timeout)
     private TimeSpan? _since;
     private bool _wasCutOff;
 
+    /// <summary>The number of retransmissions when the peer was first heard during a stall.</summary>
+    private int? _heardAtRetransmission;
+
     /// <summary>How often to check while <see cref="IsWaiting"/>.</summary>
     public static TimeSpan CheckInterval { get; } = TimeSpan.FromMilliseconds(100);
 
     public bool IsWaiting => _since is not null;
 
-    public DeliveryState Check(TcpProgress progress, TimeSpan now)
+    /// <param name="wasHeard">Whether new data has arrived since the last check.</param>
+    public DeliveryState Check(TcpProgress progress, TimeSpan now, bool wasHeard = false)
     {
         var acknowledged = progress.AcknowledgedBytes - _atProgress.AcknowledgedBytes;
         var repeated = progress.RepeatedBytes - _atProgress.RepeatedBytes;
@@ -37,6 +41,7 @@ internal sealed class TcpStall(TimeSpan timeout)
         if (!progress.IsWaiting || isBack || RepeatsOfTrickle * acknowledged > repeated)
         {
             (_atProgress, _since, acknowledged) = (progress, null, 0);
+            _heardAtRetransmission = null;
         }
 
         if (!progress.IsWaiting)
@@ -52,7 +57,14 @@ internal sealed class TcpStall(TimeSpan timeout)
 
         if (isCutOff)
         {
-            return DeliveryState.Stalled;
+            // The peer can send new data only while it gets acknowledgements. If a whole retransmission fails meanwhile, there's no outage.
+            if (wasHeard)
+            {
+                _heardAtRetransmission ??= progress.Retransmissions;
+            }
+
+            var isProven = wasHeard && progress.Retransmissions >= _heardAtRetransmission + 2;
+            return isProven ? DeliveryState.Broken : DeliveryState.Stalled;
         }
 
         return acknowledged > 0 && repeated >= LeastRepeatedBytes ? DeliveryState.Broken : DeliveryState.Works;

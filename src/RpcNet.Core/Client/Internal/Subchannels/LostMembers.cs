@@ -7,12 +7,12 @@ namespace RpcNet.Client.Internal;
 /// The members that the cluster considers failed, although they may only be silent. A caller that has lost all of a
 /// target's members is probably the one that's away, so its calls wait for these. Thread-safe.
 /// </summary>
-/// <param name="pauseTimeout">How long a member is kept.</param>
+/// <param name="options">The timeouts of the connections. A member is kept for the pause timeout at most.</param>
 /// <param name="time">The clock.</param>
-/// <param name="isKnownDown">Whether there's proof that a member has ended.</param>
+/// <param name="find">Returns a member's subchannel, if it has one.</param>
 /// <param name="forgotten">Called when a member is no longer kept.</param>
 internal sealed class LostMembers(
-    TimeSpan pauseTimeout, TimeProvider time, Func<RpcEndpoint, bool> isKnownDown, Action<RpcEndpoint> forgotten) : IDisposable
+    RpcChannelOptions options, TimeProvider time, Func<RpcEndpoint, ISubchannel?> find, Action<RpcEndpoint> forgotten) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<RpcEndpoint, ITimer> _timers = new(ReferenceEqualityComparer.Instance);
@@ -24,14 +24,17 @@ internal sealed class LostMembers(
     public bool TryAdd(RpcEndpoint failed)
     {
         var isMember = failed.Resolved.Expected is not null;
-        if (!isMember || pauseTimeout == TimeSpan.Zero || !WasServing(failed) || isKnownDown(failed))
+        if (!isMember || options.PauseTimeout == TimeSpan.Zero || !WasServing(failed) || IsKnownDown(failed))
         {
             return false;
         }
 
+        // The cluster can notice an outage before the connection does.
+        var isAnswering = IsAnswering(failed);
+        var wait = isAnswering ? options.IdleTimeout : options.PauseTimeout;
         lock (_gate)
         {
-            _timers[failed] = time.CreateTimer(_ => Forget(failed), null, pauseTimeout, Timeout.InfiniteTimeSpan);
+            _timers[failed] = time.CreateTimer(_ => OnTimer(failed, isAnswering), null, wait, Timeout.InfiniteTimeSpan);
             _members = [.. _timers.Keys];
             return true;
         }
@@ -42,7 +45,7 @@ internal sealed class LostMembers(
     {
         foreach (var member in _members)
         {
-            if (isKnownDown(member))
+            if (IsKnownDown(member))
             {
                 Forget(member);
             }
@@ -84,6 +87,29 @@ internal sealed class LostMembers(
             _members = [];
         }
     }
+
+    /// <summary>A member that has kept answering isn't away, so the cluster's verdict holds.</summary>
+    private void OnTimer(RpcEndpoint member, bool wasAnswering)
+    {
+        if (!wasAnswering || IsAnswering(member))
+        {
+            Forget(member);
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (_timers.TryGetValue(member, out var expired))
+            {
+                expired.Dispose();
+                _timers[member] = time.CreateTimer(_ => Forget(member), null, options.PauseTimeout, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    private bool IsAnswering(RpcEndpoint member) => find(member) is { IsSteady: true };
+
+    private bool IsKnownDown(RpcEndpoint member) => find(member) is { IsKnownDown: true };
 
     private static bool WasServing(RpcEndpoint member) => member.ReportedState == ResolvedState.Ready
         && !StateTags.IsSet(member.Tags, StateTags.Draining)

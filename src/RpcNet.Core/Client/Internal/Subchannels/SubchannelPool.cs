@@ -42,11 +42,11 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     public void Follow(EndpointPool endpoints)
     {
         _followed = endpoints;
-        _lost = new LostMembers(
-            Options?.PauseTimeout ?? TimeSpan.Zero,
-            time,
-            member => Find(member) is { IsKnownDown: true },
-            member => Retire(member, $"{member.Name} was removed because it failed"));
+        if (Options is not null)
+        {
+            _lost = new LostMembers(Options, time, Find, member => Retire(member, $"{member.Name} was removed because it failed"));
+        }
+
         endpoints.Removed += OnRemoved;
         endpoints.Added += OnAdded;
     }
@@ -123,7 +123,7 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
     {
         var reason = $"{change.Endpoint.Name} was removed because {change.Reason}";
         var subchannel = Find(change.Endpoint);
-        if (!failed || !_lost!.TryAdd(change.Endpoint))
+        if (!failed || _lost?.TryAdd(change.Endpoint) != true)
         {
             subchannel = Retire(change.Endpoint, reason);
         }
@@ -137,10 +137,10 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
 
     private void OnAdded(RpcEndpointChange change)
     {
-        foreach (var lost in _lost!.FindReplacedBy(change.Endpoint))
+        foreach (var lost in _lost?.FindReplacedBy(change.Endpoint) ?? [])
         {
             var subchannel = Find(lost);
-            _lost.Forget(lost);
+            _lost!.Forget(lost);
 
             // A member that returns has the same id. Another id is another process.
             if (lost.EndpointId != change.Endpoint.EndpointId && subchannel is { IsConnected: false })
