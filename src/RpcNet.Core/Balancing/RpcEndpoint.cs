@@ -13,7 +13,7 @@ public class RpcEndpoint
 {
     private volatile ResolvedEndpoint _resolved;
     private volatile RpcEndpointState _state;
-    private int _failuresInARow;
+    private int _unansweredCalls;
     private int _load;
     private int _reportedByOthers;
     private int _expectedOfOthers;
@@ -82,6 +82,12 @@ public class RpcEndpoint
 
     /// <summary>Whether the server has ever answered a call of this process.</summary>
     internal bool HasAnswered { get; private set; }
+
+    /// <summary>Whether the last call couldn't reach the server, or lost its connection.</summary>
+    internal bool IsUnreachable { get; private set; }
+
+    /// <summary>The consecutive calls, of any method, that got no answer or that the application has reported as failed.</summary>
+    internal int UnansweredCalls => Volatile.Read(ref _unansweredCalls);
 
     /// <summary>The timestamp of the last call that was <see cref="CallOutcome.Answered"/>.</summary>
     internal long? AnsweredAt { get; private set; }
@@ -154,8 +160,8 @@ public class RpcEndpoint
     internal RpcEndpointState StateWith(EndpointEjection? ejection) =>
         ejection is not null && ListedState is RpcEndpointState.Ready or RpcEndpointState.Suspect ? RpcEndpointState.Ejected : ListedState;
 
-    /// <summary>Records the outcome of a call, and returns how many in a row were <see cref="CallOutcome.Failed"/>.</summary>
-    internal int Record(TimeSpan? duration, CallOutcome outcome, long now, long frequency)
+    /// <summary>Records what a call shows about the server as a whole, whatever its method.</summary>
+    internal void Record(TimeSpan? duration, CallOutcome outcome, long now, long frequency)
     {
         // A fast failure must not count as a fast response. A penalty for being full would outlast the cause.
         var least = outcome == CallOutcome.Answered ? 0.001 : Math.Clamp(Ewma.Milliseconds * 4, 100, 60_000);
@@ -164,19 +170,27 @@ public class RpcEndpoint
             Ewma.Observe(Math.Max(duration?.TotalMilliseconds ?? 0, least), now, PeakEwma.Decay.TotalSeconds * frequency);
         }
 
-        if (outcome == CallOutcome.Failed)
+        IsUnreachable = outcome is CallOutcome.Unreachable or CallOutcome.Lost;
+        if (IsUnreachable || outcome == CallOutcome.Failed)
         {
-            return Interlocked.Increment(ref _failuresInARow);
+            Interlocked.Increment(ref _unansweredCalls);
+            return;
         }
 
-        AnsweredAt = outcome == CallOutcome.Answered ? now : AnsweredAt;
-        BusyAt = outcome == CallOutcome.Busy ? now : BusyAt;
+        if (outcome == CallOutcome.Answered)
+        {
+            AnsweredAt = now;
+        }
+        else if (outcome == CallOutcome.Busy)
+        {
+            BusyAt = now;
+        }
+
         HasAnswered = true;
-        ForgetFailures();
-        return 0;
+        ClearUnansweredCalls();
     }
 
-    internal void ForgetFailures() => Volatile.Write(ref _failuresInARow, 0);
+    internal void ClearUnansweredCalls() => Volatile.Write(ref _unansweredCalls, 0);
 
     /// <summary>
     /// Applies a load report. The calls of other processes are the reported total minus the local calls at this moment. A report is

@@ -102,6 +102,9 @@ internal static class Faults
             Origin = FaultOrigin.Local,
         };
 
+    /// <summary>What a server's fault says if it can't read a request or an item. Clients recognize it, so it must not change.</summary>
+    public static string DescribeUnreadableArguments(RpcMethod method) => $"The arguments of {method.FullName} can't be read";
+
     /// <summary>This process has no memory to receive, read or write a message. That says nothing against the message.</summary>
     public static RpcFaultException OutOfMemory(bool atServer, Exception cause) => new(
         RpcStatusCode.ResourceExhausted,

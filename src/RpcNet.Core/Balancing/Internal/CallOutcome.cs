@@ -9,12 +9,18 @@ internal enum CallOutcome
     /// <summary>The endpoint had no room, and didn't run the call. Ejecting it would waste the room that it has.</summary>
     Busy,
 
-    /// <summary>The endpoint refused the caller or the request. It's at fault only if the others accept them.</summary>
+    /// <summary>The endpoint refused the caller. That's an <see cref="Error"/> unless the call has an affinity key.</summary>
     Refused,
 
     /// <summary>The endpoint answered with an error, or too late. It's at fault only if the others do better with the same method.</summary>
     Error,
 
-    /// <summary>The endpoint failed, whatever the call was: it can't be reached, or its connection was lost.</summary>
+    /// <summary>The call wasn't sent, because there's no connection.</summary>
+    Unreachable,
+
+    /// <summary>The connection was lost during the call.</summary>
+    Lost,
+
+    /// <summary>The application says that the endpoint is at fault, whatever the call was.</summary>
     Failed,
 }

@@ -8,6 +8,9 @@ namespace RpcNet.Balancing;
 /// <param name="IsSticky">Whether only the key's owner may take the call.</param>
 internal readonly record struct CallRoute(string? Key, CanaryRule? Canary = null, bool IsCanary = false, bool IsSticky = false)
 {
+    /// <summary>Whether the other side's share is 0 %. That's how a version is rolled back, so no error moves the call there.</summary>
+    public bool IsRolledBack => !IsCanary && Canary is { Percent: 0 };
+
     /// <summary>Returns the call's side, or all servers if that side has no candidate left.</summary>
     public EndpointSnapshot FindSide(EndpointSnapshot all, ReadOnlySpan<RpcEndpoint> excluded) =>
         Canary is not null && all.GetSide(Canary, IsCanary) is var side && side.Candidates.Without(excluded).Count > 0 ? side : all;

@@ -3,7 +3,11 @@ namespace RpcNet.Balancing;
 /// <summary>Why an endpoint is ejected.</summary>
 internal enum EjectionCause
 {
+    /// <summary>The application or a director's clients have reported it.</summary>
     Failing,
+
+    /// <summary>Consecutive calls couldn't reach it, or lost their connection.</summary>
+    Disconnected,
 
     /// <summary>It gives errors that the others don't.</summary>
     Errors,

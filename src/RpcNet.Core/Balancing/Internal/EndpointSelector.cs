@@ -11,9 +11,6 @@ internal sealed class EndpointSelector
     /// <summary>The share of calls that a new endpoint gets at first.</summary>
     private const double LeastWarmShare = 0.1;
 
-    /// <summary>The share of its calls that a failing side keeps, to show when it works again.</summary>
-    private const double LeastTrialShare = 0.02;
-
     /// <summary>2⁶⁴ divided by the golden ratio. Its multiples meet a share after few calls, and follow no pattern of the calls.</summary>
     private const ulong LotStep = 0x9E3779B97F4A7C15;
 
@@ -110,14 +107,42 @@ internal sealed class EndpointSelector
             return false;
         }
 
-        var preferred = kind is null ? candidates : Health.Narrow(candidates, kind);
+        var limits = Health.FindLimits(kind);
+        if (limits is not null && WaitsWhenFull && kind is RpcMethod method)
+        {
+            // A failing endpoint always has room, so it would get all calls that otherwise wait in line.
+            var rest = candidates.Without([.. FindShunned(route, method, hasPlaces: false)]);
+            candidates = rest.Count > 0 && rest.Count < candidates.Count ? rest : candidates;
+        }
+
+        var preferred = limits?.Narrow(candidates) ?? candidates;
         endpoint = preferred[_pool.IsFixed ? 0 : balancer.Select(preferred, request)];
         if (snapshot.Established is { } established && preferred == snapshot.Candidates && !Admits(endpoint, snapshot, request))
         {
             endpoint = established[balancer.Select(established, request)];
         }
 
-        return !IsLoad(kind) || TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
+        var isSelected = !IsLoad(kind) || TryEnter(endpoint) || TryEnterLeastLoaded(candidates, out endpoint);
+        if (isSelected)
+        {
+            limits?.OnSelected(endpoint);
+        }
+
+        return isSelected;
+    }
+
+    /// <summary>Returns the failing endpoints whose free slots a call doesn't take, because it can wait for others.</summary>
+    /// <param name="hasPlaces">Whether this is about the endpoints at which the call already waits.</param>
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces)
+    {
+        if (route.IsSticky || Health.FindLimits(method) is not { } limits)
+        {
+            return [];
+        }
+
+        var shunned = Health.FindWorseThanWaiting(limits, hasPlaces);
+        var hasOthers = route.FindSide(Health.Snapshot, []).Candidates.Without([.. shunned]).Count > 0;
+        return hasOthers || IsTakenOver(route, method) ? shunned : [];
     }
 
     /// <summary>An ejected endpoint is only worth a wait as the owner of a key.</summary>
@@ -157,21 +182,19 @@ internal sealed class EndpointSelector
 
     /// <summary>
     /// Whether a call changes sides because all members of its side fail the method. Ejection can't do that: it needs calls
-    /// to others to compare with, and stops at half of the members. Each further error halves the calls that stay.
+    /// to others to compare with, and stops at half of the members.
     /// </summary>
     private bool IsTakenOver(in CallRoute route, RpcMethod method)
     {
-        var isRolledBack = route is { IsCanary: false, Canary.Percent: 0 };
-        var limit = Health.Options.FailuresBeforeEjection;
-        if (route is not { IsSticky: false, Canary: { } canary } || isRolledBack || limit == 0)
+        if (route is not { IsSticky: false, IsRolledBack: false, Canary: { } canary } || Health.FindLimits(method) is not { } limits)
         {
             return false;
         }
 
-        var all = Health.Snapshot;
-        return Health.FindShortestStreak(all.GetSide(canary, route.IsCanary).Candidates, method) - limit is >= 0 and int excess
-            && Health.FindShortestStreak(all.GetSide(canary, !route.IsCanary).Candidates, method) < limit
-            && _pool.Random.NextDouble() >= Math.Max(LeastTrialShare, Math.Pow(0.5, excess + 1.0));
+        RpcEndpoint[] broken = [.. Health.FindBroken(limits)];
+        var own = Health.Snapshot.GetSide(canary, route.IsCanary).Candidates;
+        var other = Health.Snapshot.GetSide(canary, !route.IsCanary).Candidates;
+        return own.Count > 0 && own.Without(broken).Count == 0 && other.Without(broken).Count > 0;
     }
 
     private EndpointSnapshot? FindFallback()

@@ -28,6 +28,9 @@ internal static partial class RoutingLog
     [LoggerMessage(4011, LogLevel.Debug, "A call to {Target} failed because every server has reached MaxCallsPerServer")]
     public static partial void AllFull(ILogger logger, string target);
 
+    [LoggerMessage(4014, LogLevel.Debug, "Server {Name} gets fewer calls of {Method} because {Reason}")]
+    public static partial void EndpointLimited(ILogger logger, string name, string method, string reason);
+
     [LoggerMessage(4030, LogLevel.Debug, "Closed the idle connection to {Name} at {Address}")]
     public static partial void ConnectionIdle(ILogger logger, string name, IPEndPoint address);
 

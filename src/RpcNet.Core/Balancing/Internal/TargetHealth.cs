@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using RpcNet.Diagnostics;
 
 namespace RpcNet.Balancing;
 
@@ -11,26 +10,18 @@ namespace RpcNet.Balancing;
 /// <remarks>Members that take <see cref="EndpointNotices"/>, and <see cref="Rebuild"/>, run under the pool's lock.</remarks>
 internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpoint, bool>? filter, RpcBalancingOptions options, ILogger logger)
 {
-    /// <summary>The largest share of the endpoints that may be ejected at the same time.</summary>
-    private const double MaxEjectedShare = 0.5;
-
-    /// <summary>
-    /// The largest share that may be ejected for being slow; at least one endpoint. If overload makes the endpoints slow, each ejection
-    /// makes it worse for the others.
-    /// </summary>
-    private const double MaxSlowShare = 0.1;
-
+    /// <summary>Bounds the memory of a caller that creates methods at run time.</summary>
     private const int MaxKinds = 1024;
-    private const int MaxRelapses = 3;
 
-    private static readonly TimeSpan MaxEjectionTime = TimeSpan.FromMinutes(5);
+    /// <summary>How long a sign of overload or of an outage counts: the default time of an ejection.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<object, OutlierDetector> _detectors = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<RpcEndpoint, EndpointEjection> _ejections = [];
-    private readonly LogLimiter _refusalLog = LogLimiter.ForCalls(pool.Time);
+    private readonly ConcurrentDictionary<object, MethodHealth> _methods = new(ReferenceEqualityComparer.Instance);
+    private readonly Ejections _ejections = new(pool, options, logger);
     private volatile EndpointSnapshot _snapshot = new([], static e => e.State, static _ => null);
     private long _changedAt;
+    private long? _outageAt;
+    private long? _longWaitAt;
 
     public string Name => name;
 
@@ -44,6 +35,9 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     /// <summary>The number of selectors that use this object. Guarded by the pool's lock.</summary>
     public int Users { get; set; }
 
+    /// <summary>Whether <see cref="Tick"/> has anything to do. Called under the pool's lock.</summary>
+    public bool NeedsTicks => !_ejections.IsEmpty || !_methods.IsEmpty || _snapshot.WarmingSince.Count > 0;
+
     public bool Includes(RpcEndpoint endpoint) => filter?.Invoke(endpoint) ?? true;
 
     /// <summary>Records the outcome of a call.</summary>
@@ -52,211 +46,232 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     /// <param name="duration">How long it took; null if that doesn't depend on the endpoint's speed.</param>
     /// <param name="outcome">What it shows about the endpoint.</param>
     /// <param name="affinityKey">The call's key, if it has one.</param>
-    public void Record(RpcEndpoint endpoint, object kind, TimeSpan? duration, CallOutcome outcome, string? affinityKey = null)
+    /// <param name="startedAt">The timestamp of its start; null if that follows from the duration.</param>
+    public void Record(
+        RpcEndpoint endpoint, object kind, TimeSpan? duration, CallOutcome outcome, string? affinityKey = null, long? startedAt = null)
     {
-        var (now, frequency) = (pool.Time.GetTimestamp(), pool.Time.TimestampFrequency);
-        var failures = endpoint.Record(duration, outcome, now, frequency);
-        if (outcome == CallOutcome.Answered && endpoint.Ejection is { Cause: EjectionCause.Unreachable })
+        var now = pool.Time.GetTimestamp();
+        endpoint.Record(duration, outcome, now, pool.Time.TimestampFrequency);
+        if (endpoint is { IsUnreachable: false, Ejection.Cause: EjectionCause.Unreachable })
         {
             Readmit(endpoint);
         }
+        else if (endpoint.IsUnreachable && AreAllUnreachable())
+        {
+            var isKnown = IsRecent(_outageAt);
+            _outageAt = now;
+            if (!isKnown)
+            {
+                pool.Change(ForgiveOutage);
+            }
+        }
 
-        if (_snapshot.All.Length < 2 || DetectorOf(kind) is not { } detector)
+        // All calls with one key may go to the same server. It then refuses more than the others, but it isn't faulty.
+        var isAboutKey = affinityKey is not null && outcome is CallOutcome.Refused or CallOutcome.Busy;
+        if (isAboutKey || _snapshot.All.Length < 2 || IsAway(endpoint) || MethodOf(kind) is not { } method)
         {
             return;
         }
 
-        var statistics = detector.Record(endpoint, outcome, affinityKey, now - (long)((duration?.TotalSeconds ?? 0) * frequency), now);
-        var limit = options.FailuresBeforeEjection;
-        switch (outcome)
+        if (outcome == CallOutcome.Answered)
         {
-            case CallOutcome.Answered:
-                detector.Pauses.OnAnswer(endpoint);
-                statistics.Durations.Add(duration);
-                break;
-            case CallOutcome.Busy when affinityKey is null:
-                detector.Pauses.OnBusy(endpoint, _snapshot.Candidates);
-                break;
-            case var _ when limit == 0 || endpoint.ListedState != RpcEndpointState.Ready:
-                break;
-            case CallOutcome.Failed when failures >= limit:
-                Eject(endpoint, $"{failures} consecutive calls failed");
-                break;
-            case CallOutcome.Error:
+            startedAt ??= now - (long)((duration?.TotalSeconds ?? 0) * pool.Time.TimestampFrequency);
+            method.AddAnswer(endpoint, duration, startedAt.Value, _snapshot.Candidates);
+            return;
+        }
 
-            // All calls with one key may go to the same server. It then refuses more than the others, but it isn't faulty.
-            case CallOutcome.Refused when affinityKey is null:
-                var relapses = detector.Pauses.OnError(endpoint, _snapshot.Candidates, affinityKey, limit);
-                if (outcome == CallOutcome.Error && statistics.ErrorsInARow >= limit && detector.OthersSucceed(statistics))
-                {
-                    Eject(endpoint, $"{statistics.ErrorsInARow} consecutive calls failed", EjectionCause.Errors);
-                }
-                else if (relapses >= MaxRelapses)
-                {
-                    Eject(endpoint, "it keeps failing or refusing calls that the others answer", EjectionCause.Errors);
-                }
-
-                break;
+        var verdict = method.AddFault(endpoint, outcome, affinityKey, _snapshot.Candidates, out var isNew);
+        if (verdict.Action == HealthAction.Avoid)
+        {
+            Eject(endpoint, verdict.Reason, verdict.Cause);
+        }
+        else if (verdict.Action == HealthAction.Limit && isNew)
+        {
+            RoutingLog.EndpointLimited(logger, endpoint.Name, (kind as RpcMethod)?.FullName ?? name, verdict.Reason);
         }
     }
 
-    /// <inheritdoc cref="EndpointPauses.Narrow"/>
-    public EndpointSet Narrow(EndpointSet candidates, object kind) =>
-        candidates.Count > 1 && _detectors.TryGetValue(kind, out var known) ? known.Pauses.Narrow(candidates) : candidates;
+    /// <summary>Notes that a call has waited for most of its time. The target needs all the capacity that it has.</summary>
+    public void OnLongWait() => _longWaitAt = pool.Time.GetTimestamp();
 
-    /// <summary>Returns the fewest errors in a row at any endpoint; 0 if all errors are old, and null without endpoints.</summary>
-    public int? FindShortestStreak(EndpointSet endpoints, object kind)
-    {
-        var detector = _detectors.GetValueOrDefault(kind);
-        int? shortest = null;
-        var isRecent = false;
-        foreach (var endpoint in endpoints.Endpoints)
-        {
-            if (detector?.Find(endpoint) is not { Streak: > 0 } statistics || MayBeOverloaded(endpoint))
-            {
-                return 0;
-            }
+    /// <summary>Returns a method's health if it limits any endpoint; usually null.</summary>
+    public MethodHealth? FindLimits(object? kind) =>
+        kind is not null && _methods.TryGetValue(kind, out var method) && method.HasLimits ? method : null;
 
-            shortest = Math.Min(shortest ?? int.MaxValue, statistics.Streak);
-            isRecent |= IsRecent(statistics.LastErrorAt);
-        }
+    /// <summary>Returns the paused endpoints whose last calls of a method have all failed, lately, and not from overload.</summary>
+    public List<RpcEndpoint> FindBroken(MethodHealth method) => method.FindFirmlySkipped(hasPlaces: false).FindAll(
+        e => FailsEveryCall(e, method) && IsRecent(method.Find(e).LastFailure.Timestamp) && !MayBeOverloaded(e));
 
-        return isRecent || shortest is null ? shortest : 0;
-    }
+    /// <summary>Returns the paused endpoints. While waiting calls are about to expire, those that answer some calls are left out.</summary>
+    /// <inheritdoc cref="MethodHealth.FindFirmlySkipped"/>
+    public List<RpcEndpoint> FindWorseThanWaiting(MethodHealth method, bool hasPlaces) =>
+        method.FindFirmlySkipped(hasPlaces).FindAll(e => !IsRecent(_longWaitAt) || FailsEveryCall(e, method));
 
     /// <summary>Ejects an endpoint for a while, within the limit on ejections.</summary>
     public void Eject(RpcEndpoint endpoint, string reason, EjectionCause cause = EjectionCause.Failing) =>
-        pool.Change(notices => Eject(new Outlier(endpoint, reason, cause), notices));
+        pool.Change(notices => Eject(endpoint, reason, cause, notices));
 
     /// <summary>The ejection from this target that is in force, or null. Called under the pool's lock.</summary>
     public EndpointEjection? EjectionOf(RpcEndpoint endpoint) =>
-        _ejections.GetValueOrDefault(endpoint) is { IsOver: false } own ? own : this == pool.All ? null : pool.All.EjectionOf(endpoint);
-
-    /// <summary>Whether <see cref="Tick"/> has anything to do. Called under the pool's lock.</summary>
-    public bool NeedsTicks => _ejections.Count > 0 || !_detectors.IsEmpty || _snapshot.WarmingSince.Count > 0;
+        _ejections.Find(endpoint) is { IsOver: false } own ? own : this == pool.All ? null : pool.All.EjectionOf(endpoint);
 
     public void Rebuild(IEnumerable<RpcEndpoint> endpoints)
     {
-        var before = _snapshot.Candidates;
-        _changedAt = before.Count > 0 ? pool.Time.GetTimestamp() : _changedAt;
+        var before = _snapshot;
+        if (before.Candidates.Count > 0)
+        {
+            _changedAt = pool.Time.GetTimestamp();
+        }
+
         _snapshot = new EndpointSnapshot([.. endpoints.Where(Includes)], e => e.StateWith(EjectionOf(e)), WarmingSince);
         if (NeedsTicks)
         {
             pool.StartTicking();
         }
 
-        if (!_detectors.IsEmpty)
+        // What an endpoint did before it was suspected, drained or removed says nothing about what it does when it's back.
+        foreach (var endpoint in before.All.Where(e => IsAway(e) || !Includes(e)))
         {
-            // What an endpoint did before it was away says nothing, and the others' windows must cover the same time as its own.
-            foreach (var returned in _snapshot.Candidates.Without(before.Endpoints).Endpoints)
-            {
-                Forget(returned);
-            }
+            Forget(endpoint);
         }
     }
 
-    /// <summary>Ends expired ejections and warm-ups, and compares the endpoints with each other.</summary>
+    /// <summary>Ends expired ejections, limits and warm-ups, and compares the endpoints' speeds.</summary>
     public void Tick(EndpointNotices notices)
     {
-        foreach (var (endpoint, ejection) in _ejections.ToArray())
+        foreach (var (endpoint, ejection) in _ejections.All)
         {
             if (endpoint.State == RpcEndpointState.Gone)
             {
-                _ejections.Remove(endpoint);
+                _ejections.Withdraw(endpoint, "it's gone", notices);
             }
-            else if (pool.Time.GetTimestamp() >= ejection.Until || IsNeeded(endpoint, ejection.Cause))
+            else if (pool.Time.GetTimestamp() >= ejection.Until || IsSpared(endpoint, ejection.Cause))
             {
-                Readmit(endpoint, notices);
+                _ejections.End(endpoint, notices);
             }
         }
 
         notices.Any |= _snapshot.WarmingSince.Keys.Any(e => WarmingSince(e) is null);
-        foreach (var outlier in _detectors.SelectMany(static d => d.Value.Evaluate()).Where(_ => options.FailuresBeforeEjection > 0))
+        foreach (var (endpoint, verdict) in _methods.SelectMany(static m => m.Value.Tick()))
         {
-            Eject(outlier, notices);
+            if (verdict.Action == HealthAction.Avoid)
+            {
+                Eject(endpoint, verdict.Reason, verdict.Cause, notices);
+            }
         }
     }
 
-    private OutlierDetector? DetectorOf(object kind)
+    /// <summary>An address that has never answered may be one that this host can't reach at all.</summary>
+    private static bool MayBeOutage(RpcEndpoint endpoint, EjectionCause cause) =>
+        cause == EjectionCause.Disconnected || (cause == EjectionCause.Unreachable && endpoint.HasAnswered);
+
+    /// <summary>Whether calls skip an endpoint because of what the resolver says.</summary>
+    private bool IsAway(RpcEndpoint endpoint) => endpoint.ListedState != RpcEndpointState.Ready
+        && !_snapshot.Candidates.Endpoints.Contains<RpcEndpoint>(endpoint, ReferenceEqualityComparer.Instance);
+
+    private MethodHealth? MethodOf(object kind)
     {
-        if (!_detectors.TryGetValue(kind, out var detector) && _detectors.Count < MaxKinds)
+        if (!_methods.TryGetValue(kind, out var method) && _methods.Count < MaxKinds)
         {
-            detector = _detectors.GetOrAdd(kind, new OutlierDetector(new(pool.Time, pool.Random)));
+            method = _methods.GetOrAdd(kind, new MethodHealth(pool.Time, options));
             pool.StartTicking();
         }
 
-        return detector;
+        return method;
     }
 
-    /// <summary>Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.</summary>
-    private bool IsNeeded(RpcEndpoint endpoint, EjectionCause cause) => cause is EjectionCause.Errors or EjectionCause.Slow
-        && IsRecent(endpoint.AnsweredAt)
-        && (_snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt)) || KeepsShare(endpoint, cause));
+    private void Readmit(RpcEndpoint endpoint) => pool.Change(notices => _ejections.End(endpoint, notices));
 
-    /// <summary>A canary's sides have unequal loads, so the last member of a side isn't ejected for what load can cause.</summary>
-    private bool KeepsShare(RpcEndpoint endpoint, EjectionCause cause) => (cause == EjectionCause.Slow || MayBeOverloaded(endpoint))
-        && pool.FindCanary?.Invoke() is { } canary
-        && _snapshot.GetSide(canary, canary.Matches(endpoint.Tags)).Candidates.Without([endpoint]).Count == 0;
+    private void Eject(RpcEndpoint endpoint, string reason, EjectionCause cause, EndpointNotices notices)
+    {
+        var isInUse = endpoint.State != RpcEndpointState.Gone && EjectionOf(endpoint) is null;
+        if (!isInUse || _snapshot.All.Length < 2 || IsSpared(endpoint, cause))
+        {
+            return;
+        }
+
+        endpoint.ClearUnansweredCalls();
+        if (_ejections.TryBegin(endpoint, cause, reason, [.. _snapshot.All.Select(EjectionOf)], notices))
+        {
+            foreach (var (_, method) in _methods)
+            {
+                method.OnEjected(endpoint);
+            }
+        }
+    }
+
+    /// <summary>Whether an ejection would do more harm than good. It then doesn't begin, or ends early.</summary>
+    private bool IsSpared(RpcEndpoint endpoint, EjectionCause cause) => cause switch
+    {
+        // After an outage, the connections don't all return at the same moment.
+        _ when MayBeOutage(endpoint, cause) => IsRecent(_outageAt),
+        EjectionCause.Errors or EjectionCause.Slow => IsCapacityNeeded(endpoint) || KeepsShare(endpoint, cause),
+        _ => false,
+    };
+
+    /// <summary>Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.</summary>
+    private bool IsCapacityNeeded(RpcEndpoint endpoint) =>
+        IsRecent(_longWaitAt) || (IsRecent(endpoint.AnsweredAt) && _snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt)));
+
+    /// <summary>Ejecting the last member of a side moves its calls to the other side. Load must not do that, nor undo a rollback.</summary>
+    private bool KeepsShare(RpcEndpoint endpoint, EjectionCause cause)
+    {
+        if (pool.FindCanary?.Invoke() is not { } canary)
+        {
+            return false;
+        }
+
+        var isCanary = canary.Matches(endpoint.Tags);
+        var isLast = _snapshot.GetSide(canary, isCanary).Candidates.Without([endpoint]).Count == 0;
+        var mayBeLoad = MayBeOverloaded(endpoint) || (cause == EjectionCause.Slow && IsRecent(endpoint.AnsweredAt));
+        return isLast && (mayBeLoad || (!isCanary && canary.Percent == 0));
+    }
+
+    private bool FailsEveryCall(RpcEndpoint endpoint, MethodHealth method) =>
+        method.Find(endpoint).FailuresInARow >= options.FailuresBeforeEjection;
 
     private bool MayBeOverloaded(RpcEndpoint endpoint) => IsRecent(endpoint.LateAt) && IsRecent(endpoint.AnsweredAt);
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && pool.Time.GetElapsedTime(at) < Lately;
 
-    private void Eject(Outlier outlier, EndpointNotices notices)
+    private bool AreAllUnreachable()
     {
-        var (endpoint, reason, cause) = outlier;
-        var all = _snapshot.All;
-        if (endpoint.State == RpcEndpointState.Gone || EjectionOf(endpoint) is not null || all.Length < 2 || IsNeeded(endpoint, cause))
+        foreach (var endpoint in _snapshot.Candidates.Endpoints)
         {
-            return;
+            if (!endpoint.IsUnreachable)
+            {
+                return false;
+            }
         }
 
-        Forget(endpoint);
-        var ejected = all.Count(e => EjectionOf(e) is not null);
-        var slow = all.Count(e => EjectionOf(e) is { Cause: EjectionCause.Slow });
-        if ((cause != EjectionCause.Unreachable && ejected + 1 > MaxEjectedShare * all.Length)
-            || (cause == EjectionCause.Slow && slow + 1 > Math.Max(1, MaxSlowShare * all.Length)))
-        {
-            _refusalLog.Log(count => RoutingLog.EjectionRefused(logger, endpoint.Name, reason, ejected, all.Length, count));
-            return;
-        }
-
-        var earlier = _ejections.GetValueOrDefault(endpoint) is { } last && pool.Time.GetElapsedTime(last.Until) <= options.EjectionTime * 5 ? last.Count : 0;
-        var pause = cause == EjectionCause.Unreachable ? TimeSpan.FromSeconds(1 << Math.Min(earlier, 5)) : options.EjectionTime * (earlier + 1);
-        pause = pause < MaxEjectionTime ? pause : MaxEjectionTime;
-        _ejections[endpoint] = new EndpointEjection(cause, reason, Timestamps.After(pause, pool.Time), earlier + 1);
-        pool.StartTicking();
-        RoutingMetrics.Ejections.Add(1);
-        reason = FormattableString.Invariant($"{reason}; for {pause.TotalSeconds:0.#} s");
-        notices.Ejected.Add((endpoint, reason));
-        pool.UpdateState(endpoint, reason, notices);
+        return true;
     }
 
-    private void Readmit(RpcEndpoint endpoint) => pool.Change(notices => Readmit(endpoint, notices));
-
-    private void Readmit(RpcEndpoint endpoint, EndpointNotices notices)
+    /// <summary>A caller that reaches nobody is probably the one that's away, so its failures say nothing about the endpoints.</summary>
+    private void ForgiveOutage(EndpointNotices notices)
     {
-        if (_ejections.GetValueOrDefault(endpoint) is { IsOver: false } ejection)
+        foreach (var endpoint in _snapshot.All)
         {
-            _ejections[endpoint] = ejection with { IsOver = true, Until = pool.Time.GetTimestamp() };
             Forget(endpoint);
-            pool.UpdateState(endpoint, "its ejection is over", notices);
+            if (_ejections.Find(endpoint) is { } ejection && MayBeOutage(endpoint, ejection.Cause))
+            {
+                _ejections.Withdraw(endpoint, "no server can be reached, so the fault may be here", notices);
+            }
         }
     }
 
-    /// <summary>Clears an endpoint's counts, so that failures that led to an ejection don't cause the next one.</summary>
     private void Forget(RpcEndpoint endpoint)
     {
-        endpoint.ForgetFailures();
-        foreach (var (_, detector) in _detectors)
+        endpoint.ClearUnansweredCalls();
+        foreach (var (_, method) in _methods)
         {
-            detector.Forget(endpoint);
+            method.Forget(endpoint);
         }
     }
 
     private long? WarmingSince(RpcEndpoint endpoint)
     {
-        long?[] starts = [endpoint.ReadySince, _ejections.GetValueOrDefault(endpoint)?.Until, pool.All._ejections.GetValueOrDefault(endpoint)?.Until];
+        long?[] starts = [endpoint.ReadySince, _ejections.Find(endpoint)?.Until, pool.All._ejections.Find(endpoint)?.Until];
         return starts.Max() is { } since && pool.Time.GetElapsedTime(since) < options.SlowStart ? since : null;
     }
 }

@@ -275,7 +275,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         catch (RpcSerializationException e)
         {
             throw new RpcFaultException(
-                RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"The arguments of {Method.Descriptor.FullName} can't be read"), innerException: e);
+                RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, Faults.DescribeUnreadableArguments(Method.Descriptor)), innerException: e);
         }
     }
 

@@ -2,12 +2,16 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>Records what a channel's attempts show about its servers, and reports decisions to logs, metrics and events.</summary>
 internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions options, ILogger logger)
 {
+    /// <summary>If a call has waited for this share of its timeout, the calls behind it are about to expire.</summary>
+    private const double LongWaitShare = 2.0 / 3;
+
     private readonly EndpointPool _pool = selector.Pool;
     private readonly ConcurrentDictionary<RpcMethod, LatencyHistogram> _latencies = new(ReferenceEqualityComparer.Instance);
     private readonly LogLimiter _retriedLog = LogLimiter.ForCalls(selector.Pool.Time);
@@ -20,17 +24,24 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     public Outage Outage { get; } = new(selector.Pool.Time);
 
     /// <summary>What a fault says about the server's health.</summary>
-    public static CallOutcome OutcomeOf(RpcFaultException fault) => fault switch
+    public static CallOutcome OutcomeOf(RpcFaultException fault, RpcMethod method) => fault switch
     {
         { ErrorName: not null } => CallOutcome.Answered,
         { Origin: FaultOrigin.Withheld } => CallOutcome.Refused,
-        { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => CallOutcome.Failed,
+        { Origin: FaultOrigin.Connecting or FaultOrigin.Connection, MayHaveExecuted: false } => CallOutcome.Unreachable,
+        { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } => CallOutcome.Lost,
+        { Origin: FaultOrigin.Backpressure } => CallOutcome.Busy,
         { Status: RpcStatusCode.Unavailable or RpcStatusCode.Internal or RpcStatusCode.Unknown or RpcStatusCode.DataLoss } => CallOutcome.Error,
-        { Status: RpcStatusCode.DeadlineExceeded } => CallOutcome.Error,
+        { Status: RpcStatusCode.DeadlineExceeded or RpcStatusCode.Unimplemented } => CallOutcome.Error,
+        { Status: RpcStatusCode.InvalidArgument } when BreaksContract(fault, method) => CallOutcome.Error,
         { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false } => CallOutcome.Busy,
         { Status: RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated or RpcStatusCode.ResourceExhausted } => CallOutcome.Refused,
         _ => CallOutcome.Answered,
     };
+
+    /// <summary>Whether a server is down or takes no calls, as when it's shutting down.</summary>
+    public static bool IsOutOfService(RpcFaultException fault) => fault is { ErrorName: null, Origin: not FaultOrigin.Withheld }
+        and ({ Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false });
 
     /// <summary>The time after which a call of this method is also sent to a second server; null for never.</summary>
     public TimeSpan? HedgingDelay(RpcMethod method)
@@ -64,9 +75,9 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             return;
         }
 
+        Outage.OnAnswer(attempt.StartedAt);
         if (call.Method == ChannelContext.Connect)
         {
-            Outage.OnAnswer(attempt.StartedAt);
             return;
         }
 
@@ -96,16 +107,25 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             return;
         }
 
-        endpoint.LateAt = fault.Status == RpcStatusCode.DeadlineExceeded ? _pool.Time.GetTimestamp() : endpoint.LateAt;
-        var outcome = OutcomeOf(fault);
-        if (outcome == CallOutcome.Failed)
+        if (fault.Status == RpcStatusCode.DeadlineExceeded)
+        {
+            endpoint.LateAt = _pool.Time.GetTimestamp();
+        }
+
+        if (IsOutOfService(fault))
         {
             _pool.Refresh();
-            if (!_pool.WatchesHealth && !fault.MayHaveExecuted)
-            {
-                // A name often has addresses that this host can't reach, such as IPv6 ones, and DNS doesn't drop them.
-                selector.Health.Eject(endpoint, "it can't be reached", EjectionCause.Unreachable);
-            }
+        }
+        else
+        {
+            Outage.OnAnswer(attempt.StartedAt);
+        }
+
+        var outcome = OutcomeOf(fault, call.Method);
+        if (outcome == CallOutcome.Unreachable && !_pool.WatchesHealth)
+        {
+            // A name often has addresses that this host can't reach, such as IPv6 ones, and DNS doesn't drop them.
+            selector.Health.Eject(endpoint, "it can't be reached", EjectionCause.Unreachable);
         }
 
         // A status such as NotFound comes at once, so a server with fewer of them would look slow.
@@ -118,6 +138,11 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         if (step.IsOutage)
         {
             Outage.Begin(selector.Health.EmptySince);
+        }
+
+        if (step.Fault is { Status: RpcStatusCode.DeadlineExceeded })
+        {
+            selector.Health.OnLongWait();
         }
 
         if (step.IsOutage || step.Kind == StepKind.PassOver)
@@ -177,6 +202,11 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         _pool.OnDecision(RoutingDecisionKind.Hedged, second, call.Method.FullName, $"{first.Name} hasn't answered");
     }
 
+    /// <summary>Whether the server can't read the request, or its validation rejects it. The handler's own checks don't count.</summary>
+    private static bool BreaksContract(RpcFaultException fault, RpcMethod method) =>
+        fault is { MayHaveExecuted: false } or { ValidationErrors.Count: > 0 }
+        || fault.Message.Contains(Faults.DescribeUnreadableArguments(method), StringComparison.Ordinal);
+
     private void OnFailedOver(RpcMethod method, RpcEndpoint endpoint, string reason)
     {
         RoutingMetrics.Failovers.Add(1);
@@ -203,14 +233,17 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     {
         // How long a stream takes depends on its content, not on the server's speed.
         TimeSpan? duration = isTimed && call.Method.Kind == RpcMethodKind.Unary ? _pool.Time.GetElapsedTime(attempt.StartedAt) : null;
-        selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.AffinityKey);
-        if (outcome != CallOutcome.Failed)
+        selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.AffinityKey, attempt.StartedAt);
+        if (attempt.SlotTicket != SlotTickets.None && HasWaitedLong(call, attempt))
         {
-            Outage.OnAnswer(attempt.StartedAt);
+            selector.Health.OnLongWait();
         }
 
         return duration;
     }
+
+    private bool HasWaitedLong(ClientCall call, in Attempt attempt) =>
+        call.Deadline.Remaining + _pool.Time.GetElapsedTime(attempt.StartedAt) < call.Timeout * (1 - LongWaitShare);
 
     private LatencyHistogram Latencies(RpcMethod method) => _latencies.GetOrAdd(method, static _ => new LatencyHistogram());
 }

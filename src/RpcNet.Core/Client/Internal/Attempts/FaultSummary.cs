@@ -35,7 +35,7 @@ internal sealed class FaultSummary(RpcMethod method)
     /// <summary>Restates a fault for the whole call. An application's answer keeps its message; others name the servers.</summary>
     public RpcFaultException Conclude(RpcFaultException fault, RpcEndpoint? server)
     {
-        var isAboutServers = AttemptRecorder.OutcomeOf(fault) == CallOutcome.Failed || RetryPolicy.IsUnknownMethod(fault);
+        var isAboutServers = AttemptRecorder.IsOutOfService(fault) || RetryPolicy.IsUnknownMethod(fault);
         var message = isAboutServers && _failedAt.Count > 1
             ? $"{method.FullName} failed at {string.Join(", ", _failedAt.Select(static e => e.Name))}: {fault.Message}"
             : server is null ? fault.Message : ServerHint.Add(fault, method, Describe(server));

@@ -66,6 +66,9 @@ internal sealed class ServerPicker(
 
     public bool Lacks(RpcEndpoint server, RpcMethod method) => unimplemented.Of(method).Contains(server);
 
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces) =>
+        selector.FindShunned(route, method, hasPlaces);
+
     public bool HasRoom(RpcEndpoint[] excluded) => selector.HasRoom(excluded);
 
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) => selector.CreateFault(excluded);

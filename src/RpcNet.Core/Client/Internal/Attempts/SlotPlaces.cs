@@ -7,10 +7,11 @@ namespace RpcNet.Client.Internal;
 internal sealed record SlotPlace(RpcEndpoint Server, long Ticket, bool IsSpare);
 
 /// <summary>The part of <see cref="Failover"/> that knows where a call waits for a slot.</summary>
-internal sealed class SlotPlaces(IServerView servers)
+internal sealed class SlotPlaces(IServerView servers, CallTraits call)
 {
     private readonly List<SlotPlace> _places = [];
     private SlotPlace? _granted;
+    private bool _canWait = call.WaitsWhenFull;
 
     public IReadOnlyList<SlotPlace> All => _places;
 
@@ -19,14 +20,42 @@ internal sealed class SlotPlaces(IServerView servers)
     /// <summary>The place whose server keeps a slot for the call.</summary>
     public SlotPlace? Granted => _places.Find(p => p == _granted);
 
-    /// <summary>The servers that a waiting call doesn't ask. An ejected server has free slots, but waiting is better.</summary>
-    public IEnumerable<RpcEndpoint> Excluded =>
-        !Exist ? []
-        : Granted is { } granted ? servers.Snapshot.All.Remove(granted.Server)
-        : _places.Count == SlotTickets.MaxPlaces ? servers.Snapshot.All
-        : servers.Snapshot.All.Except(servers.Snapshot.Candidates.Endpoints.ToArray()).Concat(_places.Select(static p => p.Server));
+    /// <summary>The servers that a waiting call doesn't ask. An ejected or failing server has free slots, but waiting is better.</summary>
+    public IEnumerable<RpcEndpoint> Excluded
+    {
+        get
+        {
+            var all = servers.Snapshot.All;
+            if (!Exist)
+            {
+                return Shunned;
+            }
 
-    public void Add(RpcEndpoint server, long ticket) => _places.Add(new SlotPlace(server, ticket, IsSpare: Exist));
+            if (Granted is { } granted)
+            {
+                return all.Remove(granted.Server);
+            }
+
+            if (_places.Count == SlotTickets.MaxPlaces)
+            {
+                return all;
+            }
+
+            return [.. all.Except(servers.Snapshot.Candidates.Endpoints.ToArray()), .. Shunned, .. _places.Select(static p => p.Server)];
+        }
+    }
+
+    /// <summary>Until a call knows that it can wait, a failing server is better than none.</summary>
+    private List<RpcEndpoint> Shunned => _canWait ? servers.FindShunned(call.Route, call.Method, hasPlaces: false) : [];
+
+    /// <summary>Whether the call waits for other servers because this one fails.</summary>
+    public bool Shuns(RpcEndpoint server) => _canWait && Shunned.Contains(server);
+
+    public void Add(RpcEndpoint server, long ticket)
+    {
+        _places.Add(new SlotPlace(server, ticket, IsSpare: Exist));
+        _canWait = true;
+    }
 
     public void Remove(SlotPlace? place) => _places.RemoveAll(p => p == place);
 
@@ -45,9 +74,11 @@ internal sealed class SlotPlaces(IServerView servers)
         _places.RemoveAll(p => losesAll || p == place);
     }
 
-    /// <summary>Leaves servers that drain, and ejected ones if the call also waits at a healthy server.</summary>
+    /// <summary>Leaves servers that drain or fail, and ejected ones if the call also waits at a healthy server.</summary>
     public void LeaveUnfitServers()
     {
+        var shunned = servers.FindShunned(call.Route, call.Method, hasPlaces: true);
+        _places.RemoveAll(p => shunned.Contains(p.Server));
         var snapshot = servers.Snapshot;
         var fit = _places.Exists(p => Has(snapshot.Candidates, p)) ? snapshot.Candidates : snapshot.LastResort;
         _places.RemoveAll(p => !Has(fit, p));
