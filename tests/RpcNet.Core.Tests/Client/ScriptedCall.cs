@@ -97,6 +97,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public bool Lacks(RpcEndpoint server, RpcMethod method) => RetryPolicy.IsUnknownMethod(((ScriptedServer)server).Answer(Time));
 
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces) => [];
+
     public bool HasRoom(RpcEndpoint[] excluded) => servers.Except(excluded).Any();
 
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) =>

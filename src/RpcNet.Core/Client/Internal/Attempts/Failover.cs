@@ -68,7 +68,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public RpcEndpoint[] Excluded =>
         [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Places.Excluded, .. Foreign];
 
-    public SlotPlaces Places { get; } = new(servers);
+    public SlotPlaces Places { get; } = new(servers, call);
 
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
@@ -79,7 +79,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
 
     private IEnumerable<RpcEndpoint> Foreign =>
-        call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method));
+        call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method) || Places.Shuns(s));
 
     private bool IsRunning => With(Standing.Running).Count > 0;
 
@@ -392,6 +392,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private bool ShowsUnfit(RpcFaultException fault) => fault switch
     {
         { Status: RpcStatusCode.ResourceExhausted } or { Origin: FaultOrigin.Backpressure } => false,
+        { Origin: FaultOrigin.Server or FaultOrigin.Application } when call.Route is { IsRolledBack: true, IsSticky: false } => false,
         _ when !call.Route.IsSticky => true,
         { Origin: FaultOrigin.Connection } => false,
         _ => fault is { Status: RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented, MayHaveExecuted: false },

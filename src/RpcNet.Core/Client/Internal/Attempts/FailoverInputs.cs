@@ -74,6 +74,9 @@ internal interface IServerView
     /// <summary>Whether the server has said that it doesn't know the method.</summary>
     bool Lacks(RpcEndpoint server, RpcMethod method);
 
+    /// <inheritdoc cref="EndpointSelector.FindShunned"/>
+    List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces);
+
     /// <summary>Whether a server that isn't excluded can take a call.</summary>
     bool HasRoom(RpcEndpoint[] excluded);
 
