@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Balancing;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Cluster;
@@ -18,6 +19,12 @@ public sealed class CanaryTests : TargetTests
         [TargetKind.Cluster, TargetKind.Director], [5, 100], [default, LoadBalancingStrategy.ConsistentHash]));
 
     public static IEnumerable<ITheoryDataRow> OverloadedSides => TestRun.Rows(new MatrixTheoryData<int, bool>([5, 95], [true, false]));
+
+    public static IEnumerable<ITheoryDataRow> StableErrors => TestRun.Rows(new MatrixTheoryData<TargetKind, RpcStatusCode, bool>(
+        [TargetKind.Cluster, TargetKind.Director], [RpcStatusCode.Unavailable, RpcStatusCode.Internal], [false, true]));
+
+    public static IEnumerable<ITheoryDataRow> ChangedContracts => TestRun.Rows(new MatrixTheoryData<TargetKind, JobKind, bool>(
+        [TargetKind.Cluster, TargetKind.Director], [JobKind.Write, JobKind.Download, JobKind.Upload], [false, true]));
 
     [Theory]
     [MemberData(nameof(Tagged))]
@@ -232,6 +239,87 @@ public sealed class CanaryTests : TargetTests
         await d.RepeatAsync(200, _ => client.RunAsync(new Job()));
 
         Assert.InRange(d.Runs.Count(static run => IsCanary(run.Worker)), least, most);
+    }
+
+    [Theory]
+    [MemberData(nameof(StableErrors))]
+    public async Task Canary_WithoutAShare_GetsNoCallBecauseOfErrors(TargetKind kind, RpcStatusCode status, bool hasRun)
+    {
+        await using var d = await StartAsync(percent: 0, header: "x-canary");
+        var client = d.Client(kind);
+        var tester = client.WithMetadata(new() { { "x-canary", "true" } });
+        d.OnJob = (worker, _, _) =>
+            IsCanary(worker.Name) ? Task.CompletedTask : throw new RpcFaultException(status, "Not now.") { MayHaveExecuted = hasRun };
+
+        // The tester's calls show that the canary does better.
+        await d.OfferAsync(84, milliseconds: 10, i => (i % 4 == 0 ? tester : client).RunAsync(new Job(JobKinds[i % 7], Id: i)));
+
+        Assert.DoesNotContain(d.Runs, static run => IsCanary(run.Worker) && run.Job.Id % 4 != 0);
+    }
+
+    [Theory]
+    [MemberData(nameof(ChangedContracts))]
+    public async Task Canary_ThatCannotReadTheRequest_LosesItsShare(TargetKind kind, JobKind job, bool hasKeys)
+    {
+        await using var d = await StartAsync(percent: 10, static worker => worker.After = builder =>
+        {
+            var rpc = builder.Services.AddRpcNet();
+            _ = IsCanary(worker.Name) ? rpc.AddService<IChangedPrices, Prices>() : rpc.AddService<IPrices, Prices>();
+        });
+        var prices = d.Channel(kind).CreateClient<IPrices>();
+
+        var outcomes = await d.OfferAsync(1000, milliseconds: 10, async i =>
+        {
+            var client = prices.WithCallOptions(new() { AffinityKey = hasKeys ? $"tenant-{i}" : null });
+            return await (job switch
+            {
+                JobKind.Download => client.WatchAsync("tea").LastAsync(),
+                JobKind.Upload => client.SumAsync(AsyncEnumerable.Repeat("tea", 1)),
+                _ => client.GetAsync("tea"),
+            });
+        });
+
+        var failures = outcomes.Count(static outcome => outcome == "InvalidArgument");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{failures} calls failed");
+        Assert.InRange(failures, 1, 10);
+    }
+
+    [Theory]
+    [InlineData(RpcStatusCode.NotFound, 0)]
+    [InlineData(RpcStatusCode.InvalidArgument, 0.3)]
+    [InlineData(RpcStatusCode.InvalidArgument, 1)]
+    public async Task Share_WithOrdinaryErrorsOrRequestsThatNoServerCanRead_Holds(RpcStatusCode status, double unreadableShare)
+    {
+        await using var d = await StartAsync(
+            percent: 10, static worker => worker.After = builder => builder.Services.AddRpcNet().AddService<IPrices, Prices>());
+        var channel = d.Channel(TargetKind.Cluster);
+        var selected = 0;
+        d.Front.Get<WorkerRegistry>().Endpoints.DecisionMade += decision =>
+            Interlocked.Add(ref selected, decision.Kind == RoutingDecisionKind.Selected && IsCanary(decision.Endpoint!.Name) ? 1 : 0);
+        d.OnJob = (worker, _, _) => IsCanary(worker.Name) ? throw new RpcFaultException(status, "Not here.") : Task.CompletedTask;
+        var random = new Random(1);
+        var isUnreadable = Enumerable.Range(0, 500).Select(_ => random.NextDouble() < unreadableShare).ToList();
+
+        var outcomes = await d.OfferAsync(500, milliseconds: 10, async i => isUnreadable[i]
+            ? await channel.CreateClient<IChangedPrices>().GetAsync([1])
+            : await channel.CreateClient<IJobs>().RunAsync(new Job()));
+
+        Assert.Contains($"{status}", outcomes);
+        Assert.InRange(selected, 47, 58);
+    }
+
+    [Fact]
+    public async Task Canary_BeginsToThrowWhileJobsWaitForIt_FailsFewOfThem()
+    {
+        await using var d = await StartAsync(percent: 50, SlotTests.Limit(1, waiting: 1000));
+        var client = d.Client(TargetKind.Cluster).WithTimeout(TimeSpan.FromMinutes(3));
+        var jobs = d.Cluster.RunAsync(() => d.SendAsync(200, milliseconds: 0, _ => client.RunAsync(new Job(Milliseconds: 500))));
+        await d.AdvanceAsync(0.7);
+        d.OnJob = static (worker, _, _) => IsCanary(worker.Name) ? throw new IOException() : Task.CompletedTask;
+
+        var failures = (await d.FinishAsync(jobs)).Count(static outcome => outcome == "Internal");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{failures} jobs failed");
+        Assert.InRange(failures, 1, 20);
     }
 
     [Theory]

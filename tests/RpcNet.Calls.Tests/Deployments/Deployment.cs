@@ -194,6 +194,25 @@ internal sealed class Deployment : IAsyncDisposable
         return outcomes;
     });
 
+    /// <summary>Starts calls at fixed intervals, and returns each one's worker or status.</summary>
+    public Task<string[]> OfferAsync(int count, int milliseconds, Func<int, Task<string>> call) =>
+        RunAsync(() => SendAsync(count, milliseconds, call));
+
+    /// <summary>As <see cref="OfferAsync"/>, for code that runs in the cluster while the test advances the time.</summary>
+    public Task<string[]> SendAsync(int count, int milliseconds, Func<int, Task<string>> call) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(async i =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + (i * milliseconds)), Cluster.Time);
+            try
+            {
+                return await call(i);
+            }
+            catch (RpcFaultException e)
+            {
+                return e.Status.ToString();
+            }
+        }));
+
     public Task CloseChannelsAsync() =>
         Cluster.AdvanceUntilAsync(Cluster.RunAsync(() => Task.WhenAll(_channels.Select(static c => c.DisposeAsync().AsTask()))), TimeSpan.FromMinutes(1));
 

@@ -16,14 +16,16 @@ internal sealed class Traffic
     private readonly List<EndpointSelector> _callers = [];
     private int _order;
 
-    public Traffic(int seed, LoadBalancingStrategy strategy = LoadBalancingStrategy.LeastConnections, int callers = 1, int workers = 3)
+    public Traffic(
+        int seed, LoadBalancingStrategy strategy = LoadBalancingStrategy.LeastConnections, int callers = 1, int workers = 3,
+        int failuresBeforeEjection = 5)
     {
         Random = new Random(seed);
         Received = new int[workers];
         Running = new int[workers];
         for (var i = 0; i < callers; i++)
         {
-            var options = new RpcBalancingOptions { Strategy = strategy };
+            var options = new RpcBalancingOptions { Strategy = strategy, FailuresBeforeEjection = failuresBeforeEjection };
             var pool = new EndpointPool("test", options, _time, new RandomSource((ulong)Random.Next()), NullLogger.Instance);
             pool.Apply([.. Enumerable.Range(0, workers).Select(static w => new ResolvedEndpoint($"{w}", new(IPAddress.Loopback, w)))]);
             pool.StateChanged += change =>
@@ -37,6 +39,9 @@ internal sealed class Traffic
     /// <summary>How a worker ends its next call, and after how long.</summary>
     public Func<int, (CallOutcome Outcome, double Seconds)> Serve { get; set; } = null!;
 
+    /// <summary>Whether a call that didn't run goes to the next worker.</summary>
+    public bool FailsOver { get; init; }
+
     public double Now { get; private set; }
 
     public int[] Received { get; }
@@ -46,6 +51,9 @@ internal sealed class Traffic
     public int Failures { get; private set; }
 
     public List<string> Ejections { get; } = [];
+
+    /// <summary>The ejections that are in force.</summary>
+    public int Ejected => _callers.Sum(static caller => caller.Endpoints.Count(static e => e.State == RpcEndpointState.Ejected));
 
     /// <summary>Makes calls that arrive at random, whether or not the earlier ones have ended.</summary>
     public void Offer(int calls, double perSecond)
@@ -94,10 +102,11 @@ internal sealed class Traffic
         }
     }
 
-    private void Call(Action? then)
+    private void Call(Action? then) => Attempt(_callers[Random.Next(_callers.Count)], tried: [], then);
+
+    private void Attempt(EndpointSelector caller, RpcEndpoint[] tried, Action? then)
     {
-        var caller = _callers[Random.Next(_callers.Count)];
-        Assert.True(caller.TrySelect(default, [], out var endpoint, kind: this));
+        Assert.True(caller.TrySelect(default, tried, out var endpoint, kind: this));
         var worker = endpoint.Address.Port;
         Received[worker]++;
         var (outcome, seconds) = Serve(worker);
@@ -107,6 +116,12 @@ internal sealed class Traffic
         {
             caller.Health.Record(endpoint, kind: this, TimeSpan.FromSeconds(seconds + RoundTrip), outcome);
             endpoint.Leave();
+            if (FailsOver && outcome is CallOutcome.Busy or CallOutcome.Unreachable && tried.Length + 1 < Received.Length)
+            {
+                Attempt(caller, [.. tried, endpoint], then);
+                return;
+            }
+
             Failures += outcome == CallOutcome.Answered ? 0 : 1;
             then?.Invoke();
         });
