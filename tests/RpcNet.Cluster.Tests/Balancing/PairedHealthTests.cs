@@ -40,7 +40,8 @@ public sealed class PairedHealthTests
 
         var worst = pairs.MaxBy(static p => p.With.Failures - p.Without.Failures);
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{pairs.Sum(static p => p.With.Failures)} failures with the policy, {pairs.Sum(static p => p.Without.Failures)} without; worst: {worst}");
+            $"{pairs.Sum(static p => p.With.Failures)} failures with the policy, "
+            + $"{pairs.Sum(static p => p.Without.Failures)} without; worst: {worst}");
         Assert.True(worst.With.Failures <= worst.Without.Failures + Tolerance, $"{worst}");
         Assert.All(pairs, static p => Assert.True(p.With.LeastLaterShare >= 0.75 * p.Without.LeastLaterShare, $"{p}"));
         if (disturbance is Disturbance.BadRequests or Disturbance.AllFail or Disturbance.AllUnreachable)

@@ -10,13 +10,18 @@ namespace RpcNet.Balancing;
 /// </remarks>
 internal struct CallLimit
 {
-    /// <summary>With few calls, a round ends after this time. The longest pause is then about as long as the longest ejection.</summary>
+    /// <summary>
+    /// With few calls, a round ends after this time. The longest pause is then about as long as the longest ejection.
+    /// </summary>
     private const double SecondsPerRound = 10;
 
     /// <summary>A trial that takes longer isn't failing fast, or will never report, so the next one may start.</summary>
     private const double TrialSeconds = 1;
 
-    /// <summary>At a high rate, many calls are refused before the first refusal arrives. Each keeps this much of the last one's time.</summary>
+    /// <summary>
+    /// At a high rate, many calls are refused before the first refusal arrives. Each keeps this much of the last one's
+    /// time.
+    /// </summary>
     private const double KeptPerRefusal = 7.0 / 8;
 
     private Moment _pauseEnd;
@@ -28,7 +33,7 @@ internal struct CallLimit
     /// <summary>Whether the endpoint must answer a call before it gets its share again.</summary>
     public bool IsOnTrial { get; private set; }
 
-    /// <summary>Whether the limit also applies to calls that must then wait for a slot or change sides.</summary>
+    /// <summary>Whether the limit also applies to calls that must then wait for a slot.</summary>
     public bool IsFirm { get; private set; }
 
     public void Pause(in Verdict verdict, Moment failure, int endpoints, long frequency)

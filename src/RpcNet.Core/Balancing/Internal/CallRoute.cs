@@ -8,7 +8,9 @@ namespace RpcNet.Balancing;
 /// <param name="IsSticky">Whether only the key's owner may take the call.</param>
 internal readonly record struct CallRoute(string? Key, CanaryRule? Canary = null, bool IsCanary = false, bool IsSticky = false)
 {
-    /// <summary>Whether the other side's share is 0 %. That's how a version is rolled back, so no error moves the call there.</summary>
+    /// <summary>
+    /// Whether the other side's share is 0 %. That's how a version is rolled back, so no error moves the call there.
+    /// </summary>
     public bool IsRolledBack => !IsCanary && Canary is { Percent: 0 };
 
     /// <summary>Returns the call's side, or all servers if that side has no candidate left.</summary>

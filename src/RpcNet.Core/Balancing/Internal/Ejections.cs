@@ -34,9 +34,10 @@ internal sealed class Ejections(EndpointPool pool, RpcBalancingOptions options, 
     /// <summary>Returns an endpoint's latest ejection, which may be over.</summary>
     public EndpointEjection? Find(RpcEndpoint endpoint) => _latest.GetValueOrDefault(endpoint);
 
+    /// <summary>Ejects an endpoint, unless too many are ejected.</summary>
     /// <param name="inForce">For each endpoint of the target, the ejection that is in force, or null.</param>
-    /// <returns>False if too many endpoints are ejected.</returns>
-    public bool TryBegin(RpcEndpoint endpoint, EjectionCause cause, string reason, List<EndpointEjection?> inForce, EndpointNotices notices)
+    public void Begin(
+        RpcEndpoint endpoint, EjectionCause cause, string reason, List<EndpointEjection?> inForce, EndpointNotices notices)
     {
         var ejected = inForce.Count(static e => e is not null);
         var slow = inForce.Count(static e => e is { Cause: EjectionCause.Slow });
@@ -45,7 +46,7 @@ internal sealed class Ejections(EndpointPool pool, RpcBalancingOptions options, 
         if (areTooMany || areTooManySlow)
         {
             _refusalLog.Log(count => RoutingLog.EjectionRefused(logger, endpoint.Name, reason, ejected, inForce.Count, count));
-            return false;
+            return;
         }
 
         var earlier = 0;
@@ -61,7 +62,6 @@ internal sealed class Ejections(EndpointPool pool, RpcBalancingOptions options, 
         var notice = FormattableString.Invariant($"{reason}; for {duration.TotalSeconds:0.#} s");
         notices.Ejected.Add((endpoint, notice));
         pool.UpdateState(endpoint, notice, notices);
-        return true;
     }
 
     /// <summary>Lets an endpoint return with a slow start.</summary>

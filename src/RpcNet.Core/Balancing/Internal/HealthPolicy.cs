@@ -10,19 +10,25 @@ namespace RpcNet.Balancing;
 /// </remarks>
 internal static class HealthPolicy
 {
-    /// <summary>The failures that a comparison of failure rates needs for an ejection. Fewer may be one request, sent again.</summary>
-    public const int FailuresToCompare = 5;
+    /// <summary>
+    /// The failures that a comparison of failure rates needs for an ejection. Fewer may be one request, sent again.
+    /// </summary>
+    private const int FailuresToCompare = 5;
 
     /// <summary>Chance reaches this evidence in about 1 of 140 comparisons (2.4 standard deviations).</summary>
     private const double EvidenceToLimit = 3;
 
-    /// <summary>Five standard deviations. Each failure causes a comparison, so three would often be reached by chance.</summary>
+    /// <summary>
+    /// Five standard deviations. Each failure causes a comparison, so three would often be reached by chance.
+    /// </summary>
     private const double EvidenceToAvoid = 12.5;
 
     /// <summary>A smaller difference between failure rates isn't worth an endpoint's capacity.</summary>
     private const double ExcessFailureRate = 0.05;
 
-    /// <summary>Others that have had no failure count as having answered this many calls, because their calls may be long.</summary>
+    /// <summary>
+    /// Others that have had no failure count as having answered this many calls, because their calls may be long.
+    /// </summary>
     private const double PresumedCalls = 16;
 
     /// <summary>An endpoint that stays broken keeps 1/32 of its share, which shows when it works again.</summary>
@@ -123,7 +129,8 @@ internal static class HealthPolicy
         {
             // The first ejection lasts EjectionTime and no longer, however few calls there are.
             var rounds = isFirstRun ? 0 : limit.Rounds;
-            return Avoid(EjectionCause.Errors, $"{inARow} consecutive calls failed") with { Rounds = rounds, FirmRounds = limit.FirmRounds };
+            var avoid = Avoid(EjectionCause.Errors, $"{inARow} consecutive calls failed");
+            return avoid with { Rounds = rounds, FirmRounds = limit.FirmRounds };
         }
 
         var rate = record.Failures / record.Calls;
@@ -132,7 +139,8 @@ internal static class HealthPolicy
         var isUnreliable = isProven && rate - otherRate >= ExcessFailureRate;
         if (isUnreliable && (others.HaveAnswered || inARow == 1))
         {
-            var avoid = Avoid(EjectionCause.Errors, $"{rate:P1} of its last {record.Calls:0} calls failed, {otherRate:P1} of the others'");
+            var avoid = Avoid(
+                EjectionCause.Errors, $"{rate:P1} of its last {record.Calls:0} calls failed, {otherRate:P1} of the others'");
             return avoid with { Rounds = limit.Rounds, FirmRounds = limit.FirmRounds };
         }
 

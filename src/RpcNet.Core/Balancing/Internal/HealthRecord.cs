@@ -13,7 +13,9 @@ internal struct HealthRecord
 
     public int FailuresInARow { get; private set; }
 
-    /// <summary>The failure after which the other endpoints are compared: the first in a row, or else the previous one.</summary>
+    /// <summary>
+    /// The failure after which the other endpoints are compared: the first in a row, or else the previous one.
+    /// </summary>
     public Moment ComparedSince { get; private set; }
 
     public Moment LastFailure { get; private set; }
@@ -57,10 +59,10 @@ internal struct HealthRecord
     }
 
     /// <summary>Makes the calls so far count less.</summary>
-    public void Fade(double factor)
+    public void Halve()
     {
-        Calls *= factor;
-        Failures *= factor;
+        Calls /= 2;
+        Failures /= 2;
     }
 
     public void ClearDurations()

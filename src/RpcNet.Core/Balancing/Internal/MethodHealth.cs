@@ -2,14 +2,20 @@ using System.Collections.Concurrent;
 
 namespace RpcNet.Balancing;
 
-/// <summary>Keeps one method's record for each endpoint of a target, asks <see cref="HealthPolicy"/>, and applies its limits.</summary>
+/// <summary>
+/// Keeps one method's record for each endpoint of a target, asks <see cref="HealthPolicy"/>, and applies its limits.
+/// </summary>
 /// <remarks>All members may be called concurrently. Selection takes no lock.</remarks>
 internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions options)
 {
-    /// <summary>All counts are halved at this many calls for each endpoint. That's enough to prove a failure rate of 5 %.</summary>
+    /// <summary>
+    /// All counts are halved at this many calls for each endpoint. That's enough to prove a failure rate of 5 %.
+    /// </summary>
     private const int CallsToFade = 512;
 
-    /// <summary>They're also halved at this many failures for each endpoint, so that a past outage doesn't hide a new fault.</summary>
+    /// <summary>
+    /// They're also halved at this many failures for each endpoint, so that a past outage doesn't hide a new fault.
+    /// </summary>
     private const int FailuresToFade = 32;
 
     /// <summary>With fewer durations, one slow call decides the mean.</summary>
@@ -18,7 +24,10 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
     /// <summary>With few calls, the counts are halved this often: the time of the longest ejection.</summary>
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(5);
 
-    /// <summary>A limit without a trial ends after this time. It outlasts every ejection, so that a returning endpoint is tried first.</summary>
+    /// <summary>
+    /// A limit without a trial ends after this time. It outlasts every ejection, so that a returning endpoint is tried
+    /// first.
+    /// </summary>
     private static readonly TimeSpan MaxLimitTime = 2 * HalfLife;
 
     private readonly Lock _gate = new();
@@ -90,22 +99,27 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
     /// <summary>Returns the candidates without those that calls skip now. If calls skip all, returns all.</summary>
     public EndpointSet Narrow(EndpointSet candidates)
     {
+        var rest = candidates.Without([.. FindSkipped()]);
+        return rest.Count > 0 && rest.Count < candidates.Count ? rest : candidates;
+    }
+
+    /// <summary>Returns the endpoints that a call skips if it can run elsewhere.</summary>
+    public List<RpcEndpoint> FindSkipped()
+    {
         var now = Now;
-        List<RpcEndpoint>? skipped = null;
+        List<RpcEndpoint> skipped = [];
         foreach (var entry in _limited)
         {
             if (entry.Limit.IsSkipped(now, entry.Endpoint.LocalInFlight))
             {
-                skipped ??= [];
                 skipped.Add(entry.Endpoint);
             }
         }
 
-        var rest = candidates.Without([.. skipped ?? []]);
-        return rest.Count > 0 && rest.Count < candidates.Count ? rest : candidates;
+        return skipped;
     }
 
-    /// <summary>Returns the endpoints that a call skips even if it must then wait for a slot or change sides.</summary>
+    /// <summary>Returns the endpoints that a call skips even if it must then wait for a slot.</summary>
     /// <param name="hasPlaces">Whether the call already waits at the endpoints, so that it may be their trial.</param>
     public List<RpcEndpoint> FindFirmlySkipped(bool hasPlaces)
     {
@@ -131,18 +145,6 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
         }
     }
 
-    /// <summary>Uses up the evidence against an endpoint, so that the next ejection needs new evidence.</summary>
-    public void OnEjected(RpcEndpoint endpoint)
-    {
-        const double KeptFailures = HealthPolicy.FailuresToCompare - 2;
-        lock (_gate)
-        {
-            var entry = EntryOf(endpoint);
-            entry.Record.Fade(KeptFailures / Math.Max(KeptFailures, entry.Record.Failures));
-            entry.Record.ClearDurations();
-        }
-    }
-
     /// <summary>Drops an endpoint's record and limit.</summary>
     public void Forget(RpcEndpoint endpoint)
     {
@@ -155,7 +157,9 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
         }
     }
 
-    /// <summary>Lets old calls and limits expire, and returns the verdicts on the endpoints that may be slow, the slowest first.</summary>
+    /// <summary>
+    /// Lets old calls and limits expire, and returns the verdicts on the endpoints that may be slow, the slowest first.
+    /// </summary>
     public List<(RpcEndpoint Endpoint, Verdict Verdict)> Tick()
     {
         lock (_gate)
@@ -213,7 +217,9 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
         entry.Limit.Pause(verdict, entry.Record.LastFailure, candidates.Count, time.TimestampFrequency);
     }
 
-    /// <summary>A failure elsewhere may show that a limit was wrong. The limits take turns, so that the work stays linear.</summary>
+    /// <summary>
+    /// A failure elsewhere may show that a limit was wrong. The limits take turns, so that the work stays linear.
+    /// </summary>
     private void ReviewOneLimit(Entry failed, EndpointSet candidates)
     {
         var limited = Array.FindAll(_limited, entry => entry != failed && entry.Limit.IsOnTrial);
@@ -248,7 +254,7 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
         _fadedAt = time.GetTimestamp();
         foreach (var (endpoint, entry) in _entries)
         {
-            entry.Record.Fade(0.5);
+            entry.Record.Halve();
             if (endpoint.State == RpcEndpointState.Gone)
             {
                 _entries.TryRemove(endpoint, out _);
@@ -266,7 +272,8 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
             // The median of all endpoints except one from the slower half.
             var median = (timed[(timed.Count / 2) - 1].Record.MeanDuration + timed[(timed.Count - 1) / 2].Record.MeanDuration) / 2;
             var others = new Peers { MedianDuration = median };
-            var verdict = HealthPolicy.Judge(CallOutcome.Answered, timed[i].Record, others, unansweredCalls: 0, options.FailuresBeforeEjection);
+            var verdict = HealthPolicy.Judge(
+                CallOutcome.Answered, timed[i].Record, others, unansweredCalls: 0, options.FailuresBeforeEjection);
             verdicts.Add((timed[i].Endpoint, verdict));
         }
 

@@ -98,11 +98,15 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     public MethodHealth? FindLimits(object? kind) =>
         kind is not null && _methods.TryGetValue(kind, out var method) && method.HasLimits ? method : null;
 
-    /// <summary>Returns the paused endpoints whose last calls of a method have all failed, lately, and not from overload.</summary>
-    public List<RpcEndpoint> FindBroken(MethodHealth method) => method.FindFirmlySkipped(hasPlaces: false).FindAll(
+    /// <summary>
+    /// Returns the paused endpoints whose last calls of a method have all failed, lately, and not from overload.
+    /// </summary>
+    public List<RpcEndpoint> FindBroken(MethodHealth method) => method.FindSkipped().FindAll(
         e => FailsEveryCall(e, method) && IsRecent(method.Find(e).LastFailure.Timestamp) && !MayBeOverloaded(e));
 
-    /// <summary>Returns the paused endpoints. While waiting calls are about to expire, those that answer some calls are left out.</summary>
+    /// <summary>
+    /// Returns the paused endpoints. While waiting calls are about to expire, those that answer some calls are left out.
+    /// </summary>
     /// <inheritdoc cref="MethodHealth.FindFirmlySkipped"/>
     public List<RpcEndpoint> FindWorseThanWaiting(MethodHealth method, bool hasPlaces) =>
         method.FindFirmlySkipped(hasPlaces).FindAll(e => !IsRecent(_longWaitAt) || FailsEveryCall(e, method));
@@ -191,13 +195,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         }
 
         endpoint.ClearUnansweredCalls();
-        if (_ejections.TryBegin(endpoint, cause, reason, [.. _snapshot.All.Select(EjectionOf)], notices))
-        {
-            foreach (var (_, method) in _methods)
-            {
-                method.OnEjected(endpoint);
-            }
-        }
+        _ejections.Begin(endpoint, cause, reason, [.. _snapshot.All.Select(EjectionOf)], notices);
     }
 
     /// <summary>Whether an ejection would do more harm than good. It then doesn't begin, or ends early.</summary>
@@ -209,11 +207,15 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         _ => false,
     };
 
-    /// <summary>Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.</summary>
+    /// <summary>
+    /// Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.
+    /// </summary>
     private bool IsCapacityNeeded(RpcEndpoint endpoint) =>
         IsRecent(_longWaitAt) || (IsRecent(endpoint.AnsweredAt) && _snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt)));
 
-    /// <summary>Ejecting the last member of a side moves its calls to the other side. Load must not do that, nor undo a rollback.</summary>
+    /// <summary>
+    /// Ejecting the last member of a side moves its calls to the other side. Load must not do that, nor undo a rollback.
+    /// </summary>
     private bool KeepsShare(RpcEndpoint endpoint, EjectionCause cause)
     {
         if (pool.FindCanary?.Invoke() is not { } canary)
@@ -247,7 +249,9 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
         return true;
     }
 
-    /// <summary>A caller that reaches nobody is probably the one that's away, so its failures say nothing about the endpoints.</summary>
+    /// <summary>
+    /// A caller that reaches nobody is probably the one that's away, so its failures say nothing about the endpoints.
+    /// </summary>
     private void ForgiveOutage(EndpointNotices notices)
     {
         foreach (var endpoint in _snapshot.All)

@@ -22,6 +22,6 @@ internal readonly record struct Verdict(HealthAction Action, string Reason)
     /// <summary>How long calls skip the endpoint. A round has one call for each endpoint.</summary>
     public double Rounds { get; init; }
 
-    /// <summary>How long calls skip the endpoint even if they must then wait for a slot or change sides.</summary>
+    /// <summary>How long calls skip the endpoint even if they must then wait for a slot.</summary>
     public double FirmRounds { get; init; }
 }

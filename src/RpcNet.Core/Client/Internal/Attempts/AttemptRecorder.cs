@@ -6,7 +6,9 @@ using RpcNet.Framing;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Records what a channel's attempts show about its servers, and reports decisions to logs, metrics and events.</summary>
+/// <summary>
+/// Records what a channel's attempts show about its servers, and reports decisions to logs, metrics and events.
+/// </summary>
 internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions options, ILogger logger)
 {
     /// <summary>If a call has waited for this share of its timeout, the calls behind it are about to expire.</summary>
@@ -40,8 +42,12 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     };
 
     /// <summary>Whether a server is down or takes no calls, as when it's shutting down.</summary>
-    public static bool IsOutOfService(RpcFaultException fault) => fault is { ErrorName: null, Origin: not FaultOrigin.Withheld }
-        and ({ Origin: FaultOrigin.Connecting or FaultOrigin.Connection } or { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false });
+    public static bool IsOutOfService(RpcFaultException fault) => fault switch
+    {
+        { ErrorName: not null } or { Origin: FaultOrigin.Withheld } => false,
+        { Origin: FaultOrigin.Connecting or FaultOrigin.Connection } => true,
+        _ => fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false },
+    };
 
     /// <summary>The time after which a call of this method is also sent to a second server; null for never.</summary>
     public TimeSpan? HedgingDelay(RpcMethod method)
@@ -202,7 +208,9 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         _pool.OnDecision(RoutingDecisionKind.Hedged, second, call.Method.FullName, $"{first.Name} hasn't answered");
     }
 
-    /// <summary>Whether the server can't read the request, or its validation rejects it. The handler's own checks don't count.</summary>
+    /// <summary>
+    /// Whether the server can't read the request, or its validation rejects it. The handler's own checks don't count.
+    /// </summary>
     private static bool BreaksContract(RpcFaultException fault, RpcMethod method) =>
         fault is { MayHaveExecuted: false } or { ValidationErrors.Count: > 0 }
         || fault.Message.Contains(Faults.DescribeUnreadableArguments(method), StringComparison.Ordinal);

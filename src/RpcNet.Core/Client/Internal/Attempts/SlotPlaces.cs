@@ -20,7 +20,9 @@ internal sealed class SlotPlaces(IServerView servers, CallTraits call)
     /// <summary>The place whose server keeps a slot for the call.</summary>
     public SlotPlace? Granted => _places.Find(p => p == _granted);
 
-    /// <summary>The servers that a waiting call doesn't ask. An ejected or failing server has free slots, but waiting is better.</summary>
+    /// <summary>
+    /// The servers that a waiting call doesn't ask. An ejected or failing server has free slots, but waiting is better.
+    /// </summary>
     public IEnumerable<RpcEndpoint> Excluded
     {
         get
@@ -41,7 +43,8 @@ internal sealed class SlotPlaces(IServerView servers, CallTraits call)
                 return all;
             }
 
-            return [.. all.Except(servers.Snapshot.Candidates.Endpoints.ToArray()), .. Shunned, .. _places.Select(static p => p.Server)];
+            var unfit = all.Except(servers.Snapshot.Candidates.Endpoints.ToArray());
+            return [.. unfit, .. Shunned, .. _places.Select(static p => p.Server)];
         }
     }
 
