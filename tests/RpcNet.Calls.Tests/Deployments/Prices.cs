@@ -1,5 +1,8 @@
 namespace RpcNet.Calls.Tests.Deployments;
 
+// Two versions of one contract, as in a deployment. No server hosts both.
+#pragma warning disable RPCNET018
+
 [RpcService("tests.calls.Prices")]
 public interface IPrices
 {
