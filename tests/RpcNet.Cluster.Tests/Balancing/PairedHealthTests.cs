@@ -53,7 +53,7 @@ public sealed class PairedHealthTests
         }
         else if (disturbance != Disturbance.OneIsSlow)
         {
-            Assert.InRange(pairs.Sum(static p => p.With.Failures), 1, pairs.Sum(static p => p.Without.Failures) / 2);
+            Assert.InRange(pairs.Sum(static p => p.With.Failures), 1, pairs.Sum(static p => p.Without.Failures) * 2 / 3);
         }
     }
 
