@@ -123,25 +123,41 @@ public sealed class HealthTests : TargetTests
     }
 
     [Theory]
-    [InlineData(TargetKind.Name)]
-    [InlineData(TargetKind.Director)]
-    [TierData(Tier.Sweep, TargetKind.Service)]
-    [TierData(Tier.Sweep, TargetKind.Cluster)]
-    public async Task Outage_OfTheCallersNetwork_LeavesNoRestriction(TargetKind kind)
+    [InlineData(TargetKind.Name, false)]
+    [InlineData(TargetKind.Director, true)]
+    [TierData(Tier.Sweep, TargetKind.Service, false)]
+    [TierData(Tier.Sweep, TargetKind.Name, true)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, true)]
+    public async Task Outage_OfAllServersAtOnce_LeavesNoRestriction(TargetKind kind, bool isSilent)
     {
         await using var d = await Deployment.StartAsync(3);
         var channel = d.Channel(kind);
         var client = channel.CreateClient<IJobs>().WithTimeout(TimeSpan.FromSeconds(1));
-        var calls = d.Cluster.RunAsync(() => d.SendAsync(600, milliseconds: 50, _ => client.RunAsync(new Job(JobKind.Read, 100))));
+        var calls = d.Cluster.RunAsync(() => d.SendAsync(500, milliseconds: 50, _ => client.RunAsync(new Job(JobKind.Read, 100))));
+        var workers = d.Workers.ConvertAll(static w => w.Name);
         await d.AdvanceAsync(2);
-        await d.Cluster.PartitionAsync([d.Front.Name], [.. d.Workers.Select(static w => w.Name)]);
+        if (isSilent)
+        {
+            await d.Cluster.PartitionAsync([d.Front.Name], workers);
+        }
+
+        foreach (var worker in isSilent ? [] : workers)
+        {
+            await d.Cluster.StopAsync(worker);
+        }
+
         await d.AdvanceAsync(12);
         await d.Cluster.HealAsync();
+        foreach (var worker in isSilent ? [] : workers)
+        {
+            await d.Cluster.StartAsync(worker);
+        }
+
         await d.AdvanceAsync(4);
 
         Assert.Equal(0, CountEjected(channel));
         var outcomes = await d.FinishAsync(calls);
-        Assert.All(d.Workers, w => Assert.InRange(outcomes[500..].Count(o => o == w.Name), 20, 50));
+        Assert.All(workers, w => Assert.InRange(outcomes[400..].Count(o => o == w), 20, 50));
     }
 
     private static int CountEjected(RpcChannel channel) => channel.Endpoints.Count(static e => e.State == RpcEndpointState.Ejected);
