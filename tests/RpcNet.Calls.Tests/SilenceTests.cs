@@ -125,6 +125,24 @@ public sealed class SilenceTests : IAsyncLifetime
         }
     }
 
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task UdpPort_Closed_EndsTheCallsOnlyWithoutATether(string engine)
+    {
+        var calls = await StartAsync(engine, size: 10);
+        _tcp.IsDown = true;
+
+        await _udp.DisposeAsync();
+        await Eventually.True(() => Watch.IsSilent);
+        Assert.DoesNotContain(calls, static call => call.IsCompleted);
+        _tcp.ResetAll();
+
+        foreach (var call in calls)
+        {
+            Assert.Contains("has ended", (await Assert.ThrowsAsync<RpcFaultException>(() => call)).Message);
+        }
+    }
+
     private static ITransport Create(string engine)
     {
         Assert.SkipUnless(engine == "Ngtcp2" ? Ngtcp2Transport.IsSupported : SystemNetQuicTransport.IsSupported, $"{engine} can't be loaded.");

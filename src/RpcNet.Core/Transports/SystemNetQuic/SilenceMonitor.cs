@@ -25,7 +25,9 @@ internal sealed class SilenceMonitor : IDisposable
     private readonly TimeSpan _keepAliveInterval;
     private readonly Action _onLost;
     private readonly LivenessTimer _timer;
+    private readonly UdpPortProbe? _portProbe;
     private PathCounts _counts;
+    private long _probedAt;
     private long _heardAt = TimeProvider.System.GetTimestamp();
     private bool _isStalled;
 
@@ -35,6 +37,7 @@ internal sealed class SilenceMonitor : IDisposable
         _path = path;
         _keepAliveInterval = options.KeepAliveInterval;
         _onLost = onLost;
+        _portProbe = options is TransportConnectOptions ? new UdpPortProbe(connection.RemoteEndPoint) : null;
         _timer = new LivenessTimer(TimeProvider.System, Poll);
         Watch = new PeerWatch(options.IdleTimeout, TimeProvider.System)
         {
@@ -63,7 +66,11 @@ internal sealed class SilenceMonitor : IDisposable
         return _isStalled;
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _portProbe?.Dispose();
+    }
 
     private void ApplyTimeouts()
     {
@@ -103,6 +110,7 @@ internal sealed class SilenceMonitor : IDisposable
             Watch.OnHeard();
         }
 
+        ProbePort();
         if (Watch.Check(TimeProvider.System.GetElapsedTime(_heardAt), statistics.MinRoundTrip) is not { } wait)
         {
             _onLost();
@@ -111,5 +119,25 @@ internal sealed class SilenceMonitor : IDisposable
 
         var interval = Watch.Status.State == PeerState.Doubted ? s_intervalInDoubt : Watch.IdleTimeout / PollsPerIdleTimeout;
         _timer.Set(wait < interval ? wait : interval);
+    }
+
+    /// <summary>Without a tether, only ICMP tells a crash from silence.</summary>
+    private void ProbePort()
+    {
+        if (Watch.Status.State == PeerState.Alive || Watch.Tether!.IsAttached)
+        {
+            _portProbe?.Dispose();
+            return;
+        }
+
+        // A refusal causes a poll at once, which must not cause another probe.
+        if (TimeProvider.System.GetElapsedTime(_probedAt) >= Watch.IdleTimeout / (2 * PollsPerIdleTimeout))
+        {
+            _probedAt = TimeProvider.System.GetTimestamp();
+            if (_portProbe?.IsRefused() == true)
+            {
+                Watch.OnUdpRefused();
+            }
+        }
     }
 }

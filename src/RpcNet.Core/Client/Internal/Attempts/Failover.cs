@@ -17,7 +17,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private const int MaxReconnects = 3;
 
     /// <summary>A call that waits for a connection notices a new server after at most this share of its wait.</summary>
-    private const double LookShare = 0.05;
+    private const double LookShare = 0.2;
 
     /// <summary>How often a waiting call looks for new servers, and the first pause before it returns to a busy one.</summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
