@@ -126,5 +126,6 @@ public sealed class FaultTests
     }
 
     /// <summary>Whether the method may not be sent again, and its worker went away.</summary>
-    private static bool IsInterrupted(Failure failure) => failure is { Method: "Place" or "List", Status: "Unavailable" };
+    // A lost machine is only silent, so these calls wait for it until their deadline.
+    private static bool IsInterrupted(Failure failure) => failure is { Method: "Place" or "List", Status: "Unavailable" or "DeadlineExceeded" };
 }

@@ -371,6 +371,12 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>Thousands of calls can wait out an outage. A connection wakes them itself, so they look for new servers ever less often.</summary>
     private TimeSpan FindLookInterval(CallTime now)
     {
+        if (Connecting(now).Exists(s => _visits[s].ReconnectUntil is not null))
+        {
+            // That wait has a limit of its own.
+            return ShortestPause;
+        }
+
         _waitingSince ??= now.Time;
         var interval = (now.Time - _waitingSince.Value) * LookShare;
         return TimeSpan.FromTicks(Math.Clamp(interval.Ticks, ShortestPause.Ticks, LongestPause.Ticks));
