@@ -125,7 +125,6 @@ public sealed class FaultTests
         await bed.AssertNoFailuresAsync(except: (pod, f) => pod == paused || f is { Method: "Place" or "List", Status: "DeadlineExceeded" });
     }
 
-    /// <summary>Whether the method may not be sent again, and its worker went away.</summary>
-    // A lost machine is only silent, so these calls wait for it until their deadline.
+    /// <summary>Whether the method may not be sent again, and its worker went away. For a lost machine, it waits until its deadline.</summary>
     private static bool IsInterrupted(Failure failure) => failure is { Method: "Place" or "List", Status: "Unavailable" or "DeadlineExceeded" };
 }

@@ -4,7 +4,9 @@ using RpcNet.Core.Tests.Support;
 namespace RpcNet.Core.Tests.Threading;
 
 /// <summary>Application code may run on an I/O thread of ngtcp2. Whatever it does there, other calls go on.</summary>
+/// <remarks>Connecting needs the thread pool, which the long computations of other tests can fill.</remarks>
 [Tier(Tier.System)]
+[Collection("alone")]
 public sealed class IoThreadCallTests
 {
     private static readonly AsyncLocal<string?> Ambient = new();

@@ -239,5 +239,8 @@ public abstract partial class TransportConformance
         path.Restore();
 
         Assert.Equal(RandomBytes(5000), await reading);
+
+        // The finalizer of an msquic stream aborts it.
+        GC.KeepAlive(local);
     }
 }
