@@ -138,7 +138,7 @@ public sealed class LostPeerTests : TargetTests
 
         await d.RemoveAsync(d.Workers[0]);
 
-        Assert.InRange(d.Cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 10);
+        Assert.InRange(d.Cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 6);
     }
 
     [Fact]
