@@ -18,7 +18,7 @@ public sealed class TcpTests
         await bed.AssertNoFailuresAsync();
     }
 
-    /// <summary>Calls wait until the old connection counts as dead (2.5 s), and then until TCP has connected.</summary>
+    /// <summary>Calls wait until the old connection is silent (2.5 s), and then until TCP has connected. Those that can't move expire.</summary>
     [Fact]
     [Tier(Tier.Sweep)]
     public async Task Cluster_ThatLosesUdpUnderLoad_GoesOnByTcp()
@@ -30,7 +30,7 @@ public sealed class TcpTests
         await bed.WaitForCallsAsync(400);
         await TestBed.WaitForViewAsync(bed.Pods);
 
-        await bed.AssertNoFailuresAsync(except: static (_, f) => f is { Method: "Place" or "List", Status: "Unavailable" });
+        await bed.AssertNoFailuresAsync(except: static (_, f) => f is { Method: "Place" or "List", Status: "DeadlineExceeded" });
         AssertNobodyFailed(bed);
         var longest = 0.0;
         foreach (var pod in bed.Pods)
@@ -59,7 +59,7 @@ public sealed class TcpTests
             () => Task.FromResult(bed.Pods.FirstOrDefault(static p => !p.Log.Contains("by QUIC again", StringComparison.Ordinal)) is { } pod ? $"{pod.Name} stays with TCP." : null),
             TimeSpan.FromMinutes(3));
         await TestBed.WaitForViewAsync(bed.Pods);
-        await bed.AssertNoFailuresAsync(except: static (_, f) => f is { Method: "Place" or "List", Status: "Unavailable" });
+        await bed.AssertNoFailuresAsync(except: static (_, f) => f is { Method: "Place" or "List", Status: "DeadlineExceeded" });
         AssertNobodyFailed(bed);
     }
 

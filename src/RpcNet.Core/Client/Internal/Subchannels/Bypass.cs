@@ -64,7 +64,13 @@ internal sealed class Bypass(
 
         // If the server's machine has restarted, it answers with a reset.
         current.Pauses.CheckTether();
-        added.Silence.OnReplacing();
+
+        // If QUIC had no answer just now, its silent connection isn't about to recover.
+        if (added.Transport.Path.QuicFailure is null)
+        {
+            added.Silence.OnReplacing();
+        }
+
         await replace(current, added).ConfigureAwait(false);
         return true;
     }
