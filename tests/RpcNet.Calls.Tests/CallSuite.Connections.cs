@@ -144,6 +144,26 @@ public abstract partial class CallSuite
         await Task.WhenAll(calls);
     }
 
+    [Fact(Timeout = Limit)]
+    public async Task Path_CutUntilTheServerIsSilent_FailsNoCall()
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Exchange.OnCall = (_, token) => new ValueTask(release.Task.WaitAsync(token));
+        await ServeAsync();
+        var path = Own(CreatePath(EndPoint));
+        var channel = Connect(endPoint: path.EndPoint, idleTimeout: TimeSpan.FromSeconds(1));
+        var client = channel.CreateClient<IExchange>();
+        var calls = Enum.GetValues<RpcMethodKind>().Select(async kind => await client.CallAsync(kind, new Message([]))).ToList();
+        await Eventually.True(() => Exchange.Running == calls.Count);
+
+        path.Cut();
+        await Eventually.True(() => !channel.IsReady);
+        release.SetResult();
+        path.Restore();
+
+        Assert.All(await Task.WhenAll(calls), static answers => Assert.Single(answers));
+    }
+
     /// <summary>Keep-alives hold a connection on which nothing happens for several idle timeouts: time itself is the subject.</summary>
     [Fact(Timeout = Limit)]
     public async Task Connection_SilentForLongerThanItsIdleTimeout_StaysOpen()

@@ -8,6 +8,7 @@ using RpcNet.Cluster.Tests.Registry;
 using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Calls.Tests.Support;
@@ -21,7 +22,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
     {
         var directory = new AgentDirectory(new AgentAccess(engine, new TcpTransport { AllowTls12 = Needs.Tls12 }, TimeProvider.System, NullLogger.Instance)
         {
-            CreateOptions = found => ToHub(found.Address, options.IdleTimeout, options.ConnectTimeout),
+            CreateOptions = found => ToHub(found.Address, options.IdleTimeout, options.ConnectTimeout, options.PauseTimeout),
             ValidateAgent = static (peer, name) =>
                 TestCertificates.Shared.Trust(peer with { TargetHost = name == "worker" ? "localhost" : null }),
         });
@@ -40,8 +41,12 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
             RefuseAgent = static (_, _) => null,
             RefuseCaller = static _ => null,
             StreamLimit = 2,
+            PauseTimeout = PauseTolerance.DefaultTimeout,
         };
-        var port = await RpcListener.StartAsync(engine, options.EndPoint, options.Tls, [hub], Tolerate, null, cancellationToken);
+
+        // As in a host, the hub shares its port with a server.
+        var server = new RpcServer(new RpcServiceMap(), new RpcServerOptions());
+        var port = await RpcListener.StartAsync(engine, options.EndPoint, options.Tls, [server, hub], Tolerate, null, cancellationToken);
         var inner = options.At(port.LocalEndPoint);
         inner.DisableIdleTimeout();
         var listener = new Listener(engine, port, inner);
@@ -52,8 +57,9 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
             new() { EndPoint = o.EndPoint, Tls = o.Tls, ApplicationProtocols = o.ApplicationProtocols, IdleTimeout = options.IdleTimeout };
     }
 
-    private static TransportConnectOptions ToHub(EndPoint hub, TimeSpan idleTimeout, TimeSpan handshakeTimeout) => new()
+    private static TransportConnectOptions ToHub(EndPoint hub, TimeSpan idleTimeout, TimeSpan handshakeTimeout, TimeSpan pauseTimeout) => new()
     {
+        PauseTimeout = pauseTimeout,
         EndPoint = hub,
         ApplicationProtocols = [AgentProtocol.Alpn],
         IdleTimeout = idleTimeout,
@@ -76,7 +82,8 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
         public Listener(ITransport engine, RpcListener hub, TransportListenerOptions options)
         {
             var patience = TimeSpan.FromSeconds(20);
-            var dialer = new HubDialer([hub.LocalEndPoint], engine, (found, _) => ToHub(found, patience, patience), TimeProvider.System);
+            var dialer = new HubDialer(
+                [hub.LocalEndPoint], engine, (found, _) => ToHub(found, patience, patience, PauseTolerance.DefaultTimeout), TimeProvider.System);
             _hub = hub;
             _agent = new Agent(dialer, carrier => _ = AcceptAsync(carrier), TimeProvider.System, NullLogger.Instance);
             _agent.Start(new AgentRecord("worker", Random.Shared.Next(), 0, []), Task.CompletedTask);
