@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace RpcNet;
 
-/// <summary>Runs a marshaller in the <see cref="ContractScope"/> of its contract, whatever the serializer and whoever calls it.</summary>
+/// <summary>Runs a marshaller in the <see cref="ContractScope"/> of its contract, for every serializer and caller.</summary>
 internal sealed class ScopedMarshaller<T> : RpcMarshaller<T>
 {
     private readonly RpcMarshaller<T> _inner;
