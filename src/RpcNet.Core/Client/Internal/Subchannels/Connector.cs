@@ -286,7 +286,7 @@ internal sealed partial class Connector(
         catch (Exception e)
         {
             var failure = e as RpcFaultException ?? Faults.Unreachable(
-                _disposing.IsCancellationRequested ? ClosedMessage : $"Cannot connect to {options.EndPoint}: {Reason(e)}.",
+                _disposing.IsCancellationRequested ? ClosedMessage : $"Cannot connect to {options.EndPoint}: {Dial.Describe(e)}.",
                 e);
             lock (_gate)
             {
@@ -337,7 +337,7 @@ internal sealed partial class Connector(
             }
             catch (Exception e) when (e is TransportException or RpcFaultException)
             {
-                LogStaysWithTcp(logger, options.EndPoint.ToString()!, Reason(e));
+                LogStaysWithTcp(logger, options.EndPoint.ToString()!, Dial.Describe(e));
             }
         }
     }
@@ -379,80 +379,23 @@ internal sealed partial class Connector(
 
     private async Task<ClientConnection> EstablishAsync(bool isQuicRequired, CancellationToken giveUp)
     {
-        using var limit = new CancellationTokenSource(options.ConnectTimeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _disposing.Token, giveUp);
-        ITransportConnection? connection = null;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_disposing.Token, giveUp);
+        var dial = new Dial(transport, options, time, logger) { IsQuicRequired = isQuicRequired, LastFailure = _lastFailure };
         try
         {
-            var started = await StartAsync(defersIdleTimeout: options.PauseTimeout != TimeSpan.Zero).ConfigureAwait(false);
-            if (!started.Pauses.IsIgnoredByPeer)
-            {
-                return started;
-            }
-
-            await started.CloseAsync("The server needs the idle timeout in the handshake.").ConfigureAwait(false);
-            return await StartAsync(defersIdleTimeout: false).ConfigureAwait(false);
+            return await dial.RunAsync(stop.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        catch (TransportException) when (dial.MayBeStarting)
         {
             lock (_gate)
             {
                 // A starting server may be ready at any moment, so the backoff doesn't grow. The timeout already spaces the attempts.
-                _failures = connection is null ? _failures : 0;
+                _failures = 0;
             }
 
-            var hint = connection is null ? "" : ". The server accepted the connection, so its application may still be starting";
-            throw new TransportException(
-                TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s{hint}");
-        }
-
-        async Task<ClientConnection> StartAsync(bool defersIdleTimeout)
-        {
-            var connecting = ConnectOptions(isQuicRequired, defersIdleTimeout);
-            connection = await CarriedEndPoint.ConnectAsync(transport, connecting, limit, linked.Token).ConfigureAwait(false);
-            var started = await ClientConnection.StartAsync(connection, options, time, logger, linked.Token).ConfigureAwait(false);
-            if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
-            {
-                return started;
-            }
-
-            // Other servers take the calls, so no caller may ever see this fault.
-            var refusal = Faults.Unreachable($"Cannot connect to {options.EndPoint}: {RpcText.ToPrintable(mismatch)}.");
-            if (refusal.Message != _lastFailure?.Message)
-            {
-                LogStranger(logger, refusal.Message);
-            }
-
-            await started.CloseAsync(refusal.Message).ConfigureAwait(false);
-            throw refusal;
+            throw;
         }
     }
-
-    private TransportConnectOptions ConnectOptions(bool isQuicRequired, bool defersIdleTimeout) => new()
-    {
-        DefersIdleTimeout = defersIdleTimeout,
-        RequireQuic = isQuicRequired,
-        EndPoint = options.EndPoint,
-        Tls = options.Tls.For(options.Resolved?.HostName, options.Resolved?.ServerId),
-        ApplicationProtocols = [RpcProtocol.Alpn],
-        IdleTimeout = options.IdleTimeout,
-        KeepAliveInterval = options.KeepAliveInterval,
-        HandshakeTimeout = options.ConnectTimeout,
-        MaxInboundBidirectionalStreams = 0,
-        StreamReceiveWindow = options.StreamReceiveWindow,
-        ConnectionReceiveWindow = options.ConnectionReceiveWindow,
-        MaxInboundUnidirectionalStreams = options.Limits.Lanes + 1 + WireLimits.MaxResponseStreams(options.Limits.CallsPerConnection),
-        DefaultCloseErrorCode = RpcErrorCode.NoError,
-        DefaultStreamErrorCode = RpcErrorCode.Cancelled,
-    };
-
-    private static string Reason(Exception e) => e switch
-    {
-        TransportException { Error: TransportError.ApplicationProtocolMismatch } =>
-            $"it doesn't support the protocol '{RpcProtocol.Alpn}' ({e.Message})",
-        TransportException t => Faults.Describe(t),
-        _ => e.Message.TrimEnd('.'),
-    };
 
     private void Postpone(RpcFaultException failure)
     {
@@ -530,9 +473,6 @@ internal sealed partial class Connector(
 
     [LoggerMessage(1006, LogLevel.Debug, "The connection to {EndPoint} stays with TCP: {Reason}")]
     private static partial void LogStaysWithTcp(ILogger logger, string endPoint, string reason);
-
-    [LoggerMessage(1007, LogLevel.Warning, "A server isn't the expected member, so it gets no calls. {Reason}")]
-    private static partial void LogStranger(ILogger logger, string reason);
 
     [LoggerMessage(1003, LogLevel.Error, "Disposing a connection to {EndPoint} failed")]
     private static partial void LogDisposalFailed(ILogger logger, string endPoint, Exception exception);
