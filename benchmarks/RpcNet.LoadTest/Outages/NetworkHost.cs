@@ -42,6 +42,9 @@ internal sealed class NetworkHost : IDisposable
         }
 
         File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
+
+        // The router's own ICMP messages have an address, and pass the rules that cut a link.
+        NetworkNamespace.IpBatch([], $"address add {Gateway}/32 dev lo", "rule add iif lo priority 1 table main");
     }
 
     public static NetworkHost Create()
@@ -59,10 +62,29 @@ internal sealed class NetworkHost : IDisposable
         return host;
     }
 
-    /// <summary>Makes the router drop the host's packets in both directions, without telling anyone.</summary>
-    public void Cut() => ChangeRules("add");
+    public void Cut(LinkFault fault)
+    {
+        if (fault == LinkFault.Device)
+        {
+            NetworkNamespace.IpBatch(Enter, "link set eth0 down", $"address delete {Address}/32 dev eth0");
+        }
+        else
+        {
+            ChangeRules("add", fault);
+        }
+    }
 
-    public void Restore() => ChangeRules("delete");
+    public void Restore(LinkFault fault)
+    {
+        if (fault == LinkFault.Device)
+        {
+            StartDevice();
+        }
+        else
+        {
+            ChangeRules("delete", fault);
+        }
+    }
 
     public void Dispose()
     {
@@ -71,8 +93,20 @@ internal sealed class NetworkHost : IDisposable
         _keeper.Dispose();
     }
 
-    private void ChangeRules(string verb) =>
-        NetworkNamespace.IpBatch([], $"rule {verb} from {Address} blackhole", $"rule {verb} to {Address} blackhole");
+    private void ChangeRules(string verb, LinkFault fault)
+    {
+        string[] directions = fault switch
+        {
+            LinkFault.Outgoing => ["from"],
+            LinkFault.Incoming => ["to"],
+            _ => ["from", "to"],
+        };
+
+        var action = fault == LinkFault.Unreachable ? "unreachable" : "blackhole";
+        NetworkNamespace.IpBatch(
+            [],
+            [.. directions.Select(direction => $"rule {verb} {direction} {Address} priority 2 {action}")]);
+    }
 
     private void Connect()
     {
@@ -82,6 +116,11 @@ internal sealed class NetworkHost : IDisposable
             $"link set {_cable} up",
             $"neighbour replace {Address} lladdr {HostMac} dev {_cable} nud permanent",
             $"route add {Address}/32 dev {_cable}");
+        StartDevice();
+    }
+
+    private void StartDevice()
+    {
         NetworkNamespace.IpBatch(
             Enter,
             "link set lo up",

@@ -3,10 +3,10 @@ namespace RpcNet.LoadTest.Outages;
 /// <summary>What happens to a host.</summary>
 internal enum Disturbance
 {
-    /// <summary>The router drops the caller's packets in both directions.</summary>
+    /// <summary>The caller's link is down.</summary>
     CutCaller,
 
-    /// <summary>The router drops a worker's packets in both directions.</summary>
+    /// <summary>A worker's link is down.</summary>
     CutWorker,
 
     /// <summary>A worker gets SIGKILL. Its host keeps running.</summary>
@@ -49,8 +49,21 @@ internal sealed record Outage(string Name, string Title, Disturbance Disturbance
     /// <summary>How long the load goes on after the event. After an outage of 15 s, TCP can be silent for 13 s more.</summary>
     public int SecondsAfter { get; init; } = 15;
 
-    public static bool IsName(string name) => name == Group || All.Any(outage => outage.Name == name);
+    public LinkFault Fault { get; init; }
+
+    /// <summary>The events in which a link returns, with each of the other faults. They run only by name.</summary>
+    private static IEnumerable<Outage> Variants =>
+        from outage in All
+        from fault in Enum.GetValues<LinkFault>()
+        where outage.Seconds > 0 && fault != outage.Fault
+        let suffix = fault.ToString().ToLowerInvariant()
+        select outage with { Name = $"{outage.Name}-{suffix}", Title = $"{outage.Title} ({suffix})", Fault = fault };
+
+    public static bool IsName(string name) => Select([name]).Count > 0;
 
     public static IReadOnlyList<Outage> Select(IReadOnlyList<string> names) =>
-        [.. All.Where(outage => names.Contains(Group) || names.Contains(outage.Name))];
+    [
+        .. All.Where(outage => names.Contains(Group) || names.Contains(outage.Name)),
+        .. Variants.Where(outage => names.Contains(outage.Name)),
+    ];
 }

@@ -94,7 +94,7 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
 
     private async Task<long?> CutAsync(NetworkHost host, CancellationToken cancellationToken)
     {
-        host.Cut();
+        host.Cut(outage.Fault);
         if (outage.Seconds == 0)
         {
             return null;
@@ -104,7 +104,7 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
 
         // Taken first, because answers can arrive before the command has ended.
         var returned = Stopwatch.GetTimestamp();
-        host.Restore();
+        host.Restore(outage.Fault);
         return returned;
     }
 }
