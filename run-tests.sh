@@ -229,6 +229,8 @@ if ((passed + failed == 0)); then
   failed=1
 fi
 
+# CI services may show only the end of a long output.
+[[ ! -f $scratch/failures ]] || cat "$scratch/failures"
 echo "run-tests: ${phases}total $SECONDS s"
 [[ ! -f $scratch/omissions ]] || cat "$scratch/omissions"
 line="$passed passed, $failed failed"

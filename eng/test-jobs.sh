@@ -35,7 +35,7 @@ run_command() {
   timeout --foreground --kill-after=20 $limit "${@:2}" </dev/null >"$logs/$job.log" 2>&1
   code=$?
   echo $code >"$logs/$job.code"
-  ((code)) || echo "$state" >"$logs/$job.passed"
+  ((code)) || grep -q '\[FATAL ERROR\]' "$logs/$job.log" || echo "$state" >"$logs/$job.passed"
 }
 
 run_job() {
@@ -67,17 +67,18 @@ count() {
   echo "${found##* }"
 }
 
-# Prints a job's result, and adds it to the totals.
+# Prints a job's result, adds it to the totals, and keeps its failures for the end of the output.
 report() {
   local job=$1 log=$logs/$1.log code total bad errors skips good time
   code=$(<"$logs/$job.code")
   total=$(count "$log" total) bad=$(count "$log" failed) errors=$(count "$log" errors) skips=$(count "$log" skipped)
   good=$((total - bad - skips))
   bad=$((bad + errors))
+  # xUnit doesn't count an unhandled exception on another thread, and may even exit with 0 after one.
+  bad=$((bad + $(grep -c '\[FATAL ERROR\]' "$log")))
   # A crash before or after the summary is a failure as well.
   if [[ -z $total ]] || ((code != 0 && bad == 0)); then
-    echo "$job: ended early or with an error (exit code $code); the end of its log:"
-    tail -n 40 "$log"
+    { echo "$job: ended early or with an error (exit code $code); the end of its log:"; tail -n 40 "$log"; } >>"$scratch/failures"
     bad=1
   fi
 
@@ -85,7 +86,9 @@ report() {
   passed=$((passed + good)) failed=$((failed + bad)) skipped=$((skipped + skips))
   time=$(sed -nE 's/.*(, Time|  duration): //p' "$log" | tail -n 1)
   printf '%-40s %5d passed, %d failed, %d skipped (%s)\n' "$job" "$good" "$bad" "$((skips))" "$time"
-  ((bad == 0)) || grep -E -A 30 '\[FAIL\]|\[ERROR\]|^failed ' "$log" | head -n 120
+  if ((bad)); then
+    { echo "$job failed (log: $log):"; grep -E -A 30 '\[FAIL\]|ERROR\]|^failed ' "$log" | head -n 120; } >>"$scratch/failures"
+  fi
   grep -E '^transport conformance: .*: exercised' "$log" | sed 's/^/  /'
   awk '/\[SKIP\]|^skipped / { getline; sub(/^ +/, ""); count[$0]++ }
        END { for (reason in count) printf "  skipped %4d  %s\n", count[reason], reason }' "$log" | sort | cut -c1-170

@@ -39,7 +39,7 @@ internal sealed class FakeMachine : IDisposable
         Write("bin/sudo", $"""[[ $1 == -n ]] || echo "Password:"; shift; {(hasPasswordlessSudo ? "\"$@\"" : "false")}""");
         Write("bin/dpkg-query", "false");
         Write("bin/ldconfig", "true");
-        Write("bin/dotnet", "echo 'Total: 1, Errors: 0, Failed: 0, Skipped: 0, Not Run: 0, Time: 0s'; exit ${CODE-0}");
+        Write("bin/dotnet", "echo \"${OUTPUT-}\"; echo 'Total: 1, Errors: 0, Failed: 0, Skipped: 0, Not Run: 0, Time: 0s'; exit ${CODE-0}");
     }
 
     /// <summary>The repository's scripts.</summary>
