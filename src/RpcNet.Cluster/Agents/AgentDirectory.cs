@@ -2,7 +2,6 @@ using RpcNet.Balancing;
 using RpcNet.Cluster.Links;
 using RpcNet.Diagnostics;
 using RpcNet.Threading;
-using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
@@ -11,9 +10,6 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(2);
-
-    /// <summary>In an outage of this process, the cluster lists no hub.</summary>
-    private static readonly TimeSpan s_unlistedTime = PauseTolerance.DefaultTimeout;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, AgentEndPoint> _agents = new(StringComparer.Ordinal);
@@ -43,7 +39,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
         }
     }
 
-    /// <summary>Follows these hubs. Others are dropped after a while: gossip can be wrong, but they may be revoked.</summary>
+    /// <summary>Follows these hubs. Others are dropped after a while.</summary>
     public void SetHubs(IEnumerable<HubAddress> hubs)
     {
         lock (_gate)
@@ -52,7 +48,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             _listed = [.. hubs];
             foreach (var hub in _listed.Where(hub => !_hubs.ContainsKey(hub) && !_stop.IsCancellationRequested))
             {
-                var state = new HubState(new CancellationTokenSource(Timeout.InfiniteTimeSpan, Time));
+                var state = new HubState(new UnlistedHubTimer(Time));
                 _hubs[hub] = state;
                 using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
                 {
@@ -64,7 +60,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             {
                 foreach (var (hub, state) in _hubs)
                 {
-                    state.Dropped.CancelAfter(_listed.Contains(hub) ? Timeout.InfiniteTimeSpan : s_unlistedTime);
+                    state.Unlisted.SetListed(_listed.Contains(hub));
                 }
 
                 OnChanged();
@@ -82,11 +78,12 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
     private async Task FollowAsync(HubAddress hub, HubState state)
     {
         var log = new LogLimiter(Time, TimeSpan.FromSeconds(30));
-        using var dropped = state.Dropped;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(dropped.Token, _stop.Token);
+        using var unlisted = state.Unlisted;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(unlisted.Dropped, _stop.Token);
         while (true)
         {
             var watch = new HubWatch(hub, access);
+            unlisted.IsSilent = watch.IsSilent;
             try
             {
                 await watch.RunAsync((notice, route) => Apply(state, notice, route), ended.Token).ConfigureAwait(false);
@@ -193,7 +190,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
         _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    private sealed record HubState(CancellationTokenSource Dropped)
+    private sealed record HubState(UnlistedHubTimer Unlisted)
     {
         public bool WasAsked { get; set; }
 

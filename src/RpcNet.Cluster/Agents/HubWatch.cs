@@ -18,6 +18,16 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
     private readonly CancellationTokenSource _closing = new();
     private Task _adding = Task.CompletedTask;
 
+    /// <summary>Whether no call can reach the hub, because all connections are silent.</summary>
+    public bool IsSilent()
+    {
+        lock (_gate)
+        {
+            var open = _connections.FindAll(static c => !c.Transport.Closed.IsCompleted);
+            return open.Count > 0 && open.TrueForAll(static c => c.Status.State == PeerState.Silent);
+        }
+    }
+
     /// <summary>Reports each change until the connection fails. Then all of the hub's agents are absent.</summary>
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public async Task RunAsync(Action<AgentNotice, AgentRoute?> report, CancellationToken stop)
