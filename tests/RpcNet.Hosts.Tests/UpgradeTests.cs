@@ -30,14 +30,57 @@ public sealed class UpgradeTests
     public Task Pods_OfTheLastRelease_ReplacedWithTheSameSettingsAndBack_NoCallerSeesAnError() =>
         UpgradeAndRollBackAsync("0.4", pods: 3, []);
 
-    /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
-    private static async Task UpgradeAndRollBackAsync(string release, int pods, Dictionary<string, string> newSettings)
+    /// <summary>Version 0.4 keeps calls through a pause, and repeats idempotent calls in an outage. Both still hold.</summary>
+    [Theory]
+    [InlineData("Auto")]
+    [TierData(Tier.Sweep, "Tcp")]
+    public async Task Pods_OfThisAndTheLastRelease_GetThroughPausesAndAnOutage(string engine)
+    {
+        // The time itself is the subject: it's above the idle timeout.
+        var silence = TimeSpan.FromSeconds(3.5);
+        var old = await BuildAsync("0.4");
+        var settings = new Dictionary<string, string> { ["RpcNet__Transport__Engine"] = engine };
+        await using var bed = await TestBed.CreateAsync();
+        await TestBed.WaitReadyAsync(await bed.StartAsync("orders-0", settings: settings, program: old));
+        await bed.StartInOrderAsync(1, from: 1, settings);
+        await bed.WaitForAnswersFromAllAsync();
+
+        foreach (var pod in bed.Pods)
+        {
+            await bed.WaitForCallsAsync(40);
+            pod.Signal(ProcessSignal.Stop);
+            await Task.Delay(silence, TestContext.Current.CancellationToken);
+            pod.Signal(ProcessSignal.Continue);
+            await TestBed.WaitForViewAsync(bed.Pods);
+        }
+
+        // A pause takes most of a call's time, but no connection may end.
+        await bed.WaitForCallsAsync(40);
+        await bed.AssertNoFailuresAsync(except: static (_, f) => f.Status == "DeadlineExceeded");
+
+        var cutAt = DateTimeOffset.UtcNow;
+        await bed.Network.CutAsync([bed.Pods[0]], [bed.Pods[1]]);
+        await Task.Delay(silence, TestContext.Current.CancellationToken);
+        await bed.Network.HealAsync();
+        await TestBed.WaitForViewAsync(bed.Pods);
+        await bed.WaitForCallsAsync(60);
+        await bed.AssertNoFailuresAsync(except: (_, f) => f.At < cutAt || f.Method is "Place" or "List");
+    }
+
+    /// <summary>Returns the program of a release.</summary>
+    private static async Task<string> BuildAsync(string release)
     {
         Needs.Scripts();
         await Requirements.CheckAsync();
         var script = Path.Combine(Repository.Root, "eng", "build-release.sh");
         var root = await Shell.RunAsync("bash", [script, release, "RpcNet.Hosts.Node", Repository.Configuration]);
-        var old = Repository.Executable(Repository.Assets, "RpcNet.Hosts.Node", root.Trim());
+        return Repository.Executable(Repository.Assets, "RpcNet.Hosts.Node", root.Trim());
+    }
+
+    /// <summary>Version 0.1 knows neither intermediate authorities nor, for calls, a name that all members share.</summary>
+    private static async Task UpgradeAndRollBackAsync(string release, int pods, Dictionary<string, string> newSettings)
+    {
+        var old = await BuildAsync(release);
         await using var bed = await (release == "0.1" ? TestBed.CreateAsync(certificates: CertificateStyle.RootWithAddresses) : TestBed.CreateAsync());
         for (var i = 0; i < pods; i++)
         {
