@@ -8,13 +8,16 @@ namespace RpcNet.Calls.Tests.Deployments;
 [Tier(Tier.System)]
 public sealed class HealthTests : TargetTests
 {
-    private static readonly TargetKind[] Kinds = [TargetKind.Name, TargetKind.Service, TargetKind.Cluster, TargetKind.Director];
+    private static readonly TargetKind[] Kinds =
+        [TargetKind.Name, TargetKind.Service, TargetKind.Cluster, TargetKind.Director, TargetKind.Agents];
 
     public static IEnumerable<ITheoryDataRow> SharedErrors => TestRun.Rows(new MatrixTheoryData<TargetKind, RpcStatusCode, bool>(
         Kinds, [RpcStatusCode.Unavailable, RpcStatusCode.Internal, RpcStatusCode.InvalidArgument], [false, true]));
 
     public static IEnumerable<ITheoryDataRow> BrokenWorkers => TestRun.Rows(new MatrixTheoryData<TargetKind, JobKind, RpcStatusCode>(
-        Kinds, [JobKind.Write, JobKind.Download, JobKind.Upload], [RpcStatusCode.Internal, RpcStatusCode.PermissionDenied]));
+        Kinds,
+        [JobKind.Write, JobKind.LargeWrite, JobKind.Download, JobKind.Upload, JobKind.Converse],
+        [RpcStatusCode.Internal, RpcStatusCode.PermissionDenied, RpcStatusCode.Unavailable]));
 
     [Theory]
     [MemberData(nameof(SharedErrors))]
