@@ -133,6 +133,10 @@ internal sealed class Deployment : IAsyncDisposable
         await StartAsync(replica);
     }
 
+    /// <summary>Separates these hosts from all others.</summary>
+    public Task CutOffAsync(params Replica[] hosts) =>
+        Cluster.PartitionAsync(hosts.Select(static h => h.Name), _replicas.Except(hosts).Select(static h => h.Name));
+
     public string Target(TargetKind kind, string role = Role) => kind switch
     {
         TargetKind.Address => _replicas.First(r => r.Role == role).Node.Address.ToString(),

@@ -44,7 +44,7 @@ public sealed class LostPeerTests : TargetTests
         await using var d = await Deployment.StartAsync(1);
         var calls = await BeginAllAsync(d, kind, [JobKind.Write, JobKind.Converse]);
 
-        await CutOffAsync(d, d.Workers[0]);
+        await d.CutOffAsync(d.Workers[0]);
         await d.AdvanceAsync(38);
         Assert.Equal((2, 0), (d.Workers[0].Running, calls.Count(static call => call.IsCompleted)));
         await d.AdvanceAsync(3);
@@ -66,7 +66,7 @@ public sealed class LostPeerTests : TargetTests
         await d.BeginAsync(client, new Job(JobKind.Read, 100_000), count: 4);
         Assert.InRange(d.Workers[0].Running, 1, 7);
 
-        await CutOffAsync(d, d.Workers[0]);
+        await d.CutOffAsync(d.Workers[0]);
         await d.AdvanceAsync(3);
 
         Assert.Equal(8, d.Workers[1].Running);
@@ -89,7 +89,7 @@ public sealed class LostPeerTests : TargetTests
         await d.AdvanceAsync(1);
         var calls = await BeginAllAsync(d, kind, [JobKind.Write]);
 
-        await CutOffAsync(d, d.Workers[0]);
+        await d.CutOffAsync(d.Workers[0]);
         await d.AdvanceAsync(3);
 
         Assert.All(calls, AssertLost);
@@ -128,12 +128,35 @@ public sealed class LostPeerTests : TargetTests
         Assert.All(calls, AssertLost);
     }
 
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 40)]
+    public async Task Worker_ThatOnlyTheCallerCannotReach_IsAwaitedOnlyIfTheTargetHasWorked(bool hasWorked, int seconds)
+    {
+        await using var d = await Deployment.StartAsync(1);
+        await d.StartAsync(d.Add("director"));
+        await d.AdvanceAsync(1);
+        var client = d.Client(TargetKind.Director).WithTimeout(TimeSpan.FromMinutes(2));
+        await d.RepeatAsync(hasWorked ? 1 : 0, _ => client.RunAsync(new Job()));
+        var hidden = await d.StartAsync(d.Add(Deployment.Role));
+        await d.AdvanceAsync(1);
+        await d.Cluster.PartitionAsync([d.Front.Name], [hidden.Name]);
+        await d.RemoveAsync(d.Workers[0]);
+        await d.AdvanceAsync(1);
+        var began = d.Cluster.Time.GetTimestamp();
+
+        var fault = await d.FaultAsync(() => client.RunAsync(new Job()));
+
+        Assert.Contains("no answer within 5 s", fault.Message);
+        Assert.InRange(d.Cluster.Time.GetElapsedTime(began).TotalSeconds, seconds - 1, seconds + 6);
+    }
+
     [Fact]
     public async Task Stop_DoesNotWaitForAVanishedCallerWithoutCalls()
     {
         await using var d = await Deployment.StartAsync(1);
         await d.RunAsync(() => d.Client(TargetKind.Cluster).RunAsync(new Job()));
-        await CutOffAsync(d, d.Front);
+        await d.CutOffAsync(d.Front);
         var began = d.Cluster.Time.GetTimestamp();
 
         await d.RemoveAsync(d.Workers[0]);
@@ -153,14 +176,11 @@ public sealed class LostPeerTests : TargetTests
         // The director has the other connection.
         await d.RunAsync(() => clients[0].RunAsync(new Job()));
         await d.FaultAsync(() => clients[1].RunAsync(new Job()));
-        await CutOffAsync(d, callers[0]);
+        await d.CutOffAsync(callers[0]);
         await d.AdvanceAsync(3);
 
         Assert.Equal(d.Workers[0].Name, await d.RunAsync(() => clients[1].RunAsync(new Job())));
     }
-
-    private static Task CutOffAsync(Deployment d, Replica host) =>
-        d.Cluster.PartitionAsync([host.Name], d.Replicas.Where(r => r != host).Select(static r => r.Name));
 
     private static async Task<List<Task<string[]>>> BeginAllAsync(Deployment d, TargetKind kind, IEnumerable<JobKind> jobs)
     {

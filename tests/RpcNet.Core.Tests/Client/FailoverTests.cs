@@ -47,7 +47,7 @@ public sealed class FailoverTests
         [
             (new(Until(20_000, Link.Silent)), "a", 20_000, 21_000),
             (new(Until(double.MaxValue, Link.Down), Until(20_000, Link.Silent)), "a", 20_000, 21_000),
-            (new(Until(20_000, Link.Down)) { HasOnlyLost = true }, "a", 20_000, 20_051),
+            (new(Until(20_000, Link.Down)) { MayBeCutOff = true }, "a", 20_000, 20_051),
             (new(Until(double.MaxValue, Link.Silent)), "DeadlineExceeded", 30_000, 30_000),
         ],
         ["lost its connection"] =

@@ -91,7 +91,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public bool IsConnected(RpcEndpoint server) => ((ScriptedServer)server).Connection(Time) == Link.Connected;
 
-    public bool HasOnlyLost { get; init; }
+    public bool MayBeCutOff { get; init; }
 
     public bool IsSteady(RpcEndpoint server) => IsConnected(server);
 

@@ -73,7 +73,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
     /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
-    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.HasOnlyLost);
+    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff);
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
@@ -354,7 +354,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
         var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
-        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || servers.HasOnlyLost);
+        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || servers.MayBeCutOff);
         if (waits)
         {
             _isWaiting = true;

@@ -63,8 +63,8 @@ internal interface IServerView
 
     EndpointSnapshot Snapshot { get; }
 
-    /// <summary>Whether the servers are failed members that may only be silent. See <see cref="LostMembers"/>.</summary>
-    bool HasOnlyLost { get; }
+    /// <summary>Whether the caller reaches no server, although a member or an agent may only be silent.</summary>
+    bool MayBeCutOff { get; }
 
     bool IsConnected(RpcEndpoint server);
 

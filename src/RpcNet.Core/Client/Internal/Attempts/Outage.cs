@@ -14,6 +14,9 @@ internal sealed class Outage(TimeProvider time)
     private long _since = NeverWorked;
     private int _number;
 
+    /// <summary>Whether a server has ever answered a call.</summary>
+    public bool HasWorked => Volatile.Read(ref _since) != NeverWorked;
+
     /// <summary>Returns the number of the outage that a call without a server is in, or null unless it's recent.</summary>
     /// <param name="emptySince">The timestamp at which the resolver reported the last server gone; null if it still lists one.</param>
     public int? FindRecent(long? emptySince)

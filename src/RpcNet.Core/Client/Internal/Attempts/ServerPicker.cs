@@ -19,7 +19,7 @@ internal sealed class ServerPicker(
 
     public EndpointSnapshot Snapshot => selector.Snapshot;
 
-    public bool HasOnlyLost => selector.HasOnlyLost;
+    public bool MayBeCutOff => selector.HasOnlyLost || (Snapshot.All.Any(IsUnanswered) && !Snapshot.All.Any(IsConnected));
 
     public int? RecentOutage => _fixed is null ? outage.FindRecent(selector.Health.EmptySince) : null;
 
@@ -72,6 +72,17 @@ internal sealed class ServerPicker(
     public bool HasRoom(RpcEndpoint[] excluded) => selector.HasRoom(excluded);
 
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) => selector.CreateFault(excluded);
+
+    /// <summary>
+    /// Only a cluster knows that its servers exist. If the target has never worked, and the cluster sees nothing wrong, the
+    /// caller needs the error: it probably can't reach the server's address at all.
+    /// </summary>
+    private bool IsUnanswered(RpcEndpoint server)
+    {
+        var isInCluster = server.Resolved is { Expected: not null } or { Route: not null };
+        var looksLikeOutage = outage.HasWorked || server.State == RpcEndpointState.Suspect;
+        return isInCluster && looksLikeOutage && subchannels.Find(server) is { IsUnanswered: true };
+    }
 
     private SubchannelLease? NoLease(RpcEndpoint? countedAt)
     {

@@ -18,7 +18,7 @@ internal sealed partial class Connector(
     private static readonly TimeSpan MinLifetime = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest backoff while calls are waiting for this server because there's no other.</summary>
-    private static readonly TimeSpan UrgentBackOff = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan UrgentBackOff = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _gate = new();
     private readonly BackgroundTasks _background = new();
@@ -32,7 +32,10 @@ internal sealed partial class Connector(
     private long _readySince;
     private int _failures;
     private bool _disposed;
-    private bool _wasConnected;
+    private long _unansweredUntil;
+
+    /// <summary>Whether the last connection was lost or closed by the server. One whose route has changed doesn't count.</summary>
+    private bool _hasLostConnection;
     private Task? _disposal;
     private string? _closeReason;
 
@@ -46,7 +49,11 @@ internal sealed partial class Connector(
     public RpcFaultException? LastFailure => _lastFailure;
 
     /// <inheritdoc cref="ISubchannel.IsKnownDown"/>
-    public bool IsKnownDown => Usable is null && (_wasConnected || (_lastFailure is { } failure && !Faults.IsUnanswered(failure)));
+    public bool IsKnownDown =>
+        Usable is null && (_hasLostConnection || (_lastFailure is { } failure && !Faults.IsUnanswered(failure)));
+
+    /// <inheritdoc cref="ISubchannel.IsUnanswered"/>
+    public bool IsUnanswered => _lastFailure is not null && !IsKnownDown && time.GetTimestamp() < _unansweredUntil;
 
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
@@ -273,7 +280,6 @@ internal sealed partial class Connector(
             {
                 _ready = connection;
                 _readySince = time.GetTimestamp();
-                _wasConnected = true;
                 _connecting = null;
                 _lastFailure = null;
                 changes.Add(RpcChannelState.Ready, null);
@@ -399,6 +405,12 @@ internal sealed partial class Connector(
 
     private void Postpone(RpcFaultException failure)
     {
+        if (_lastFailure is null)
+        {
+            var hasLimit = options.PauseTimeout != Timeout.InfiniteTimeSpan;
+            _unansweredUntil = hasLimit ? Timestamps.After(options.PauseTimeout, time, _attemptedAt) : long.MaxValue;
+        }
+
         _lastFailure = failure;
         var pause = BackOff.Growing(options.MaxReconnectDelay / 100, _failures++, options.MaxReconnectDelay, random);
         _retryAt = time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency);
@@ -422,8 +434,10 @@ internal sealed partial class Connector(
     /// </summary>
     private void Retire(ClientConnection connection)
     {
+        var isOutdated = Carrier.Of(connection.Transport)?.Outdated?.IsCompleted == true;
+        _hasLostConnection = !isOutdated;
         _ready = null;
-        if (time.GetElapsedTime(_readySince) >= MinLifetime || Carrier.Of(connection.Transport)?.Outdated?.IsCompleted == true)
+        if (time.GetElapsedTime(_readySince) >= MinLifetime || isOutdated)
         {
             _failures = 0;
             changes.Add(RpcChannelState.Idle, connection.GoAwayReason);

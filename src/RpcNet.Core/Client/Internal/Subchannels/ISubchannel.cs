@@ -14,6 +14,12 @@ internal interface ISubchannel
     /// <summary>Whether its connection has ended or the server's machine has refused one, so that there's no hope of an outage.</summary>
     bool IsKnownDown => true;
 
+    /// <summary>
+    /// Whether tries to connect have had no answer, for less than the pause timeout. That's silence if the server is known
+    /// to exist. Otherwise the address may be wrong.
+    /// </summary>
+    bool IsUnanswered => false;
+
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
 

@@ -7,13 +7,16 @@ namespace RpcNet.Client.Internal;
 /// The members that the cluster considers failed, although they may only be silent. A caller that has lost all of a
 /// target's members is probably the one that's away, so its calls wait for these. Thread-safe.
 /// </summary>
-/// <param name="options">The timeouts of the connections. A member is kept for the pause timeout at most.</param>
+/// <param name="options">A member is kept for the pause timeout, or while its connection is silent.</param>
 /// <param name="time">The clock.</param>
 /// <param name="find">Returns a member's subchannel, if it has one.</param>
 /// <param name="forgotten">Called when a member is no longer kept.</param>
 internal sealed class LostMembers(
     RpcChannelOptions options, TimeProvider time, Func<RpcEndpoint, ISubchannel?> find, Action<RpcEndpoint> forgotten) : IDisposable
 {
+    /// <summary>The largest pause timeout of a host. A channel allows more than a timer does.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<RpcEndpoint, ITimer> _timers = new(ReferenceEqualityComparer.Instance);
     private volatile RpcEndpoint[] _members = [];
@@ -30,11 +33,10 @@ internal sealed class LostMembers(
         }
 
         // The cluster can notice an outage before the connection does.
-        var isAnswering = IsAnswering(failed);
-        var wait = isAnswering ? options.IdleTimeout : options.PauseTimeout;
+        var wait = find(failed) is { IsSteady: true } ? options.IdleTimeout : options.PauseTimeout;
         lock (_gate)
         {
-            _timers[failed] = time.CreateTimer(_ => OnTimer(failed, isAnswering), null, wait, Timeout.InfiniteTimeSpan);
+            _timers[failed] = time.CreateTimer(_ => OnTimer(failed), null, Limit(wait), Timeout.InfiniteTimeSpan);
             _members = [.. _timers.Keys];
             return true;
         }
@@ -88,10 +90,11 @@ internal sealed class LostMembers(
         }
     }
 
-    /// <summary>A member that has kept answering isn't away, so the cluster's verdict holds.</summary>
-    private void OnTimer(RpcEndpoint member, bool wasAnswering)
+    /// <summary>A member that answers isn't away, so the cluster's verdict holds. A silent connection ends by itself.</summary>
+    private void OnTimer(RpcEndpoint member)
     {
-        if (!wasAnswering || IsAnswering(member))
+        var isSilent = find(member) is { IsSteady: false } subchannel && subchannel.Connections.Any();
+        if (!isSilent)
         {
             Forget(member);
             return;
@@ -99,15 +102,11 @@ internal sealed class LostMembers(
 
         lock (_gate)
         {
-            if (_timers.TryGetValue(member, out var expired))
-            {
-                expired.Dispose();
-                _timers[member] = time.CreateTimer(_ => Forget(member), null, options.PauseTimeout, Timeout.InfiniteTimeSpan);
-            }
+            _timers.GetValueOrDefault(member)?.Change(Limit(options.PauseTimeout), Timeout.InfiniteTimeSpan);
         }
     }
 
-    private bool IsAnswering(RpcEndpoint member) => find(member) is { IsSteady: true };
+    private static TimeSpan Limit(TimeSpan wait) => wait < LongestWait ? wait : LongestWait;
 
     private bool IsKnownDown(RpcEndpoint member) => find(member) is { IsKnownDown: true };
 

@@ -19,7 +19,7 @@ internal sealed partial class Subchannel : ISubchannel
     private readonly ILogger _logger;
     private readonly ForwardedCalls _forwarded;
     private readonly ForwardedCalls _builtIn;
-    private readonly bool _isAdditional;
+    private readonly Subchannel _main;
     private uint _next;
     private uint _nextAwaited;
 
@@ -29,7 +29,7 @@ internal sealed partial class Subchannel : ISubchannel
     /// <param name="time">The clock.</param>
     /// <param name="random">The source of jitter.</param>
     /// <param name="stateChanged">Called when a connection changes its state. Must not block.</param>
-    /// <param name="isAdditional">Whether it's one more connection for the forwarded or built-in calls of another subchannel.</param>
+    /// <param name="main">Null, or the subchannel for whose forwarded or built-in calls this is one more connection.</param>
     public Subchannel(
         ITransport transport,
         RpcChannelOptions options,
@@ -37,17 +37,17 @@ internal sealed partial class Subchannel : ISubchannel
         TimeProvider time,
         Random random,
         Action<RpcChannelStateChange> stateChanged,
-        bool isAdditional = false)
+        Subchannel? main = null)
     {
-        _isAdditional = isAdditional;
-        var createAdditional = () => new Subchannel(transport, options, logger, time, random, static _ => { }, isAdditional: true);
+        _main = main ?? this;
+        var createAdditional = () => new Subchannel(transport, options, logger, time, random, static _ => { }, main: this);
         _forwarded = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: false);
         _builtIn = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: true);
         _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         Time = time;
         _logger = logger;
-        _connectors = new Connector[isAdditional ? 1 : options.Connections];
+        _connectors = new Connector[IsAdditional ? 1 : options.Connections];
         for (var i = 0; i < _connectors.Length; i++)
         {
             var changes = new StateChanges(stateChanged, options.EndPoint, _logger);
@@ -66,7 +66,9 @@ internal sealed partial class Subchannel : ISubchannel
     public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true });
 
     public bool IsKnownDown =>
-        Array.Exists(_connectors, static c => c.IsKnownDown) && Array.TrueForAll(_connectors, static c => c.Usable is null);
+        Array.Exists(_connectors, static c => c.IsKnownDown) && FindOpenConnector() is null;
+
+    public bool IsUnanswered => Array.Exists(_connectors, static c => c.IsUnanswered) && !IsKnownDown;
 
     public IEnumerable<ClientConnection> Connections =>
         _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
@@ -74,6 +76,8 @@ internal sealed partial class Subchannel : ISubchannel
 
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
+
+    private bool IsAdditional => _main != this;
 
     public PendingConnection? StartConnecting(bool isUrgent)
     {
@@ -146,12 +150,12 @@ internal sealed partial class Subchannel : ISubchannel
             return ready;
         }
 
-        var connector = _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length];
+        var connector = FindOpenConnector() ?? _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length];
         using var scope = new DeadlineScope(method, setup.Deadline, cancellationToken);
         scope.ThrowIfEnded(mayHaveExecuted: false);
         try
         {
-            return await connector.GetAsync(WaitOf(setup.Owner), scope.Token).ConfigureAwait(false);
+            return await WaitForConnectionAsync(connector, setup.Owner, scope.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
         {
@@ -159,7 +163,31 @@ internal sealed partial class Subchannel : ISubchannel
         }
     }
 
+    private async ValueTask<ClientConnection> WaitForConnectionAsync(
+        Connector connector, ICallOwner call, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await connector.GetAsync(WaitOf(call), cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcFaultException) when (call.ConnectionWait == ConnectionWait.Once && MeetsSilence(connector))
+            {
+                await Task.Delay(Connector.UrgentBackOff, Time, CancellationToken.None)
+                    .WaitAsync(cancellationToken).ConfigureAwait(false);
+                connector.StartConnecting(isUrgent: true);
+            }
+        }
+    }
+
+    /// <summary>An open connection shows that the server exists, so a further one that gets no answer has met silence.</summary>
+    private bool MeetsSilence(Connector connector) => connector.IsUnanswered && _main.FindOpenConnector() is not null;
+
+    /// <summary>Returns a connector whose connection takes new calls, now or after a silence.</summary>
+    private Connector? FindOpenConnector() => Array.Find(_connectors, static c => c.Usable is not null);
+
     /// <summary>The picker has waited only for the channel's own connections.</summary>
     private ConnectionWait WaitOf(ICallOwner call) =>
-        _isAdditional && call.ConnectionWait == ConnectionWait.None ? ConnectionWait.Once : call.ConnectionWait;
+        IsAdditional && call.ConnectionWait == ConnectionWait.None ? ConnectionWait.Once : call.ConnectionWait;
 }
