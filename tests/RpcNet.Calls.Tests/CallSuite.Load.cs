@@ -82,7 +82,7 @@ public abstract partial class CallSuite
         var blocked = client.CallAsync(kind, new Message([]));
         try
         {
-            await Eventually.True(() => Exchange.Running == 1);
+            await Eventually.True(() => Volatile.Read(ref first) == 0);
             foreach (var other in Enum.GetValues<RpcMethodKind>())
             {
                 Assert.Single(await client.CallAsync(other, new Message([])));
