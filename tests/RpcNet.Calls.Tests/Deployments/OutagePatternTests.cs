@@ -63,6 +63,10 @@ public sealed class OutagePatternTests : TargetTests
         }
     }
 
+    [Fact]
+    public Task ForwardedCalls_ThatNeedAnotherConnectionDuringAnOutage_Wait() =>
+        Outages_InAnyPatternWithAnyFeature_FailNoCall(TargetKind.Address, Feature.Forwarded, Pattern.Caller);
+
     /// <summary>The caller has joined again, or has new routes to its agents, but hasn't connected to the servers yet.</summary>
     [Theory]
     [MemberData(nameof(Returns))]
