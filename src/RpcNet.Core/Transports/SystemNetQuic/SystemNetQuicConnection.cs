@@ -8,6 +8,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.SystemNetQuic;
@@ -108,7 +109,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         ThrowIfClosed();
         try
         {
-            return new SystemNetQuicStream(this, await _inbound.Reader.ReadAsync(cancellationToken).ConfigureAwait(false));
+            return new SystemNetQuicStream(this, await _inbound.Reader.TakeAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (ChannelClosedException)
         {

@@ -6,6 +6,7 @@ using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using RpcNet.Threading;
 
 namespace RpcNet.Transports.SystemNetQuic;
 
@@ -59,7 +60,7 @@ internal sealed class SystemNetQuicListener : ITransportListener
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await _ready.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            return await _ready.Reader.TakeAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ChannelClosedException e) when (e.InnerException is { } failure)
         {

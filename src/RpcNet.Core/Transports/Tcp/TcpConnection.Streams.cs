@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using RpcNet.Threading;
 
 namespace RpcNet.Transports.Tcp;
 
@@ -58,7 +59,7 @@ internal sealed partial class TcpConnection
         TcpStream stream;
         try
         {
-            stream = await _inbound.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            stream = await _inbound.Reader.TakeAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {

@@ -62,7 +62,7 @@ internal sealed class TcpTransportListener : ITransportListener
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await _ready.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            return await _ready.Reader.TakeAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {
