@@ -100,7 +100,10 @@ public sealed class RpcChannelOptions
     /// <summary>Filters that run around each attempt of a call, outermost first.</summary>
     public IReadOnlyList<IRpcFilter> Filters { get; init; } = [];
 
-    /// <summary>Sets headers on the request that opens a WebSocket, for example for an ingress that needs a token. Null sets none.</summary>
+    /// <summary>
+    /// Sets headers on the request that opens a WebSocket, for example for an ingress that needs a token. Null sets
+    /// none.
+    /// </summary>
     /// <remarks>
     /// It runs before each attempt to connect to a "ws://" or "wss://" target, possibly several times at once. If it throws or takes longer
     /// than <see cref="ConnectTimeout"/>, the attempt fails, and calls report Unavailable. Only "wss://" encrypts the headers.

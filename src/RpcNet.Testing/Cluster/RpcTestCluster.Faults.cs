@@ -71,7 +71,10 @@ public sealed partial class RpcTestCluster
     }
 
     /// <summary>Cuts all links between two groups of nodes, in both directions. Nodes that are started again later stay cut off.</summary>
-    /// <remarks>Messages wait until <see cref="HealAsync"/>, or until their connection ends: for calls, after <c>RpcNet:Transport:PauseTimeout</c>.</remarks>
+    /// <remarks>
+    /// Messages wait until <see cref="HealAsync"/>, or until their connection ends: for calls, after
+    /// <c>RpcNet:Transport:PauseTimeout</c>.
+    /// </remarks>
     /// <exception cref="ArgumentException">A name is unknown, or is in both groups.</exception>
     public Task PartitionAsync(IEnumerable<string> one, IEnumerable<string> other)
     {

@@ -275,7 +275,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         catch (RpcSerializationException e)
         {
             throw new RpcFaultException(
-                RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, Faults.DescribeUnreadableArguments(Method.Descriptor)), innerException: e);
+                RpcStatusCode.InvalidArgument,
+                RpcSerializationException.Explain(e, Faults.DescribeUnreadableArguments(Method.Descriptor)),
+                innerException: e);
         }
     }
 

@@ -47,7 +47,9 @@ internal sealed partial class ServerConnection
     /// <summary>Asks the client to make its next calls on a new connection. Calls on this one are still served.</summary>
     public void AskToReconnect(string reason) => Track(SendGoAwayAsync(reason, CancellationToken.None));
 
-    /// <param name="givesUpOnSilence">True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.</param>
+    /// <param name="givesUpOnSilence">
+    /// True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.
+    /// </param>
     /// <exception cref="TimeoutException">The client hasn't closed the connection.</exception>
     private async Task WaitForCloseAsync(TimeSpan patience, bool givesUpOnSilence, CancellationToken cancellationToken)
     {

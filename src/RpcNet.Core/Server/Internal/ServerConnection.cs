@@ -39,7 +39,10 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
         ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
         CallsEnded = _callsEnded.Token;
-        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint) { Pauses = PauseAllowance.For(transport, server.Options.PauseTimeout) };
+        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint)
+        {
+            Pauses = PauseAllowance.For(transport, server.Options.PauseTimeout),
+        };
     }
 
     public RpcServer Server { get; }

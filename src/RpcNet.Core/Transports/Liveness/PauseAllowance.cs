@@ -5,7 +5,9 @@ namespace RpcNet.Transports.Liveness;
 /// escape the limit by falling silent again and again.
 /// </summary>
 /// <param name="watch">Null if the connection has none.</param>
-/// <param name="relayed">The pause timeout of a relayed connection. This side can't see whether a hop is silent, so it assumes that.</param>
+/// <param name="relayed">
+/// The pause timeout of a relayed connection. This side can't see whether a hop is silent, so it assumes that.
+/// </param>
 internal sealed class PauseAllowance(PeerWatch? watch, TimeSpan relayed = default)
 {
     private TimeSpan _used;

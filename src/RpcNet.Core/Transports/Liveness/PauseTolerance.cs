@@ -2,7 +2,10 @@ using System.Net;
 
 namespace RpcNet.Transports.Liveness;
 
-/// <summary>Makes one side of a connection for calls outlive silence. It does nothing if the engine has no <see cref="PeerWatch"/>.</summary>
+/// <summary>
+/// Makes one side of a connection for calls outlive silence. It does nothing if the engine has no
+/// <see cref="PeerWatch"/>.
+/// </summary>
 internal sealed class PauseTolerance : IAsyncDisposable
 {
     /// <summary>Well below the time after which a call gives up on a server that is still connecting.</summary>

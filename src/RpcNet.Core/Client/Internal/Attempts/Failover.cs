@@ -368,7 +368,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         return step with { IsOutage = isOutage && !IsRunning };
     }
 
-    /// <summary>Thousands of calls can wait out an outage. A connection wakes them itself, so they look for new servers ever less often.</summary>
+    /// <summary>
+    /// Thousands of calls can wait out an outage. A connection wakes them itself, so they look for new servers ever
+    /// less often.
+    /// </summary>
     private TimeSpan FindLookInterval(CallTime now)
     {
         if (Connecting(now).Exists(s => _visits[s].ReconnectUntil is not null))

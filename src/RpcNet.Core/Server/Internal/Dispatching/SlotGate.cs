@@ -91,7 +91,8 @@ internal sealed class SlotGate(Admission admission, CallerKeys callers, TimeProv
         // A silent caller can't come for its slot, so each of its tickets would keep one idle. It asks again when it's back.
         using var waited = new CancellationTokenSource();
         var waiting = WaitAsync(ticket.Claim, call).AsTask();
-        if (call.CallerStatus is { } caller && await Task.WhenAny(waiting, caller.WhenSilentAsync(waited.Token)).ConfigureAwait(false) != waiting)
+        if (call.CallerStatus is { } caller
+            && await Task.WhenAny(waiting, caller.WhenSilentAsync(waited.Token)).ConfigureAwait(false) != waiting)
         {
             ticket.Claim.Dispose();
         }
