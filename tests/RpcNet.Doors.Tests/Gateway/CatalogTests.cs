@@ -3,6 +3,7 @@ using Doors.Protos;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Http;
+using RpcNet.Balancing;
 using static Doors.Tests.GrpcCode.InteropTests;
 
 namespace Doors.Tests.Gateway;
@@ -32,20 +33,32 @@ public sealed class CatalogTests
     {
         await using var deployment = await new Deployment().StartAsync();
         await deployment.AddWorkerAsync();
-        await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<OtherProbe>());
+        var other = await deployment.AddWorkerAsync(static rpc => rpc.AddGrpcService<OtherProbe>());
+        var otherId = other.Services.GetRequiredService<RpcNet.Cluster.IClusterMembership>().Local.Id.Value;
         var membership = deployment.Front.Services.GetRequiredService<RpcNet.Cluster.IClusterMembership>();
         await Eventually.True(() => membership.Members.Count(static m => m.HasTag("role", "worker") && m.GetTag("starting") is null) == 3);
 
         // There's no majority until all three workers have answered, which a call to an unknown method waits for.
         await FailsAsync(StatusCode.Unimplemented, new Shelf.ShelfClient(deployment.Front.Grpc).GetAsync(new Note()).ResponseAsync);
-        List<bool> outcomes = [];
+        string? selected = null;
+        deployment.Front.Services.GetRequiredService<RpcNet.Cluster.WorkerRegistry>().DecisionMade += (_, decision) =>
+        {
+            if (decision.Kind == RoutingDecisionKind.Selected)
+            {
+                selected = decision.Endpoint!.Name;
+            }
+        };
+        List<(string? Server, bool IsRight)> outcomes = [];
 
         for (var i = 0; i < 30; i++)
         {
-            outcomes.Add((await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary).As("ann"))).Text == "hello");
+            var outcome = await deployment.CallAsync(Door.Gateway, new Call(RpcMethodKind.Unary).As("ann"));
+            outcomes.Add((selected, outcome.Text == "hello"));
         }
 
-        Assert.InRange(outcomes.Count(static isRight => isRight), 15, 30);
+        // During their slow start, the workers' shares are random. So each call is judged by its server.
+        Assert.Contains(outcomes, static outcome => outcome.IsRight);
+        Assert.All(outcomes, outcome => Assert.Equal(outcome.Server != otherId, outcome.IsRight));
     }
 
     [Fact(Timeout = Limit)]
