@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using RpcNet.LoadTest.Bottlenecks;
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Coordination;
 using RpcNet.LoadTest.Outages;
@@ -35,6 +36,12 @@ const string Help = """
       --logs FOLDER                writes the log of each process
       --json FILE                  writes the rows
 
+    bottlenecks                    shares slow lines between the ngtcp2 engine and TCP downloads, and counts lost packets
+      --controls NAMES             values of CongestionControl (default: Cubic,Bbr)
+      --draws N                    draws that many lines and workloads at random (default: nine fixed cases)
+      --seed N                     the seed of the draws (default 1)
+      --seconds S                  the length of each case (default 20)
+
     server SYSTEM [--worker]       serves alone, or as one of several workers, and prints "ready {address}"; ends with its input
     client SYSTEM SCENARIO --server PORT,CERTIFICATE [--concurrency N] [--seconds S]
                                    runs one window against such a server, for instance under a profiler; repeat --server for workers
@@ -44,9 +51,12 @@ try
 {
     switch (args)
     {
+        case ["bottlenecks", "--help" or "-h"]:
         case ["--help" or "-h" or "help"] or [] or ["compare" or "server" or "client", "--help" or "-h"] or ["compare", .., "--help" or "-h"]:
             Console.WriteLine(Help);
             return 0;
+        case ["bottlenecks", .. var options]:
+            return await BottlenecksCommand.RunAsync(options);
         case ["compare", .. var options]:
             var parsed = CompareOptions.Parse(options);
             return (parsed.Mtu == 0 ? null : await NetworkNamespace.TryCompareAsync(parsed.Mtu, options)) ?? await CompareCommand.RunAsync(parsed);

@@ -30,6 +30,10 @@ internal static class NetworkNamespace
         return await RunAsync(mtu, [.. ChildProcess.ThisProgram, "compare", .. options, "--mtu", "0"], isQuiet: false);
     }
 
+    /// <summary>Runs this program there, and returns its exit code; null without unshare.</summary>
+    public static Task<int?> TryRunAsync(IEnumerable<string> arguments) =>
+        RunAsync(new CompareOptions().Mtu, [.. ChildProcess.ThisProgram, .. arguments], isQuiet: false);
+
     /// <summary>Changes the network of the namespace.</summary>
     /// <exception cref="IOException">The command failed.</exception>
     public static void Ip(string arguments)

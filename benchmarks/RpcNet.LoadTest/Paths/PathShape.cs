@@ -11,6 +11,17 @@ internal sealed record PathShape(int RoundTripMs, double LossPercent)
     /// <summary>How long a packet may wait at the bottleneck. A packet that would wait longer is dropped.</summary>
     public int QueueMs { get; init; }
 
-    public override string ToString() => $"round trip {RoundTripMs} ms, {LossPercent} % loss"
-        + (MegabitsPerSecond == 0 ? "" : $", {MegabitsPerSecond} Mbit/s with a queue of {QueueMs} ms");
+    /// <summary>Makes the bottleneck a policer: it has no queue, and lets a burst of this many full packets pass.</summary>
+    public int BurstPackets { get; init; }
+
+    public override string ToString()
+    {
+        var text = $"round trip {RoundTripMs} ms, {LossPercent} % loss";
+        if (BurstPackets > 0)
+        {
+            return $"{text}, {MegabitsPerSecond} Mbit/s with bursts of {BurstPackets} packets";
+        }
+
+        return MegabitsPerSecond == 0 ? text : $"{text}, {MegabitsPerSecond} Mbit/s with a queue of {QueueMs} ms";
+    }
 }

@@ -14,7 +14,10 @@ internal sealed class SimulatedPath : IDisposable
     /// <summary>Set for the processes that use the path.</summary>
     public const string Variable = "RPCNET_LOADTEST_PATH";
 
-    private const string Device = "path";
+    /// <summary>How many paths can exist at once. Each has its own second byte in the addresses.</summary>
+    public const int MaxPaths = 128;
+
+    private const int FirstNetwork = 78;
 
     // Offsets in an IPv4 header.
     private const int SourceNetwork = 14;
@@ -28,28 +31,36 @@ internal sealed class SimulatedPath : IDisposable
     private readonly Thread _thread;
     private volatile bool _isDisposed;
 
+    /// <param name="shape">What the path does to packets.</param>
+    /// <param name="number">Tells paths apart that exist at once.</param>
     /// <exception cref="IOException">The path can't be made here.</exception>
-    public SimulatedPath(PathShape shape)
+    public SimulatedPath(PathShape shape, int number = 0)
     {
         if (!NetworkNamespace.IsInside)
         {
             throw new IOException("A path needs a network namespace: Linux, unshare, ip, and an --mtu other than 0.");
         }
 
-        _device = new TunDevice(Device);
-        NetworkNamespace.Ip($"address add 10.78.0.1 peer {ServerFromClient} dev {Device}");
-        NetworkNamespace.Ip($"address add {Server} peer 10.78.0.2 dev {Device}");
-        NetworkNamespace.Ip($"link set {Device} mtu 1500 txqueuelen 10000 up");
+        var device = $"path{number}";
+        var network = $"10.{FirstNetwork + number}";
+        _device = new TunDevice(device);
+        NetworkNamespace.IpBatch(
+            [],
+            $"address add {network}.0.1 peer {ServerFromClient(number)} dev {device}",
+            $"address add {Server(number)} peer {network}.0.2 dev {device}",
+            $"link set {device} mtu 1500 txqueuelen 10000 up");
         _directions = [new(shape, seed: 1), new(shape, seed: 2)];
         _thread = new Thread(Run) { IsBackground = true };
         _thread.Start();
     }
 
+    public PathDirection ToClient => _directions[1];
+
     /// <summary>The address at which servers listen.</summary>
-    public static IPAddress Server { get; } = IPAddress.Parse("10.78.1.1");
+    public static IPAddress Server(int number = 0) => IPAddress.Parse($"10.{FirstNetwork + number}.1.1");
 
     /// <summary>The address at which clients reach the servers.</summary>
-    public static IPAddress ServerFromClient { get; } = IPAddress.Parse("10.78.1.2");
+    public static IPAddress ServerFromClient(int number = 0) => IPAddress.Parse($"10.{FirstNetwork + number}.1.2");
 
     public void Dispose()
     {

@@ -14,7 +14,7 @@ internal sealed class TcpFlow : IAsyncDisposable
     private readonly Task _running;
     private long _received;
 
-    public TcpFlow() => _running = RunAsync();
+    public TcpFlow(int path = 0) => _running = RunAsync(path);
 
     public double MegabytesPerSecond => Interlocked.Read(ref _received) / Stopwatch.GetElapsedTime(_started).TotalSeconds / 1e6;
 
@@ -33,14 +33,14 @@ internal sealed class TcpFlow : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(int path)
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.SetRawSocketOption((int)SocketOptionLevel.Tcp, CongestionOption, "cubic"u8);
-        listener.Bind(new IPEndPoint(SimulatedPath.Server, 0));
+        listener.Bind(new IPEndPoint(SimulatedPath.Server(path), 0));
         listener.Listen();
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(SimulatedPath.ServerFromClient, ((IPEndPoint)listener.LocalEndPoint!).Port, _stop.Token);
+        await client.ConnectAsync(SimulatedPath.ServerFromClient(path), ((IPEndPoint)listener.LocalEndPoint!).Port, _stop.Token);
         using var server = await listener.AcceptAsync(_stop.Token);
         server.LingerState = new LingerOption(true, 0);
         await Task.WhenAll(SendAsync(server), ReceiveAsync(client));

@@ -8,7 +8,7 @@ internal static class LoadAddresses
 {
     private static readonly bool HasPath = Environment.GetEnvironmentVariable(SimulatedPath.Variable) is not null;
 
-    public static IPAddress Listen => HasPath ? SimulatedPath.Server : IPAddress.Loopback;
+    public static IPAddress Listen => HasPath ? SimulatedPath.Server() : IPAddress.Loopback;
 
-    public static IPAddress Call => HasPath ? SimulatedPath.ServerFromClient : IPAddress.Loopback;
+    public static IPAddress Call => HasPath ? SimulatedPath.ServerFromClient() : IPAddress.Loopback;
 }
