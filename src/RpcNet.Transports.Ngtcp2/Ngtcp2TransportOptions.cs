@@ -1,6 +1,5 @@
 using System.Net;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
-using RpcNet.Transports.Ngtcp2.Internal.Native;
 using RpcNet.Validation;
 
 namespace RpcNet.Transports.Ngtcp2;
@@ -8,7 +7,7 @@ namespace RpcNet.Transports.Ngtcp2;
 /// <summary>The congestion control algorithm of the ngtcp2 engine.</summary>
 public enum Ngtcp2CongestionControl
 {
-    /// <summary>CUBIC that slows down only for congestion, so that it keeps its rate on a path that loses packets at random.</summary>
+    /// <summary>The algorithm that is safe on a shared line: <see cref="Cubic"/>.</summary>
     Auto,
 
     /// <summary>CUBIC (RFC 9438).</summary>
@@ -17,7 +16,7 @@ public enum Ngtcp2CongestionControl
     /// <summary>NewReno (RFC 9002).</summary>
     Reno,
 
-    /// <summary>BBR version 3.</summary>
+    /// <summary>BBR version 3. It's faster on a path that loses packets at random, but its bursts overrun a slow line.</summary>
     Bbr,
 }
 
@@ -164,11 +163,8 @@ public sealed class Ngtcp2TransportOptions
     internal int NativeCongestionControl => CongestionControl switch
     {
         Ngtcp2CongestionControl.Reno => 0,
-        Ngtcp2CongestionControl.Cubic => 1,
         Ngtcp2CongestionControl.Bbr => 2,
-
-        // The engine sets NewReno's window itself. Where it can't, the library's CUBIC is the closest.
-        _ => NativeWindow.IsMissing ? 1 : 0,
+        _ => 1,
     };
 
     internal int MaxUdpPayloadSizeTo(IPAddress peer) =>

@@ -85,8 +85,8 @@ public sealed class RpcNetTransportOptions
     public bool InlineShortCalls { get; set; } = true;
 
     /// <summary>
-    /// The congestion control. With ngtcp2, Auto keeps its rate on paths that lose packets; set Cubic or Reno where other traffic suffers.
-    /// With System.Net.Quic, set Bbr for large messages on such paths. Only the QUIC engines have it, and System.Net.Quic has no Reno.
+    /// The congestion control. Auto is Cubic, which shares a line fairly with TCP. Bbr is much faster on a path that loses
+    /// packets at random, but its bursts overrun a slow line. Only the QUIC engines have it, and System.Net.Quic has no Reno.
     /// </summary>
     /// <value>Auto (default), Cubic, Reno or Bbr.</value>
     [KnownValue]

@@ -257,30 +257,6 @@ public sealed class Ngtcp2PathTests
         Assert.True(bytes.AsSpan().SequenceEqual(received.GetBuffer().AsSpan(0, (int)received.Length)), "the bytes came back changed");
     }
 
-    /// <summary>Fails with a version of libngtcp2 whose window the engine can't set.</summary>
-    [Fact]
-    public async Task Window_OfTheDefaultAlgorithm_IsTheOneThatTheLibraryUses()
-    {
-        await using var pair = await Ngtcp2Pair.StartAsync();
-        await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
-        proxy.SetFaults(new UdpFaults { Delay = TimeSpan.FromMilliseconds(5) });
-        var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(proxy.EndPoint)).WaitAsync(s_limit);
-        for (var i = 0; i < 10; i++)
-        {
-            await Ngtcp2PacketTests.EchoAsync(client, server);
-        }
-
-        foreach (var connection in new[] { client, server })
-        {
-            var (ours, theirs) = await OnLoopAsync(connection, static c =>
-            {
-                c.Write();
-                return (c.Congestion.Window, (long)c.Native.Info.Cwnd);
-            });
-            Assert.Equal(theirs, ours);
-        }
-    }
-
     private static Task<int> UpdatesAsync(ITransportConnection connection) => OnLoopAsync(connection, c => c.Sender.KeyUpdates);
 
     private static Task<T> OnLoopAsync<T>(ITransportConnection connection, Func<Connection, T> question)

@@ -320,7 +320,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         }
 
         Congestion.AfterSending();
-        var deadline = Math.Min(Math.Min(KeepAlive.Deadline, Prober.Deadline), Math.Min(Delivery.Deadline, Congestion.Deadline));
+        var deadline = Math.Min(Math.Min(KeepAlive.Deadline, Prober.Deadline), Delivery.Deadline);
         Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), deadline));
         if (more)
         {
@@ -412,7 +412,6 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         State = ConnectionState.Established;
         IsEstablished = true;
         KeepAlive.Start();
-        Congestion.Start();
         EndHalfOpen();
 
         // Before the application gets the connection, since it looks at the task.

@@ -12,9 +12,6 @@ internal sealed unsafe class PacketSender(Connection connection)
     // The kernel splits one send into at most this many segments.
     private const int MaxSegments = 64;
 
-    // What one turn may send, even if libngtcp2's pacing says less.
-    private const int MinQuantum = 16384;
-
     // RFC 9002 section 6.1.2.
     private const ulong TimerGranularity = 1_000_000;
 
@@ -51,7 +48,7 @@ internal sealed unsafe class PacketSender(Connection connection)
         more = false;
         var start = _loop.SendBuffer;
         var end = start;
-        var limit = start + Math.Min(EndpointLoop.SendBufferLength, Math.Max(connection.Congestion.Quantum, MinQuantum));
+        var limit = start + Math.Min(EndpointLoop.SendBufferLength, connection.Congestion.Quantum);
         var last = start + EndpointLoop.SendBufferLength;
         var capacity = connection.Delivery.LimitsPackets ? PacketSizeLimit.SafePayload
             : _sendsBulk ? connection.MaxPayload

@@ -1,4 +1,4 @@
-namespace RpcNet.Transports.Ngtcp2.Internal.Congestion;
+namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 /// <summary>Tells the length of a path from the queue on it, by the round trips that were measured. Times are in nanoseconds.</summary>
 internal sealed class RoundTrips
@@ -7,21 +7,12 @@ internal sealed class RoundTrips
     private const ulong PathMemory = 15_000 * Millisecond;
 
     private RecentMinimum _ofPath = new();
-    private RecentMinimum _ofRound = new();
 
     /// <summary>The round trip without a queue; 0 before the first measurement.</summary>
     public ulong Base { get; private set; }
 
-    public ulong Smoothed { get; private set; } = Millisecond;
-
     /// <summary>Whether the path is so short that timers and threads cause more delay than its queues.</summary>
     public bool IsShort => Base < Millisecond;
-
-    /// <summary>Whether even the fastest packet of the last half to full round trip has waited in a queue.</summary>
-    public bool HasQueue => _ofRound.Value > Base + Math.Max(Millisecond, Base / 16);
-
-    /// <summary>Whether that wait was longer than what a radio link or a busy machine adds by itself.</summary>
-    public bool HasLongQueue => _ofRound.Value > Base + Math.Max(10 * Millisecond, Base / 2);
 
     /// <param name="now">The time.</param>
     /// <param name="latest">The last measurement, which includes the time for which the peer held back its acknowledgement.</param>
@@ -29,10 +20,7 @@ internal sealed class RoundTrips
     /// <param name="shortest">The shortest measurement ever.</param>
     public void Add(ulong now, ulong latest, ulong smoothed, ulong shortest)
     {
-        Smoothed = Math.Max(1, smoothed);
-        var sample = Math.Min(latest, smoothed);
-        _ofRound.Add(now, sample, smoothed / 2);
-        _ofPath.Add(now, sample, PathMemory);
+        _ofPath.Add(now, Math.Min(latest, smoothed), PathMemory);
 
         // The route can become longer, as when a VPN comes up. A small rise is more likely a queue that never empties.
         var hasGrown = _ofPath.Value > (2 * shortest) + (5 * Millisecond);
