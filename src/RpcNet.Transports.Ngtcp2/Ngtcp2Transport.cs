@@ -104,7 +104,7 @@ public sealed class Ngtcp2Transport : ITransport
             throw new TransportException(TransportError.EngineUnavailable, reason);
         }
 
-        if (Interlocked.Exchange(ref _checked, 1) == 0 && NativeLibraries.Loaded is { Vulnerability: { } warning } library)
+        if (Interlocked.Exchange(ref _checked, 1) == 0 && NativeLibraries.Loaded is { Warning: { } warning } library)
         {
             Ngtcp2Log.Vulnerable(_logger, library.Version, library.Path, warning);
         }

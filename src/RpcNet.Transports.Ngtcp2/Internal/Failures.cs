@@ -5,6 +5,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal;
 /// <summary>Creates the exceptions for native errors and for what the peer closed a connection with.</summary>
 internal static class Failures
 {
+    public const string HandshakeTooLarge = "The peer's TLS messages are too large.";
+
     public static TransportException Disposed(string what) => new(TransportError.Disposed, $"{what} was closed on this side.");
 
     public static TransportException NoViablePath(bool byPeer) => new(
@@ -20,6 +22,7 @@ internal static class Failures
             new(TransportError.HandshakeTimeout, "The peer did not complete the handshake in time."),
         NgError.RecvVersionNegotiation =>
             new(TransportError.ProtocolViolation, "The peer and this side support no common version of QUIC."),
+        NgError.CryptoBufferExceeded => new(TransportError.ProtocolViolation, HandshakeTooLarge),
         NgError.CallbackFailure => new(TransportError.Internal, "A callback of the engine failed."),
         _ => new(TransportError.ProtocolViolation, $"The QUIC connection failed: {NgError.Text(error)}."),
     };

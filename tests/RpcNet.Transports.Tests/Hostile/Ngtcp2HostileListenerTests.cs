@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
 using RpcNet.Transports.Ngtcp2;
 
 namespace RpcNet.Transports.Tests.Hostile;
@@ -46,7 +45,7 @@ public sealed class Ngtcp2HostileListenerTests : HostileListenerTests
     [Fact]
     public async Task Handshakes_FailingAtOnce_AreAskedForRetryAndNotLoggedOneByOne()
     {
-        var log = new CountingLog();
+        var log = new Ngtcp2.EngineLog();
         var transport = new Ngtcp2Transport(new Ngtcp2TransportOptions { RetryThreshold = 50 }, log);
         var forge = await ForgeAsync(transport);
         var listener = await ListenAsync(transport);
@@ -56,7 +55,7 @@ public sealed class Ngtcp2HostileListenerTests : HostileListenerTests
         // So many in any two seconds: the test would have to take a minute to reach the limit.
         Assert.InRange(begun, 50, 1_500);
         Assert.True(retries > 0, "Nobody was asked for a Retry.");
-        Assert.InRange(log.Count, 1, begun - 1);
+        Assert.InRange(log.Find(3203).Count(), 1, begun - 1);
         await ServeOneAsync(transport, listener);
     }
 
@@ -115,38 +114,6 @@ public sealed class Ngtcp2HostileListenerTests : HostileListenerTests
             }
 
             return length > 0;
-        }
-    }
-
-    /// <summary>Counts the failed handshakes that were logged.</summary>
-    private sealed class CountingLog : ILoggerFactory, ILogger
-    {
-        private int _count;
-
-        public int Count => Volatile.Read(ref _count);
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (eventId.Id == 3203)
-            {
-                Interlocked.Increment(ref _count);
-            }
-        }
-
-        public void Dispose()
-        {
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class TestCertificates
         return new TestCertificates(request.CreateSelfSigned(s_now.AddDays(-1), s_now.AddDays(30)));
     }
 
-    public TlsIdentity Issue(string name, bool client, bool rsa = false)
+    public TlsIdentity Issue(string name, bool client, bool rsa = false, int extraBytes = 0)
     {
         using AsymmetricAlgorithm key = rsa ? RSA.Create(2048) : ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = key is RSA rsaKey
@@ -39,6 +39,11 @@ internal sealed class TestCertificates
         names.AddDnsName(name);
         names.AddIpAddress(IPAddress.Loopback);
         names.AddIpAddress(IPAddress.IPv6Loopback);
+        for (var i = 0; i < extraBytes / 50; i++)
+        {
+            names.AddDnsName($"n{i:D42}.test");
+        }
+
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(
             [new Oid(client ? "1.3.6.1.5.5.7.3.2" : "1.3.6.1.5.5.7.3.1")], false));

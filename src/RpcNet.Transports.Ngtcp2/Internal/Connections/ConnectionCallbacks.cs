@@ -13,6 +13,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// </summary>
 internal static unsafe class ConnectionCallbacks
 {
+    private static readonly bool s_scansFrames = !NgApi.ReportsStopSending;
     private static readonly Lazy<nint> s_client = new(() => Build(server: false));
     private static readonly Lazy<nint> s_server = new(() => Build(server: true));
     private static delegate* unmanaged[Cdecl, SuppressGCTransition]<byte*, nint, nint, byte*, nuint, byte*, nuint, byte*, nuint, int> s_decrypt;
@@ -80,8 +81,7 @@ internal static unsafe class ConnectionCallbacks
         return (nint)table;
     }
 
-    // libngtcp2 before 1.24 doesn't report the code of the peer's STOP_SENDING while the other direction stays open, so the decrypted
-    // frames are scanned for it.
+    // Only a packet that can be decrypted proves that the peer is alive.
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int Decrypt(
         byte* dest, nint aead, nint context, byte* cipherText, nuint cipherLength, byte* nonce, nuint nonceLength, byte* aad,
@@ -114,7 +114,10 @@ internal static unsafe class ConnectionCallbacks
         if (t_reading is { } connection)
         {
             connection.KeepAlive.OnPacket();
-            StopSendingScanner.Scan(frames, connection.Streams.Stopped);
+            if (s_scansFrames)
+            {
+                StopSendingScanner.Scan(frames, connection.Streams.Stopped);
+            }
         }
     }
 
@@ -123,6 +126,12 @@ internal static unsafe class ConnectionCallbacks
     private static int RecvCryptoData(nint native, uint level, ulong offset, byte* data, nuint length, nint userData)
     {
         var connection = Of(userData);
+        if (!connection.Handshake.CheckSize(level, offset + length))
+        {
+            NgApi.SetTlsAlert(native, QuicError.AlertIllegalParameter);
+            return NgError.Crypto;
+        }
+
         if (connection.Handshake.HasSession)
         {
             return s_receiveCrypto(native, level, offset, data, length, userData);

@@ -11,10 +11,21 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// </summary>
 internal sealed unsafe class Handshake
 {
+    // GnuTLS buffers a message of any size, before the peer has proved who it is. libngtcp2 has limits from 1.23 on, and
+    // these follow them. A hello's is lower than the library's 16 KiB, beyond which it only drops the packets.
+    private const ulong MaxHelloBytes = 14 << 10;
+    private const ulong MaxHandshakeBytes = 64 << 10;
+    private const ulong MaxLaterBytes = 256 << 10;
+
+    // A ticket contains the client's certificates, and must fit into the client's next hello.
+    private const int MaxResumableChainBytes = 10 << 10;
+
     private readonly Connection _connection;
     private readonly ConnectionOwner _owner;
     private readonly string? _targetHost;
     private TlsSession? _session;
+    private string? _sizeRefusal;
+    private int _chainBytes;
 
     /// <param name="connection">The connection.</param>
     /// <param name="owner">Where the connection belongs.</param>
@@ -59,7 +70,27 @@ internal sealed unsafe class Handshake
     public bool HasSession => _session is { Handle: not 0 };
 
     /// <summary>Why this side refused the handshake before there was a certificate to validate; null when it didn't.</summary>
-    public string? Refusal => _session?.Refusal;
+    public string? Refusal => _sizeRefusal ?? _session?.Refusal;
+
+    /// <summary>Checks how much TLS data the peer has sent at one of libngtcp2's encryption levels.</summary>
+    /// <returns>False if the connection must end.</returns>
+    public bool CheckSize(uint level, ulong bytes)
+    {
+        const uint InitialLevel = 0, HandshakeLevel = 1;
+        var limit = level switch
+        {
+            InitialLevel => MaxHelloBytes,
+            HandshakeLevel => MaxHandshakeBytes,
+            _ => MaxLaterBytes,
+        };
+        if (bytes <= limit)
+        {
+            return true;
+        }
+
+        _sizeRefusal = Failures.HandshakeTooLarge;
+        return false;
+    }
 
     /// <summary>Takes the session over, and frees it once it isn't needed any more.</summary>
     public void Use(TlsSession session) => _session = session;
@@ -70,6 +101,7 @@ internal sealed unsafe class Handshake
         ApplicationProtocol = _session!.ApplicationProtocol();
         IsResumed = _session.IsResumed;
         var chain = _session.PeerCertificates();
+        _chainBytes = chain.Sum(static certificate => certificate.Length);
         if (chain.Length == 0)
         {
             // A resumed session may have begun under another rule.
@@ -128,7 +160,7 @@ internal sealed unsafe class Handshake
     // A session ticket for TLS and a token for the client's address.
     private void OfferResumption()
     {
-        var result = _session!.SendTicket();
+        var result = _chainBytes > MaxResumableChainBytes ? 0 : _session!.SendTicket();
         if (result < 0)
         {
             Ngtcp2Log.TicketFailed(_connection.Loop.Logger, _connection.RemoteEndPoint, GnuTls.Text(result));

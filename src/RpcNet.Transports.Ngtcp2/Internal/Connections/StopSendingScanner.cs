@@ -4,7 +4,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 /// <summary>
 /// Finds STOP_SENDING frames in a decrypted QUIC packet (RFC 9000 section 19). A malformed frame ends the scan, and libngtcp2 then handles
-/// the error.
+/// the error. Only for libraries before 1.24, which don't report the frame. They end the connection at any other frame.
 /// </summary>
 internal static class StopSendingScanner
 {

@@ -15,6 +15,7 @@ internal static unsafe class StreamCallbacks
         table->StreamOpen = (nint)(delegate* unmanaged[Cdecl]<nint, long, nint, int>)&StreamOpen;
         table->StreamClose = (nint)(delegate* unmanaged[Cdecl]<nint, uint, long, ulong, nint, nint, int>)&StreamClose;
         table->StreamReset = (nint)(delegate* unmanaged[Cdecl]<nint, long, ulong, ulong, nint, nint, int>)&StreamReset;
+        table->RecvStopSending = (nint)(delegate* unmanaged[Cdecl]<nint, long, ulong, nint, nint, int>)&RecvStopSending;
         table->ExtendMaxStreamData = (nint)(delegate* unmanaged[Cdecl]<nint, long, ulong, nint, nint, int>)&ExtendMaxStreamData;
         table->ExtendMaxLocalStreamsBidi = (nint)(delegate* unmanaged[Cdecl]<nint, ulong, nint, int>)&ExtendBidirectional;
         table->ExtendMaxLocalStreamsUni = (nint)(delegate* unmanaged[Cdecl]<nint, ulong, nint, int>)&ExtendUnidirectional;
@@ -86,6 +87,20 @@ internal static unsafe class StreamCallbacks
         try
         {
             ConnectionCallbacks.Of(userData).Streams.Find(id)?.OnReset((long)code);
+            return 0;
+        }
+        catch (Exception e)
+        {
+            return ConnectionCallbacks.Failed(userData, e);
+        }
+    }
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static int RecvStopSending(nint native, long id, ulong code, nint userData, nint streamData)
+    {
+        try
+        {
+            ConnectionCallbacks.Of(userData).Streams.Stopped.Add((id, (long)code));
             return 0;
         }
         catch (Exception e)

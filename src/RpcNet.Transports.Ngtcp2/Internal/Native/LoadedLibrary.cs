@@ -6,6 +6,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Native;
 internal sealed unsafe class LoadedLibrary
 {
     private const int MinimumVersion = 0x010b00;
+    private const int RecommendedVersion = 0x011800;
 
     private LoadedLibrary(nint handle)
     {
@@ -30,6 +31,20 @@ internal sealed unsafe class LoadedLibrary
 
     /// <summary>The file's vulnerability; null if none is known.</summary>
     public string? Vulnerability { get; }
+
+    /// <summary>The main reason to update the file; null if there's none.</summary>
+    public string? Warning
+    {
+        get
+        {
+            if (Vulnerability is null && VersionNumber < RecommendedVersion)
+            {
+                return "versions before 1.24 can lose the streams of cancelled calls, which delays other calls";
+            }
+
+            return Vulnerability;
+        }
+    }
 
     /// <summary>Loads the copy that the system's loader finds; null if there's none, or it's too old for the engine.</summary>
     public static LoadedLibrary? LoadFromSystem() =>

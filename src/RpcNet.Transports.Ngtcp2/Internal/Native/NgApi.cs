@@ -10,7 +10,6 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Native;
 internal static unsafe partial class NgApi
 {
     public const string Library = "libngtcp2.so.16";
-    public const int CallbacksVersion = 1;
     public const int ConnectionInfoVersion = 1;
     public const int TransportParamsVersion = 1;
     public const int PacketInfoVersion = 1;
@@ -31,6 +30,11 @@ internal static unsafe partial class NgApi
 
     /// <summary>Whether the library fills all of <see cref="NgConnectionCounters"/>, which it does from 1.16 on.</summary>
     public static bool CountsLosses => NativeLibraries.VersionNumber >= 0x011000;
+
+    /// <summary>Whether the library calls <see cref="NgCallbacks.RecvStopSending"/>, which it does from 1.24 on.</summary>
+    public static bool ReportsStopSending => NativeLibraries.VersionNumber >= 0x011800;
+
+    public static int CallbacksVersion => ReportsStopSending ? 4 : 1;
 
     public static int ConnectionCountersVersion => CountsLosses ? 2 : ConnectionInfoVersion;
 
@@ -203,6 +207,7 @@ internal static class NgError
     public const int Closing = -223;
     public const int Draining = -224;
     public const int DiscardPacket = -226;
+    public const int CryptoBufferExceeded = -229;
     public const int WriteMore = -230;
     public const int Retry = -231;
     public const int DropConnection = -232;
@@ -229,6 +234,7 @@ internal static class QuicError
     public const byte AlertUnexpectedMessage = 10;
     public const byte AlertHandshakeFailure = 40;
     public const byte AlertBadCertificate = 42;
+    public const byte AlertIllegalParameter = 47;
     public const byte AlertUnknownCa = 48;
     public const byte AlertAccessDenied = 49;
     public const byte AlertMissingExtension = 109;

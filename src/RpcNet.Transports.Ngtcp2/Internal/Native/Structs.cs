@@ -273,6 +273,12 @@ internal struct NgCallbacks
     public nint RecvRxKey;
     public nint RecvTxKey;
     public nint TlsEarlyDataRejected;
+    public nint BeginPathValidation;
+    public nint RecvStatelessReset2;
+    public nint GetNewConnectionId2;
+    public nint DcidStatus2;
+    public nint GetPathChallengeData2;
+    public nint RecvStopSending;
 }
 
 [StructLayout(LayoutKind.Sequential)]
