@@ -36,6 +36,9 @@ internal static partial class Ngtcp2Log
         "Large packets no longer reach {RemoteEndPoint}. The connection uses packets of {Bytes} bytes, and tries larger ones again later.")]
     public static partial void PathNarrowed(ILogger logger, IPEndPoint remoteEndPoint, int bytes);
 
+    [LoggerMessage(3221, LogLevel.Information, "The connection with {RemoteEndPoint} needs to be replaced: {Reason}.")]
+    public static partial void StreamsLost(ILogger logger, IPEndPoint remoteEndPoint, string reason);
+
     [LoggerMessage(3207, LogLevel.Warning, "{Count} more handshakes failed on {LocalEndPoint} within a second and were not logged.")]
     public static partial void MoreHandshakesFailed(ILogger logger, int count, IPEndPoint localEndPoint);
 

@@ -122,6 +122,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var client = new HubClient(connection, PauseTimeout, time);
         _clients[connection] = client;
+        var watching = IStreamLossReporter.WatchAsync(connection, () => AskToReconnect(connection, IStreamLossReporter.Reason));
         try
         {
             if (await AdmitAsync(client, cancellationToken).ConfigureAwait(false))
@@ -144,6 +145,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             await connection.CloseAsync(IsStopping ? RpcErrorCode.Draining : RpcErrorCode.NoError, default).ConfigureAwait(false);
             await ended.CancelAsync().ConfigureAwait(false);
             await client.DisposeAsync().ConfigureAwait(false);
+            await watching.ConfigureAwait(false);
         }
     }
 

@@ -23,7 +23,10 @@ internal sealed class LinkConnection(TimeProvider time)
     /// <summary>The connection, while it's established and takes new users.</summary>
     public ITransportConnection? Open => IsUsable && Connected.IsCompletedSuccessfully ? Connected.Result : null;
 
-    public bool IsUsable => !Volatile.Read(ref _isRetired) && !_closing.IsCancellationRequested && !Connected.IsFaulted;
+    public bool IsUsable => !IsRetired && !_closing.IsCancellationRequested && !Connected.IsFaulted;
+
+    private bool IsRetired => Volatile.Read(ref _isRetired)
+        || (Connected.IsCompletedSuccessfully && Connected.Result is IStreamLossReporter { StreamsLost.IsCompleted: true });
 
     public bool Is(ITransportConnection connection) => Connected.IsCompletedSuccessfully && Connected.Result == connection;
 

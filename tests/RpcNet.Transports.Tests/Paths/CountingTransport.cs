@@ -1,15 +1,19 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
 namespace RpcNet.Transports.Tests.Paths;
 
-/// <summary>Counts the streams that one side opens.</summary>
+/// <summary>Counts the connections and streams that one side opens.</summary>
 internal sealed class CountingTransport(ITransport engine) : ITransport
 {
     private int _openedStreams;
 
     public int OpenedStreams => Volatile.Read(ref _openedStreams);
+
+    /// <summary>One for each connection. Completing it has the connection report lost streams.</summary>
+    public ConcurrentQueue<TaskCompletionSource> Losses { get; } = new();
 
     public string Name => engine.Name;
 
@@ -18,6 +22,13 @@ internal sealed class CountingTransport(ITransport engine) : ITransport
 
     public async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
         new Connection(this, await engine.ConnectAsync(options, cancellationToken));
+
+    private Task AddLoss()
+    {
+        var loss = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Losses.Enqueue(loss);
+        return loss.Task;
+    }
 
     private sealed class Listener(CountingTransport owner, ITransportListener inner) : ITransportListener
     {
@@ -29,8 +40,11 @@ internal sealed class CountingTransport(ITransport engine) : ITransport
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 
-    private sealed class Connection(CountingTransport owner, ITransportConnection inner) : ITransportConnection, IMeasuredPath
+    private sealed class Connection(CountingTransport owner, ITransportConnection inner)
+        : ITransportConnection, IMeasuredPath, IStreamLossReporter
     {
+        public Task StreamsLost { get; } = owner.AddLoss();
+
         public SslApplicationProtocol ApplicationProtocol => inner.ApplicationProtocol;
 
         public IPEndPoint LocalEndPoint => inner.LocalEndPoint;

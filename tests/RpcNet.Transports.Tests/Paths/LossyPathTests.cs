@@ -1,7 +1,3 @@
-using System.Net;
-using RpcNet.Client;
-using RpcNet.Server;
-using RpcNet.Testing;
 using RpcNet.Testing.FaultProxy;
 using RpcNet.Transports.Ngtcp2;
 using RpcNet.Transports.Peer;
@@ -22,25 +18,14 @@ public sealed class LossyPathTests
         var lack = engine == "Ngtcp2" ? Ngtcp2Transport.UnsupportedReason : SystemNetQuicTransport.UnsupportedReason;
         Assert.SkipWhen(lack is not null, lack ?? "");
 
-        // The loopback would carry ten calls in one packet.
-        var ethernet = new Ngtcp2TransportOptions { MaxUdpPayloadSize = 1452 };
-        ITransport CreateEngine() => engine == "Ngtcp2" ? new Ngtcp2Transport(ethernet) : new SystemNetQuicTransport();
+        ITransport CreateEngine() => engine == "Ngtcp2" ? ProxiedService.CreateNgtcp2() : new SystemNetQuicTransport();
         var server = new CountingTransport(CreateEngine());
         var client = new CountingTransport(CreateEngine());
-        await using var listener = await RpcListener.StartAsync(
-            server,
-            new IPEndPoint(IPAddress.Loopback, 0),
-            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None },
-            [new RpcServer(new RpcServiceMap().AddService<ISizes>(new Sizes()), new RpcServerOptions())]);
-        await using var proxy = new UdpFaultProxy(listener.LocalEndPoint);
+        await using var service = await ProxiedService.StartAsync(server, client);
+        var proxy = service.Proxy;
         var clean = new UdpFaults { Delay = TimeSpan.FromMilliseconds(10) };
         proxy.SetFaults(clean);
-        await using var channel = new RpcChannel(client, new RpcChannelOptions
-        {
-            Target = proxy.EndPoint,
-            Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
-        });
-        var sizes = channel.CreateClient<ISizes>();
+        var sizes = service.Client;
         await sizes.ExchangeAsync([], 0);
         var sender = losesRequests ? client : server;
         var before = sender.OpenedStreams;

@@ -118,6 +118,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         try
         {
             Track(OpenControlAsync());
+            Track(IStreamLossReporter.WatchAsync(Transport, () => AskToReconnect(IStreamLossReporter.Reason)));
             while (true)
             {
                 var stream = await Transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);

@@ -16,7 +16,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// The application calls the members of <see cref="ITransportConnection"/> on any thread. They record what is asked and request
 /// attention; everything else runs on the I/O thread, which alone calls libngtcp2. <see cref="ConnectionFactory"/> creates connections.
 /// </remarks>
-internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection, IMeasuredPath
+internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection, IMeasuredPath, IStreamLossReporter
 {
     private readonly ConnectionOwner _owner;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -48,6 +48,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Prober = new Prober(this);
         Congestion = new CongestionControl(this);
         Delivery = new DeliveryWatch(this);
+        LostStreams = new LostStreams(this);
     }
 
     public EndpointLoop Loop { get; }
@@ -87,6 +88,10 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     public CongestionControl Congestion { get; }
 
     public DeliveryWatch Delivery { get; }
+
+    public LostStreams LostStreams { get; }
+
+    public Task StreamsLost => LostStreams.Reported;
 
     public PeerWatch? Watch => KeepAlive.Watch;
 
@@ -297,6 +302,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             return;
         }
 
+        LostStreams.Check();
         Scheduler.ResumeWaiting();
         var more = false;
         var result = Prober.Send();
@@ -320,7 +326,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         }
 
         Congestion.AfterSending();
-        var deadline = Math.Min(Math.Min(KeepAlive.Deadline, Prober.Deadline), Delivery.Deadline);
+        var deadline = Math.Min(Math.Min(KeepAlive.Deadline, Prober.Deadline), Math.Min(Delivery.Deadline, LostStreams.Deadline));
         Loop.SetTimer(this, Math.Min(Sender.NextExpiry(), deadline));
         if (more)
         {

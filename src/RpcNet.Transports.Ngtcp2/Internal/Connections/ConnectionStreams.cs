@@ -19,6 +19,9 @@ internal sealed class ConnectionStreams
     private readonly StreamLimit _unidirectional;
     private OpenedStreams _opened;
 
+    private StreamShortage _bidirectionalShortage;
+    private StreamShortage _unidirectionalShortage;
+
     // A stack of streams with requests from the application. Any thread adds to it.
     private Stream? _requests;
 
@@ -104,7 +107,14 @@ internal sealed class ConnectionStreams
     public Stream? Find(long id) => _streams.TryGetValue(id, out var stream) ? stream : null;
 
     /// <summary>The peer allows <paramref name="max"/> streams in all.</summary>
-    public void ExtendLimit(bool bidirectional, long max) => (bidirectional ? _bidirectional : _unidirectional).Extend(max);
+    public void ExtendLimit(bool bidirectional, long max)
+    {
+        Shortage(bidirectional).OnLimit(max);
+        (bidirectional ? _bidirectional : _unidirectional).Extend(max);
+    }
+
+    /// <inheritdoc cref="StreamShortage.Check"/>
+    public bool CheckForShortage() => _bidirectionalShortage.Check() | _unidirectionalShortage.Check();
 
     /// <summary>The peer opened a stream.</summary>
     public void OnOpened(long id)
@@ -124,6 +134,10 @@ internal sealed class ConnectionStreams
         if (_streams.Remove(id, out var stream))
         {
             stream.OnClosed(code);
+            if (stream.IsLocal)
+            {
+                Shortage(stream.IsBidirectional).OnClosed();
+            }
         }
     }
 
@@ -242,6 +256,9 @@ internal sealed class ConnectionStreams
 
         _streams.Clear();
     }
+
+    private ref StreamShortage Shortage(bool bidirectional) =>
+        ref bidirectional ? ref _bidirectionalShortage : ref _unidirectionalShortage;
 
     // Under the open lock.
     private Stream Create(long number, bool bidirectional)

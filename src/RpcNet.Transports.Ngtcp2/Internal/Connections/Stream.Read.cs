@@ -190,6 +190,7 @@ internal sealed partial class Stream
             }
         }
 
+        _connection.LostStreams.Watch();
         FailReading(new TransportException(TransportError.StreamAborted, $"The peer reset the stream with code {code}.", code), drop: true);
     }
 

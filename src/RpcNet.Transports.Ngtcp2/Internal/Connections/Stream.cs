@@ -49,6 +49,9 @@ internal sealed partial class Stream : ITransportStream, ICompletion
 
     public bool IsBidirectional { get; }
 
+    /// <summary>Whether this side has opened it.</summary>
+    public bool IsLocal => _local;
+
     /// <summary>Whether the stream was opened in libngtcp2. I/O thread.</summary>
     public bool IsOpen { get; set; }
 
@@ -60,6 +63,23 @@ internal sealed partial class Stream : ITransportStream, ICompletion
 
     /// <summary>The number of bytes sent since it was queued. I/O thread.</summary>
     public int Burst { get; set; }
+
+    /// <summary>Whether the application can neither read nor write any more.</summary>
+    public bool HasEnded
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var hasReadingEnded = !CanRead || _finDelivered || _readEnd is not null;
+                var hasWritingEnded = !CanWrite || _writesDone || _writeEnd is not null;
+                return hasReadingEnded && hasWritingEnded;
+            }
+        }
+    }
+
+    /// <summary>Whether it had ended at the last check of <see cref="LostStreams"/>. I/O thread.</summary>
+    public bool HadEnded { get; set; }
 
     /// <summary>The next stream in the connection's list of streams with requests.</summary>
     public Stream? NextRequest { get; set; }
@@ -149,17 +169,20 @@ internal sealed partial class Stream : ITransportStream, ICompletion
             if (abortRead is { } readCode)
             {
                 _ = NgApi.ShutdownStreamRead(native, 0, Id, (ulong)readCode);
+
+                // The library discards whatever arrives from now on.
+                ReturnAllowance(needed: 0);
+                _connection.LostStreams.Watch();
+            }
+            else if (credit > 0)
+            {
+                GrantStreamCredit(credit);
             }
 
             if (abortWrite is { } writeCode)
             {
                 _ = NgApi.ShutdownStreamWrite(native, 0, Id, (ulong)writeCode);
                 ForgetInFlight();
-            }
-
-            if (credit > 0)
-            {
-                GrantStreamCredit(credit);
             }
 
             if (send)
@@ -192,6 +215,17 @@ internal sealed partial class Stream : ITransportStream, ICompletion
         FailReading(reason);
     }
 
+    /// <summary>Returns true once for a stream of the peer, after the application has accepted it.</summary>
+    public bool TryGiveUpPlace()
+    {
+        lock (_gate)
+        {
+            var holdsPlace = !_local && _accepted && !_granted;
+            _granted |= holdsPlace;
+            return holdsPlace;
+        }
+    }
+
     // The peer may open another stream only once this one is closed and the application has accepted and read it. That limits the data
     // that waits for the application. Returns whether the peer should learn of it now.
     private bool ReleaseIfDone()
@@ -204,8 +238,7 @@ internal sealed partial class Stream : ITransportStream, ICompletion
                 return false;
             }
 
-            grant = !_local && _accepted && !_granted;
-            _granted |= grant;
+            grant = TryGiveUpPlace();
         }
 
         ReturnAllowance(needed: 0);

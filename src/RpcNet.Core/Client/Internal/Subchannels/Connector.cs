@@ -316,7 +316,7 @@ internal sealed partial class Connector(
         {
             _background.Add(Task.Run(() => TryQuicAsync(connection)));
         }
-        else if (Carrier.Of(connection.Transport)?.Outdated is { } outdated)
+        else if (WhenOutdated(connection.Transport) is { } outdated)
         {
             _background.Add(StandDownAsync(connection, outdated));
         }
@@ -347,6 +347,9 @@ internal sealed partial class Connector(
             }
         }
     }
+
+    private static Task? WhenOutdated(ITransportConnection connection) =>
+        Carrier.Of(connection)?.Outdated ?? (connection as IStreamLossReporter)?.StreamsLost;
 
     private static async Task StandDownAsync(ClientConnection connection, Task outdated)
     {
@@ -434,7 +437,7 @@ internal sealed partial class Connector(
     /// </summary>
     private void Retire(ClientConnection connection)
     {
-        var isOutdated = Carrier.Of(connection.Transport)?.Outdated?.IsCompleted == true;
+        var isOutdated = WhenOutdated(connection.Transport)?.IsCompleted == true;
         _hasLostConnection = !isOutdated;
         _ready = null;
         if (time.GetElapsedTime(_readySince) >= MinLifetime || isOutdated)
