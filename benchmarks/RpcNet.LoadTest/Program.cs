@@ -12,7 +12,7 @@ const string Help = """
       --systems NAMES              rpcnet,grpc,http2,signalr,streamjsonrpc,orleans,bare (default: all; rpcnet and bare mean every
                                    engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope;
                                    rpcnet-grpc: grpc's code on RpcNet; rpcnet-json, minimal-api: JSON over HTTP;
-                                   rpcnet-keys: orders with [Key] on their members
+                                   rpcnet-keys: orders with [Key] on their members; rpcnet-bbr: ngtcp2 with BBR
       --scenarios NAMES            default: loopback; --help-scenarios lists them; groups: everyday, payloads, streams, loopback, all,
                                    and paths: rpcnet and grpc over paths with delay and loss, in windows of 10 s or more
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)

@@ -76,6 +76,8 @@ internal sealed record Scenario(
         new("mixed-half", "Unary calls one at a time beside bulk at half its rate", WorkKind.UnaryBesideStream, 100, [1], 0.5),
         new("idle", "Idle connections", WorkKind.Idle, 100, [10_000]),
         new("overload", "Overload: calls that compute for 5 ms, deadline 1 s", WorkKind.Overload, 0, [3]),
+        new("small-near", "Unary calls, 300 B, round trip 2 ms, no loss", WorkKind.Unary, 300, [64]) { Path = new(2, 0) },
+        SmallCalls("small-clean", new(40, 0), 500),
         SmallCalls("loss-500", new(40, 1), 500),
         SmallCalls("loss-100", new(40, 1), 100),
         SmallCalls("loss-5000", new(40, 1), 5_000),
@@ -94,6 +96,7 @@ internal sealed record Scenario(
         LargeCalls("large-far", new(150, 1)),
         LargeCalls("large-light", new(40, 0.1)),
         LargeCalls("large-heavy", new(40, 5)),
+        new("download-loss", "Server streaming, round trip 40 ms, 1 % loss", WorkKind.Receive, 64 * KiB, [1]) { Path = new(40, 1) },
         BesideTcp("shared", new(40, 0) { MegabitsPerSecond = 50, QueueMs = 10 }),
         BesideTcp("shared-deep", new(40, 0) { MegabitsPerSecond = 50, QueueMs = 80 }),
     ];

@@ -30,7 +30,7 @@ internal sealed record LoadSystem(
 
     public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind)
         && (scenario.Servers == 1 || CreateBalancingClient is not null)
-        && (scenario.Path is null || Name is "rpcnet" or "grpc");
+        && (scenario.Path is null || Name is "rpcnet" or "rpcnet-bbr" or "grpc");
 
     /// <exception cref="UsageException">The system has no client for that many servers.</exception>
     public LoadClient CreateClientOf(IReadOnlyList<ServerAddress> servers) => servers is [var only]
@@ -73,6 +73,9 @@ internal sealed record LoadSystem(
                 () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a) { UsesKeys = true }),
             new("bare", e.Name, BareKinds, e.Unavailable, () => new BareLoadServer(e.Create()), a => new BareLoadClient(e.Create(), a)),
         }).OrderByDescending(static s => s.Name, StringComparer.Ordinal),
+        new(
+            "rpcnet-bbr", "Ngtcp2", AllKinds, Ngtcp2Transport.UnsupportedReason,
+            static () => new RpcNetLoadServer(CreateBbrEngine()), static a => new RpcNetLoadClient(CreateBbrEngine(), a)),
 #if PEER_GRPC
         .. GrpcConfiguration.All.Select(static c =>
             new LoadSystem(
@@ -115,6 +118,8 @@ internal sealed record LoadSystem(
         ("SystemNetQuic", SystemNetQuicTransport.UnsupportedReason, static () => new SystemNetQuicTransport()),
         ("Tcp", TcpTransport.UnsupportedReason, static () => new TcpTransport()),
     ];
+
+    private static Ngtcp2Transport CreateBbrEngine() => new(new() { CongestionControl = Ngtcp2CongestionControl.Bbr });
 
 #if !PEER_GRPC || !PEER_SIGNALR || !PEER_STREAMJSONRPC || !PEER_ORLEANS
     private static LoadSystem Missing(string name, string engine) => new(
