@@ -3,12 +3,13 @@
 # configuration (sources, pins, package lists) stays as it was.
 
 # Writes the machine's own main archive again, for other suites, to $1/extra.list and $1/extra.sources: same addresses,
-# keys and options. $2 is the suite to look for, the rest are the suites to write.
+# keys and options. $2 is the suite to look for, the rest are the suites to write. If $keyring is set, the sources trust
+# only that file.
 derive_sources() {
   local folder=$1 own=$2 suites="${*:3}" file
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list; do
     [[ -r $file ]] || continue
-    awk -v own="$own" -v suites="$suites" '
+    awk -v own="$own" -v suites="$suites" -v keyring="${keyring:-}" '
       $1 != "deb" { next }
       {
         sub(/[ \t]#.*$/, "")
@@ -20,16 +21,18 @@ derive_sources() {
         if (!has_main) next
         head = ""
         for (i = 1; i <= at; i++) head = head $i " "
+        if (keyring) head = "deb [signed-by=" keyring (head ~ /check-valid-until=no/ ? " check-valid-until=no] " : "] ") $at " "
         n = split(suites, suite, " ")
         for (i = 1; i <= n; i++) print head suite[i] " main"
       }' "$file" >>"$folder/extra.list"
   done
   for file in /etc/apt/sources.list.d/*.sources; do
     [[ -r $file ]] || continue
-    awk -v own="$own" -v suites="$suites" '
+    awk -v own="$own" -v suites="$suites" -v keyring="${keyring:-}" '
       function flush_stanza(   i, text) {
         if (count && binary && enabled && has_own && has_main) {
           for (i = 1; i <= count; i++) if (!dropped[i]) text = text line[i] "\n"
+          if (keyring) text = text "Signed-By: " keyring "\n"
           printf "%sTypes: deb\nSuites: %s\nComponents: main\n\n", text, suites
         }
         count = 0; binary = 0; enabled = 1; has_own = 0; has_main = 0; field = ""
@@ -56,6 +59,7 @@ derive_sources() {
         }
         read_words(text)
         if (field == "types" || field == "suites" || field == "components") dropped[count] = 1
+        if (keyring && field != "uris" && field != "check-valid-until") dropped[count] = 1
       }
       END { flush_stanza() }' "$file" >>"$folder/extra.sources"
   done
@@ -87,22 +91,30 @@ make_private_apt() {
   for file in "$private_apt"/sources/extra.*; do [[ -s $file ]] || rm -f "$file"; done
 }
 
+# Writes sources for Debian's suites $1 and their security updates into $private_apt. False on another system.
+derive_debian_sources() {
+  # Other vendors use Debian's names for their suites, so only Debian's signature tells which source is Debian.
+  local keyring=/usr/share/keyrings/debian-archive-keyring.gpg codename own suite
+  # shellcheck source=/dev/null
+  codename=$(. /etc/os-release && [[ ${ID:-} == debian ]] && echo "${VERSION_CODENAME:-}") || return 1
+  for own in $codename stable testing unstable sid; do
+    for suite in $1; do
+      derive_sources "$private_apt/sources" "$own" "$suite" || true
+      [[ $suite == *-backports ]] || derive_sources "$private_apt/sources" "$own-security" "$suite-security" || true
+    done
+  done
+  grep -rq . "$private_apt/sources"
+}
+
 # Like make_private_apt, but only for downloads, which need no root: apt sees no installed package and runs none of the
-# machine's hooks. $1 is a suite of Debian, whose security updates are included. The rest are architectures. A machine
+# machine's hooks. $1 lists suites of Debian, whose security updates are included. The rest are architectures. A machine
 # that isn't Debian names a sources file (*.sources or *.list) in RPCNET_DEBIAN_SOURCES.
 make_download_apt() {
-  local suite=$1 own codename
-  # shellcheck source=/dev/null
-  codename=$(. /etc/os-release && [[ ${ID:-} == debian ]] && echo "${VERSION_CODENAME:-}") || codename=
+  create_private_apt
   if [[ -n ${RPCNET_DEBIAN_SOURCES:-} ]]; then
-    create_private_apt
     cp "$RPCNET_DEBIAN_SOURCES" "$private_apt/sources/" || { rm -rf "$private_apt"; return 1; }
   else
-    for own in $codename stable testing unstable sid ''; do
-      [[ -n $own ]] || return 1
-      make_private_apt "$own" "$suite" && break
-    done
-    [[ $suite == *-backports ]] || derive_sources "$private_apt/sources" "$own-security" "$suite-security" || true
+    derive_debian_sources "$1" || { rm -rf "$private_apt"; return 1; }
   fi
 
   : >"$private_apt/status"

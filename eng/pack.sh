@@ -10,7 +10,7 @@ usage: eng/pack.sh [OUTPUT]
 Clones HEAD into a temporary folder and packs from there into OUTPUT (artifacts/packages): uncommitted files stay out, and
 paths are the same on every machine. REPOSITORY_URL is what packages and SourceLink name as the source.
 
-It fails unless it can download libngtcp2 (eng/fetch-ngtcp2.sh), so it needs apt. It needs jq too.
+It fails unless eng/fetch-ngtcp2.sh gets the libngtcp2 that eng/ngtcp2-manifest.txt names. It needs jq too.
 
 Each package has a list of all packages that it needs beside it, for scanners: NAME.cdx.json (CycloneDX).
 EOF

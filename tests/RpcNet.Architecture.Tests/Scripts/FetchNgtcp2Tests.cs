@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace RpcNet.Architecture.Tests.Scripts;
 
@@ -6,26 +8,31 @@ namespace RpcNet.Architecture.Tests.Scripts;
 [Tier(Tier.System)]
 public sealed class FetchNgtcp2Tests : IDisposable
 {
-    // $1 is the version of the packages, and $2 the options of the source.
+    // $1 lists the versions of the packages, $2 is the options of the source, and $3 is added to the versions for arm64.
     private const string MakeMirror = """
         set -e
         rm -rf mirror && mkdir mirror && cd mirror
-        for target in amd64:x86_64 arm64:aarch64; do
+        for source in $1; do for target in amd64:x86_64 arm64:aarch64; do
           for library in libngtcp2-16:libngtcp2.so.16 libngtcp2-crypto-gnutls8:libngtcp2_crypto_gnutls.so.8; do
-            name=${library%:*} architecture=${target%:*} root=$(mktemp -d -p .)
+            name=${library%:*} architecture=${target%:*} root=$(mktemp -d -p .) version=$source
+            [[ $architecture == amd64 ]] || version=$source$3
             mkdir -p -m 755 $root/DEBIAN $root/usr/lib/${target#*:}-linux-gnu $root/usr/share/doc/$name
-            echo "$name $architecture" >$root/usr/lib/${target#*:}-linux-gnu/${library#*:}
+            echo "$name $architecture $version" >$root/usr/lib/${target#*:}-linux-gnu/${library#*:}
             echo MIT >$root/usr/share/doc/$name/copyright
-            printf 'Package: %s\nVersion: %s\nArchitecture: %s\nMaintainer: m\nDescription: d\n' $name $1 $architecture >$root/DEBIAN/control
-            file=$name-$architecture.deb
-            dpkg-deb -Znone --build $root $file >/dev/null
+            printf 'Package: %s\nVersion: %s\nArchitecture: %s\nMaintainer: m\nDescription: d\n' \
+              $name $version $architecture >$root/DEBIAN/control
+            file=${name}_${version}_$architecture.deb
+            dpkg-deb -Zxz -z1 --build $root $file >/dev/null
             cat $root/DEBIAN/control >>Packages
             printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' $file $(stat -c %s $file) $(sha256sum <$file | cut -c 1-64) >>Packages
           done
-        done
+        done; done
         echo "deb $2 copy:$PWD ./" >../debian.list
         """;
 
+    private const string Pinned = "50.0.0-1";
+    private const string FromMirror = "RPCNET_DEBIAN_SOURCES=$PWD/debian.list";
+    private const string FromFolder = "RPCNET_NGTCP2_DEBS=$PWD/mirror";
     private const string Trusted = "[trusted=yes]";
 
     private readonly string _root;
@@ -35,9 +42,27 @@ public sealed class FetchNgtcp2Tests : IDisposable
         Needs.Scripts();
         Assert.SkipUnless(File.Exists("/usr/bin/apt-get"), "The test needs apt.");
         _root = Directory.CreateTempSubdirectory("rpcnet-fetch-").FullName;
+        foreach (var script in new[] { "fetch-ngtcp2.sh", "apt-sources.sh" })
+        {
+            File.Copy(Path.Combine(Repository.Root, "eng", script), Path.Combine(_root, script));
+        }
+
+        File.WriteAllLines(Path.Combine(_root, "ngtcp2-manifest.txt"),
+        [
+            Pinned,
+            Checksum("libngtcp2-16 arm64", "linux-arm64/native/libngtcp2.so.16"),
+            Checksum("libngtcp2-crypto-gnutls8 arm64", "linux-arm64/native/libngtcp2_crypto_gnutls.so.8"),
+            Checksum("libngtcp2-16 amd64", "linux-x64/native/libngtcp2.so.16"),
+            Checksum("libngtcp2-crypto-gnutls8 amd64", "linux-x64/native/libngtcp2_crypto_gnutls.so.8"),
+        ]);
+
+        static string Checksum(string package, string file) =>
+            $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{package} {Pinned}\n")))}  runtimes/{file}";
     }
 
     private string Files => Path.Combine(_root, "cache", "files");
+
+    private string Version => File.ReadLines(Path.Combine(Files, "manifest.txt")).First();
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
@@ -50,7 +75,7 @@ public sealed class FetchNgtcp2Tests : IDisposable
         Directory.Delete(Path.Combine(_root, "mirror"), recursive: true);
         Assert.Equal((0, ""), await FetchAsync());
 
-        Assert.Equal("libngtcp2-16 arm64\n", File.ReadAllText(Path.Combine(Files, "runtimes/linux-arm64/native/libngtcp2.so.16")));
+        Assert.StartsWith("libngtcp2-16 arm64", File.ReadAllText(Path.Combine(Files, "runtimes/linux-arm64/native/libngtcp2.so.16")));
         Assert.StartsWith("99.0.0-1\n", File.ReadAllText(Path.Combine(Files, "manifest.txt")));
     }
 
@@ -80,17 +105,98 @@ public sealed class FetchNgtcp2Tests : IDisposable
         Assert.Equal((0, ""), await FetchAsync());
     }
 
-    private async Task MakeMirrorAsync(string version, string options) =>
-        Assert.Equal((0, ""), await RunAsync(MakeMirror, version, options));
+    [Theory]
+    [InlineData(FromMirror, $"{Pinned} 99.0.0-1", "", Pinned, true)]
+    [InlineData(FromMirror, "98.0.0-1 99.0.0-1", "+b1", "99.0.0-1", false)]
+    [InlineData(FromMirror, Pinned, "+b1", Pinned, false)]
+    [InlineData(FromFolder, Pinned, "", Pinned, true)]
+    [InlineData(FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
+    public async Task Fetch_PrefersThePinnedBuild_AndAReleaseTakesNoOther(
+        string source, string offered, string rebuild, string taken, bool canRelease)
+    {
+        await MakeMirrorAsync(offered, Trusted, rebuild);
 
-    private Task<(int Code, string Output)> FetchAsync() =>
-        RunAsync("""RPCNET_DEBIAN_SOURCES=$PWD/debian.list "$1" cache""", Path.Combine(Repository.Root, "eng", "fetch-ngtcp2.sh"));
+        Assert.Equal((0, ""), await FetchAsync(source));
+        var (code, output) = await FetchAsync(source, "--release");
+
+        Assert.Equal(taken, Version);
+        Assert.Equal(canRelease, code == 0);
+        Assert.Matches(canRelease ? "^$" : $"a release needs {Pinned} with the checksums", output);
+    }
+
+    [Fact]
+    public async Task Release_AfterAFileHasChanged_GetsItAgain()
+    {
+        await MakeMirrorAsync(Pinned, Trusted);
+        await FetchAsync(FromFolder);
+        var library = Path.Combine(Files, "runtimes/linux-x64/native/libngtcp2.so.16");
+        File.WriteAllText(library, "changed");
+
+        Assert.Equal((0, ""), await FetchAsync(FromFolder, "--release"));
+
+        Assert.StartsWith("libngtcp2-16 amd64", File.ReadAllText(library));
+    }
+
+    [Fact]
+    public async Task Fetch_WhenTheNewestBuildNeedsANewerSystem_TakesAnEarlierOne()
+    {
+        await MakeMirrorAsync("98.0.0-1 99.0.0-1", Trusted);
+        const string Loader = """ldd() { ! grep -q 99.0 "$@" || echo "version GLIBC_9.9 not found"; }; export -f ldd;""";
+
+        Assert.Equal((0, ""), await FetchAsync($"{Loader} {FromMirror}"));
+
+        Assert.Equal("98.0.0-1", Version);
+    }
+
+    [Fact]
+    public async Task Fetch_FromAFolder_NeedsNeitherAptNorDpkg()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/ar") && File.Exists("/usr/bin/xz"), "The test needs ar and xz.");
+        await MakeMirrorAsync(Pinned, Trusted);
+        await RunAsync("mkdir bin && ln -s /usr/bin/* bin && rm bin/apt* bin/dpkg*");
+
+        Assert.Equal((0, ""), await FetchAsync($"PATH=$PWD/bin {FromFolder}", "--release"));
+    }
+
+    [Theory]
+    [InlineData("ubuntu", "vendor.list", "has no Debian mirror")]
+    [InlineData("debian", "vendor.list", "apt can't download it")]
+    [InlineData("debian", "vendor.sources", "apt can't download it")]
+    public async Task Fetch_WithAnotherVendorsSource_TakesNothingFromIt(string system, string file, string reason)
+    {
+        Assert.SkipUnless((await RunAsync("unshare -rm true")).Code == 0, "The test needs a mount namespace.");
+        await MakeMirrorAsync(Pinned, Trusted);
+
+        var (code, output) = await RunAsync(
+            """
+            mkdir -p apt/{sources.list.d,apt.conf.d} mirror/dists/forky/main/binary-{amd64,arm64,all}
+            for folder in mirror/dists/forky/main/*; do cp mirror/Packages $folder; done
+            echo "deb [trusted=yes] copy:$PWD/mirror stable main" >vendor.list
+            printf 'Types: deb\nURIs: copy:%s\nSuites: stable\nComponents: main\nTrusted: yes\n' $PWD/mirror >vendor.sources
+            mv $2 apt/sources.list.d
+            echo 'APT::Sandbox::User "root";' >apt/apt.conf.d/user
+            echo "ID=$1" >os-release
+            unshare -rm sh -c 'mount --bind apt /etc/apt && mount --bind os-release /etc/os-release && ./fetch-ngtcp2.sh cache'
+            """,
+            system,
+            file);
+
+        Assert.Equal(1, code);
+        Assert.Contains(reason, output);
+    }
+
+    private async Task MakeMirrorAsync(string versions, string options, string rebuild = "") =>
+        Assert.Equal((0, ""), await RunAsync(MakeMirror, versions, options, rebuild));
+
+    private Task<(int Code, string Output)> FetchAsync(string source = FromMirror, string options = "") =>
+        RunAsync($"{source} ./fetch-ngtcp2.sh {options} cache");
 
     private async Task<(int Code, string Output)> RunAsync(string script, params string[] arguments)
     {
         var (code, output) = await Shell.TryAsync(new ProcessStartInfo("bash", ["-c", $"exec 2>&1\n{script}", "bash", .. arguments])
         {
             WorkingDirectory = _root,
+            Environment = { ["RPCNET_NGTCP2_DEBS"] = null, ["RPCNET_DEBIAN_SOURCES"] = null },
         });
         return (code, output);
     }
