@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -13,25 +14,36 @@ internal sealed class LossyTransport(ITransport engine) : ITransport
 
     public bool CompletesOnCallersContext => engine.CompletesOnCallersContext;
 
+    /// <summary>One for each accepted connection. Completing it has the connection report lost streams.</summary>
+    public ConcurrentQueue<TaskCompletionSource> StreamLosses { get; } = new();
+
     public async ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
-        new Listener(await engine.ListenAsync(options, cancellationToken));
+        new Listener(this, await engine.ListenAsync(options, cancellationToken));
 
     public async ValueTask<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken) =>
         new Connection(await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false));
 
-    private sealed class Listener(ITransportListener inner) : ITransportListener
+    private sealed class Listener(LossyTransport owner, ITransportListener inner) : ITransportListener
     {
         public IPEndPoint LocalEndPoint => inner.LocalEndPoint;
 
-        public async ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken) =>
-            new Connection(await inner.AcceptAsync(cancellationToken));
+        public async ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken)
+        {
+            var connection = new Connection(await inner.AcceptAsync(cancellationToken));
+            owner.StreamLosses.Enqueue(connection.StreamLoss);
+            return connection;
+        }
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 
-    private sealed class Connection(ITransportConnection inner) : ITransportConnection, IWatchedConnection, IMeasuredPath
+    private sealed class Connection(ITransportConnection inner) : ITransportConnection, IWatchedConnection, IMeasuredPath, IStreamLossReporter
     {
         private long _losses;
+
+        public TaskCompletionSource StreamLoss { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task StreamsLost => StreamLoss.Task;
 
         public PeerWatch? Watch => PeerWatch.Of(inner);
 

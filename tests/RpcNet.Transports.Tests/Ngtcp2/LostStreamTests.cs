@@ -28,7 +28,15 @@ public sealed class LostStreamTests
     {
         await using var pair = await StartAsync(limit: 2);
         await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
-        var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(proxy.EndPoint));
+        var (client, server) = await pair.ConnectAsync(new TransportConnectOptions
+        {
+            ApplicationProtocols = [Ngtcp2Pair.Protocol],
+            EndPoint = proxy.EndPoint,
+            Tls = Ngtcp2Pair.ConnectOptions(proxy.EndPoint).Tls,
+            IdleTimeout = Eventually.Limit,
+        });
+
+        // The writer sends no reset if the last acknowledgement arrives before the reader's STOP_SENDING.
         proxy.ToTarget = new UdpFaults { ReorderRate = 0.3, ReorderDelay = TimeSpan.FromMilliseconds(2) };
         proxy.ToClient = new UdpFaults { LossRate = 0.3 };
 
@@ -86,6 +94,7 @@ public sealed class LostStreamTests
             ApplicationProtocols = usual.ApplicationProtocols,
             EndPoint = usual.EndPoint,
             Tls = usual.Tls,
+            IdleTimeout = Eventually.Limit,
             MaxInboundBidirectionalStreams = limit,
             MaxInboundUnidirectionalStreams = limit,
         };
