@@ -1,11 +1,10 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
-using Microsoft.Extensions.Logging;
 using RpcNet.Testing;
 using RpcNet.Testing.FaultProxy;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.SystemNetQuic;
 using RpcNet.Transports.Tests.Hostile;
 
@@ -133,6 +132,24 @@ public sealed class MsQuicParametersTests
         Assert.Equal(default, path.MeasurePath());
     }
 
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(99, false)]
+    public async Task Connections_OnAnyRuntime_CarryData_AndOnlyACheckedOneWatchesPeers(int runtime, bool isChecked)
+    {
+        SkipWithoutMsQuic();
+        var log = new WarningCollector();
+        var transport = new SystemNetQuicTransport(log) { Support = new(new Version(2, 5, 10), runtime, HasMembers: true) };
+        await using var listener = await ListenAsync(transport);
+        await using var client = await ConnectAsync(transport, listener.LocalEndPoint, s_limit, defersIdleTimeout: true);
+        await using var server = await listener.AcceptAsync().AsTask().WaitAsync(s_limit);
+
+        await Ngtcp2.Ngtcp2PacketTests.EchoAsync(client, server).WaitAsync(s_limit);
+
+        Assert.Equal(isChecked, ((IWatchedConnection)client).Watch is not null);
+        Assert.Equal(isChecked ? [] : [1208], log.EventIds.ToArray());
+    }
+
     private static void SkipWithoutMsQuic() =>
         Assert.SkipUnless(SystemNetQuicTransport.IsSupported, SystemNetQuicTransport.UnsupportedReason ?? "");
 
@@ -151,41 +168,20 @@ public sealed class MsQuicParametersTests
             Tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server },
         }).AsTask();
 
-    private static Task<ITransportConnection> ConnectAsync(SystemNetQuicTransport transport, EndPoint endPoint, TimeSpan timeout) =>
+    private static Task<ITransportConnection> ConnectAsync(
+        SystemNetQuicTransport transport, EndPoint endPoint, TimeSpan timeout, bool defersIdleTimeout = false) =>
         transport.ConnectAsync(new TransportConnectOptions
         {
             EndPoint = endPoint,
             ApplicationProtocols = [s_alpn],
             IdleTimeout = s_limit,
             HandshakeTimeout = timeout,
+            DefersIdleTimeout = defersIdleTimeout,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
         }).AsTask().WaitAsync(s_limit);
 
     private sealed class SavedLimit(ushort limit) : IDisposable
     {
         public void Dispose() => MsQuicParameters.TrySetRetryMemoryLimit(limit);
-    }
-
-    private sealed class WarningCollector : ILoggerFactory, ILogger
-    {
-        public ConcurrentQueue<int> EventIds { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            EventIds.Enqueue(eventId.Id);
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
-        }
     }
 }

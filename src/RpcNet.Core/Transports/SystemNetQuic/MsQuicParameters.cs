@@ -6,15 +6,16 @@ using System.Runtime.Versioning;
 namespace RpcNet.Transports.SystemNetQuic;
 
 /// <summary>
-/// Parameters of msquic and its connections that System.Net.Quic doesn't expose. The numbers and offsets are those of msquic.h, version 2. The handle
-/// and the function table come from private members, so nothing may depend on them unless <see cref="IsAvailable"/>.
+/// Parameters of msquic and its connections that System.Net.Quic doesn't expose. The numbers and offsets are those of
+/// msquic.h, version 2. A connection's handle is private, so create an instance only if
+/// <see cref="MsQuicSupport.ReachesConnections"/>.
 /// </summary>
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
 internal sealed unsafe class MsQuicParameters(QuicConnection connection)
 {
-    private const BindingFlags AnyMember = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
+    private const BindingFlags Private = BindingFlags.NonPublic | BindingFlags.Instance;
     private const int SetParam = 3;
     private const int GetParam = 4;
     private const uint RetryMemoryParameter = 0x01000000;
@@ -33,12 +34,12 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const ushort Bbr = 1;
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
-    private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", AnyMember);
-    private static readonly nint* s_functions = FindFunctions();
+    private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", Private);
+    private static readonly nint* s_functions = MsQuicLibrary.Open();
 
     private readonly SafeHandle _handle = (SafeHandle)s_handle!.GetValue(connection)!;
 
-    public static bool IsAvailable => s_functions != null && typeof(SafeHandle).IsAssignableFrom(s_handle?.FieldType);
+    public static bool HasMembers => typeof(SafeHandle).IsAssignableFrom(s_handle?.FieldType);
 
     /// <summary>Sets this side's idle timeout from the next packet on. The peer isn't told.</summary>
     public void SetIdleTimeout(TimeSpan timeout)
@@ -61,8 +62,14 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
-    /// <summary>Pads packets with a PING by this many bytes, instead of to the full MTU. The parameter is in msquicp.h.</summary>
-    public void SetPingPadding(ushort bytes) => TryCall(SetParam, PingPaddingParameter, sizeof(ushort), &bytes);
+    /// <summary>Pads packets with a PING by this many bytes, instead of to the full MTU, if msquic can.</summary>
+    public void SetPingPadding(ushort bytes)
+    {
+        if (MsQuicSupport.Current.HasPingPadding)
+        {
+            TryCall(SetParam, PingPaddingParameter, sizeof(ushort), &bytes);
+        }
+    }
 
     /// <summary>Selects BBR, which is only possible before the connection has started. Returns whether msquic accepted it.</summary>
     public bool TryUseBbr()
@@ -101,25 +108,25 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     {
         var parts = stackalloc int[4];
         var length = 4 * sizeof(int);
-        return TryCall(handle: 0, GetParam, VersionParameter, (nint)(&length), parts) ? new Version(parts[0], parts[1]) : null;
+        if (!TryCall(handle: 0, GetParam, VersionParameter, (nint)(&length), parts))
+        {
+            return null;
+        }
+
+        return new Version(parts[0], parts[1], parts[2]);
     }
 
-    /// <summary>False also if msquic doesn't say. The parameter is in msquicp.h of versions 2.3 and 2.4.</summary>
+    /// <summary>False also if msquic doesn't say, as before the first listener or connection.</summary>
     public static bool HasSegmentationOffload()
     {
+        if (!MsQuicSupport.Current.HasDatapathFeatures)
+        {
+            return false;
+        }
+
         uint features = 0;
         var length = sizeof(uint);
         return TryCall(handle: 0, GetParam, FeaturesParameter, (nint)(&length), &features) && (features & SegmentationFeature) != 0;
-    }
-
-    private static nint* FindFunctions()
-    {
-        var type = Type.GetType("System.Net.Quic.MsQuicApi, System.Net.Quic");
-        return QuicConnection.IsSupported
-            && type?.GetProperty("Api", AnyMember)?.GetValue(null) is { } api
-            && type.GetProperty("ApiTable", AnyMember)?.GetValue(api) is Pointer table
-            ? (nint*)Pointer.Unbox(table)
-            : null;
     }
 
     // SetParam takes the buffer's length, and GetParam a pointer to it. Parameters of the process have no handle.

@@ -18,7 +18,7 @@ internal static class NativeOptions
     private const int LocalStreams = 1024;
 
     public static QuicClientConnectionOptions ForClient(
-        TransportConnectOptions options, string host, IPEndPoint target, PeerCertificateCheck check)
+        TransportConnectOptions options, string host, IPEndPoint target, PeerCertificateCheck check, MsQuicSupport support)
     {
         var native = new QuicClientConnectionOptions
         {
@@ -32,12 +32,17 @@ internal static class NativeOptions
                 ClientCertificateContext = options.Tls.SelectIdentity?.Invoke() is { } identity ? CertificateContexts.Of(identity) : null,
             },
         };
-        Apply(options, native);
+        Apply(options, native, support);
         return native;
     }
 
     public static QuicServerConnectionOptions ForServer(
-        TransportListenerOptions options, IPEndPoint client, string serverName, PeerCertificateCheck check, ILogger logger)
+        TransportListenerOptions options,
+        IPEndPoint client,
+        string serverName,
+        PeerCertificateCheck check,
+        MsQuicSupport support,
+        ILogger logger)
     {
         var name = ServerNames.FromClient(UnderscoreNames.Unescape(serverName));
         if (options.Tls.SelectIdentity(name) is not { } identity)
@@ -71,18 +76,18 @@ internal static class NativeOptions
                     },
             },
         };
-        Apply(options, native);
+        Apply(options, native, support);
         return native;
     }
 
-    private static void Apply(TransportConnectionOptions options, QuicConnectionOptions native)
+    private static void Apply(TransportConnectionOptions options, QuicConnectionOptions native, MsQuicSupport support)
     {
         // msquic increases a stream's window while its reader keeps up, and counts unread data against the connection's window. So the
         // connection's window includes the initial window of each stream, and unread streams can't block the others.
         var first = PowerOfTwo(options.GuaranteedStreamWindow);
         var streams = Math.Max(options.MaxInboundBidirectionalStreams, LocalStreams);
         (native.IdleTimeout, native.KeepAliveInterval) = Silence(options.IdleTimeout, options.KeepAliveInterval);
-        if (SilenceMonitor.IsUsedFor(options))
+        if (SilenceMonitor.IsUsedFor(options, support))
         {
             native.IdleTimeout = Timeout.InfiniteTimeSpan;
         }

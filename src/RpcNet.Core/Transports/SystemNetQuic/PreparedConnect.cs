@@ -6,7 +6,7 @@ namespace RpcNet.Transports.SystemNetQuic;
 
 /// <summary>
 /// Connects like <see cref="QuicConnection.ConnectAsync"/>, but lets the caller set parameters that msquic only accepts before the start. It
-/// uses private members, so nothing may depend on it unless <see cref="IsAvailable"/>.
+/// uses private members, so call it only if <see cref="MsQuicSupport.ReachesConnections"/>.
 /// </summary>
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
@@ -19,7 +19,7 @@ internal static class PreparedConnect
     private static readonly MethodInfo? s_connect = typeof(QuicConnection).GetMethod(
         "FinishConnectAsync", Private, [typeof(QuicClientConnectionOptions), typeof(CancellationToken)]);
 
-    public static bool IsAvailable => MsQuicParameters.IsAvailable && s_create is not null && s_connect?.ReturnType == typeof(ValueTask);
+    public static bool HasMembers => s_create is not null && s_connect?.ReturnType == typeof(ValueTask);
 
     public static async ValueTask<QuicConnection> ConnectAsync(
         QuicClientConnectionOptions options, Action<QuicConnection> prepare, CancellationToken cancellationToken)

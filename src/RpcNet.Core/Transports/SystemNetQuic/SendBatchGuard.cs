@@ -17,16 +17,12 @@ internal static class SendBatchGuard
     private const int IPv4AndUdpHeaders = 28;
     private const ushort SafeMtu = (ushort.MaxValue / PacketsPerBatch) + IPv4AndUdpHeaders;
 
-    public static bool IsNeeded { get; } =
-        OperatingSystem.IsLinux()
-        && MsQuicParameters.IsAvailable
-        && MsQuicParameters.GetVersion() is { Major: 2, Minor: < 5 }
-        && !MsQuicParameters.HasSegmentationOffload();
+    public static bool MayBeNeeded => OperatingSystem.IsLinux() && MsQuicSupport.Current.Library is { Major: 2, Minor: < 5 };
 
     /// <summary>Call it before the connection starts. A default for the process would be lost with the next setting.</summary>
     public static void Apply(QuicConnection connection)
     {
-        if (IsNeeded)
+        if (MayBeNeeded && !MsQuicParameters.HasSegmentationOffload())
         {
             new MsQuicParameters(connection).SetMtu(SafeMtu);
         }

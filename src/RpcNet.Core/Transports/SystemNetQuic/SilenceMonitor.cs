@@ -52,7 +52,8 @@ internal sealed class SilenceMonitor : IDisposable
 
     public PeerWatch Watch { get; }
 
-    public static bool IsUsedFor(TransportConnectionOptions options) => options.DefersIdleTimeout && MsQuicParameters.IsAvailable;
+    public static bool IsUsedFor(TransportConnectionOptions options, MsQuicSupport support) =>
+        options.DefersIdleTimeout && support.ReachesConnections;
 
     /// <inheritdoc cref="PeerWatch.TryStall"/>
     /// <remarks>Only for the thread of <see cref="LivenessTimer"/>.</remarks>

@@ -43,7 +43,12 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     private Task? _disposing;
 
     public SystemNetQuicConnection(
-        QuicConnection native, TransportConnectionOptions options, PeerCertificateCheck? check, BoundPorts.Lease? listenersPort, ILogger logger)
+        QuicConnection native,
+        TransportConnectionOptions options,
+        PeerCertificateCheck? check,
+        BoundPorts.Lease? listenersPort,
+        MsQuicSupport support,
+        ILogger logger)
     {
         _native = native;
         _options = options;
@@ -54,10 +59,10 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         RemoteCertificate = native.RemoteCertificate as X509Certificate2;
         var capacity = options.MaxInboundBidirectionalStreams + options.MaxInboundUnidirectionalStreams;
         _inbound = Channel.CreateBounded<QuicStream>(new BoundedChannelOptions(Math.Max(capacity, 1)));
-        if (MsQuicParameters.IsAvailable)
+        if (support.ReachesConnections)
         {
             _path = new PathMonitor(native, options is TransportListenerOptions, () => Watch?.IdleTimeout ?? options.IdleTimeout, OnUndelivered);
-            _silence = SilenceMonitor.IsUsedFor(options) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
+            _silence = SilenceMonitor.IsUsedFor(options, support) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
         }
 
         _pump = PumpAsync();

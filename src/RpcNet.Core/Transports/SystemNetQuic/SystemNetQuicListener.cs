@@ -23,6 +23,7 @@ internal sealed class SystemNetQuicListener : ITransportListener
     private readonly TransportListenerOptions _options;
     private readonly ConditionalWeakTable<QuicConnection, PeerCertificateCheck> _checks;
     private readonly BoundPorts.Lease _port;
+    private readonly MsQuicSupport _support;
     private readonly ILogger _logger;
     private readonly Channel<SystemNetQuicConnection> _ready;
     private readonly CancellationTokenSource _stop = new();
@@ -35,18 +36,21 @@ internal sealed class SystemNetQuicListener : ITransportListener
     /// <param name="options">The listener's options.</param>
     /// <param name="checks">The certificate check of each connection.</param>
     /// <param name="port">The listener's use of its port.</param>
+    /// <param name="support">What connections may use of msquic.</param>
     /// <param name="logger">The logger.</param>
     public SystemNetQuicListener(
         QuicListener native,
         TransportListenerOptions options,
         ConditionalWeakTable<QuicConnection, PeerCertificateCheck> checks,
         BoundPorts.Lease port,
+        MsQuicSupport support,
         ILogger logger)
     {
         _native = native;
         _options = options;
         _checks = checks;
         _port = port;
+        _support = support;
         _logger = logger;
         _ready = Channel.CreateBounded<SystemNetQuicConnection>(new BoundedChannelOptions(options.Backlog) { SingleWriter = true });
         LocalEndPoint = native.LocalEndPoint;
@@ -90,7 +94,8 @@ internal sealed class SystemNetQuicListener : ITransportListener
             {
                 var native = await _native.AcceptConnectionAsync(_stop.Token).ConfigureAwait(false);
                 var check = _checks.TryGetValue(native, out var known) ? known : null;
-                await OfferAsync(new SystemNetQuicConnection(native, _options, check, _port.Again(), _logger)).ConfigureAwait(false);
+                var connection = new SystemNetQuicConnection(native, _options, check, _port.Again(), _support, _logger);
+                await OfferAsync(connection).ConfigureAwait(false);
             }
             catch (Exception) when (_stop.IsCancellationRequested)
             {

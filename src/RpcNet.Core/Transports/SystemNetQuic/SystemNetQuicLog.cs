@@ -37,4 +37,11 @@ internal static partial class SystemNetQuicLog
         "The listener at {Listener} uses System.Net.Quic, which doesn't bound its memory under a flood of packets. "
         + "Set RpcNet:Transport:RequireAddressValidation to keep out forged packets. On the internet, prefer the engine Ngtcp2 or Tcp")]
     public static partial void FloodsNotBounded(ILogger logger, EndPoint listener);
+
+    [LoggerMessage(
+        1208,
+        LogLevel.Warning,
+        "RpcNet hasn't been checked with this build of .NET {Runtime} and msquic {Library}, so {Limitation}. "
+        + "Update RpcNet, or use another engine")]
+    public static partial void VersionsUnchecked(ILogger logger, int runtime, string library, string limitation);
 }

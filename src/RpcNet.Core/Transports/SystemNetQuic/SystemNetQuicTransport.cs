@@ -28,6 +28,7 @@ public sealed class SystemNetQuicTransport : ITransport
 
     private readonly ILogger _logger;
     private volatile bool _hasWarnedOfBbr;
+    private bool _hasCheckedVersions;
 
     /// <summary>Creates the engine.</summary>
     /// <param name="loggers">Used to log failed handshakes.</param>
@@ -52,6 +53,9 @@ public sealed class SystemNetQuicTransport : ITransport
 
     /// <summary>Whether every client must prove its address before a handshake.</summary>
     internal bool AlwaysRetries { get; init; }
+
+    /// <summary>What the engine may use of .NET and msquic. Tests set other versions.</summary>
+    internal MsQuicSupport Support { get => field ?? MsQuicSupport.Current; init; }
 
     /// <inheritdoc />
     public async ValueTask<ITransportListener> ListenAsync(
@@ -81,6 +85,7 @@ public sealed class SystemNetQuicTransport : ITransport
             throw Unavailable();
         }
 
+        WarnOfUncheckedVersions();
         var (host, addresses, port) = await HostAddresses.ResolveAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
         return await HostAddresses.ConnectAsync(host, addresses, port, Connect, TimeProvider.System, cancellationToken)
             .ConfigureAwait(false);
@@ -96,6 +101,7 @@ public sealed class SystemNetQuicTransport : ITransport
     private async ValueTask<ITransportListener> ListenNativeAsync(
         TransportListenerOptions options, CancellationToken cancellationToken)
     {
+        WarnOfUncheckedVersions();
         try
         {
             await ProbeAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
@@ -116,12 +122,14 @@ public sealed class SystemNetQuicTransport : ITransport
                             acceptAbsent: options.Tls.ClientCertificates != ClientCertificateMode.Required);
                         checks.Add(connection, check);
                         Prepare(connection);
-                        return new(NativeOptions.ForServer(options, connection.RemoteEndPoint, hello.ServerName, check, _logger));
+                        return new(NativeOptions.ForServer(
+                            options, connection.RemoteEndPoint, hello.ServerName, check, Support, _logger));
                     },
                 },
                 cancellationToken).ConfigureAwait(false);
             WarnOfFloods(listener.LocalEndPoint, isLimited);
-            return new SystemNetQuicListener(listener, options, checks, BoundPorts.Shared.Take(listener.LocalEndPoint.Port), _logger);
+            var port = BoundPorts.Shared.Take(listener.LocalEndPoint.Port);
+            return new SystemNetQuicListener(listener, options, checks, port, Support, _logger);
         }
         catch (Exception e) when (e is QuicException or SocketException)
         {
@@ -139,8 +147,9 @@ public sealed class SystemNetQuicTransport : ITransport
             options.Tls.ValidateServer, options.Tls.TargetHost ?? host, target, acceptAbsent: false);
         try
         {
-            var native = await StartAsync(NativeOptions.ForClient(options, host, target, check), cancellationToken).ConfigureAwait(false);
-            return new SystemNetQuicConnection(native, options, check, listenersPort: null, _logger);
+            var nativeOptions = NativeOptions.ForClient(options, host, target, check, Support);
+            var native = await StartAsync(nativeOptions, cancellationToken).ConfigureAwait(false);
+            return new SystemNetQuicConnection(native, options, check, listenersPort: null, Support, _logger);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -157,7 +166,7 @@ public sealed class SystemNetQuicTransport : ITransport
     [SupportedOSPlatform("windows")]
     private ValueTask<QuicConnection> StartAsync(QuicClientConnectionOptions options, CancellationToken cancellationToken)
     {
-        if ((UsesBbr || SendBatchGuard.IsNeeded) && PreparedConnect.IsAvailable)
+        if ((UsesBbr || SendBatchGuard.MayBeNeeded) && Support.ReachesConnections)
         {
             return PreparedConnect.ConnectAsync(options, Prepare, cancellationToken);
         }
@@ -171,7 +180,11 @@ public sealed class SystemNetQuicTransport : ITransport
     [SupportedOSPlatform("windows")]
     private void Prepare(QuicConnection connection)
     {
-        SendBatchGuard.Apply(connection);
+        if (Support.ReachesConnections)
+        {
+            SendBatchGuard.Apply(connection);
+        }
+
         SelectCongestionControl(connection);
     }
 
@@ -186,11 +199,20 @@ public sealed class SystemNetQuicTransport : ITransport
             return;
         }
 
-        var isSelected = connection is not null && MsQuicParameters.IsAvailable && new MsQuicParameters(connection).TryUseBbr();
+        var isSelected = connection is not null && Support.ReachesConnections && new MsQuicParameters(connection).TryUseBbr();
         if (!isSelected && !_hasWarnedOfBbr)
         {
             _hasWarnedOfBbr = true;
             SystemNetQuicLog.BbrUnavailable(_logger);
+        }
+    }
+
+    private void WarnOfUncheckedVersions()
+    {
+        var hasChecked = Interlocked.Exchange(ref _hasCheckedVersions, true);
+        if (!hasChecked && Support.Limitation is { } limitation)
+        {
+            SystemNetQuicLog.VersionsUnchecked(_logger, Support.Runtime, Support.LibraryName, limitation);
         }
     }
 
