@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RpcNet.Transports.QuicAndTcp;
 
-/// <summary>Event ids 1310–1312.</summary>
+/// <summary>Event ids 1310–1313.</summary>
 internal static partial class QuicAndTcpLog
 {
     [LoggerMessage(1310, LogLevel.Information, "Reached {Server} by TCP, because QUIC didn't connect: {Reason} The next connections use TCP at once, for {Memory}")]
@@ -18,4 +18,12 @@ internal static partial class QuicAndTcpLog
         "Serving only QUIC at {Address}, because another program uses the TCP port of this number: {Reason} Clients whose network drops UDP can't "
         + "connect. Choose another port, or set RpcNet:Transport:Engine to the QUIC engine if you don't need TCP")]
     public static partial void TcpPortInUse(ILogger logger, EndPoint address, string reason);
+
+    [LoggerMessage(
+        1313,
+        LogLevel.Warning,
+        "Serving only TCP at {Address}, because msquic {Library} may crash the process when a client leaves while its "
+        + "certificate is validated. Clients that have only QUIC can't connect. Install libmsquic 2.5.10 or later. "
+        + "On Windows, update .NET to 10.0.12 or later")]
+    public static partial void MsQuicMayCrash(ILogger logger, EndPoint address, string library);
 }

@@ -12,7 +12,8 @@ namespace RpcNet.Transports;
 /// <remarks>
 /// A client tries QUIC first. If there's no connection after <see cref="HeadStart"/>, it tries TCP beside it, as Happy Eyeballs does for addresses
 /// (RFC 8305), and uses the first that completes. For the next <see cref="Memory"/>, connections to that server use TCP at once. The TCP port of a
-/// fixed number may belong to another program; then only QUIC is served.
+/// fixed number may belong to another program; then only QUIC is served. With msquic 2.4 to 2.5.9, a listener that asks for client
+/// certificates serves only TCP, because those versions can crash in its handshakes.
 /// </remarks>
 public sealed class QuicAndTcpTransport : ITransport
 {
@@ -56,6 +57,14 @@ public sealed class QuicAndTcpTransport : ITransport
     public async ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
+        if (options.Tls is { ClientCertificates: not ClientCertificateMode.None }
+            && _quic is SystemNetQuicTransport { Support: { MayCrashOnLateValidation: true } msquic })
+        {
+            var listener = await _tcp.ListenAsync(options, cancellationToken).ConfigureAwait(false);
+            QuicAndTcpLog.MsQuicMayCrash(_logger, listener.LocalEndPoint, msquic.LibraryName);
+            return listener;
+        }
+
         return await PortSearch.ListenAsync(options, o => ListenOnBothAsync(o, isFixed: options.EndPoint.Port != 0, cancellationToken))
             .ConfigureAwait(false);
     }

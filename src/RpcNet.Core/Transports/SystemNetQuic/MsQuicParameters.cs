@@ -21,6 +21,7 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const uint RetryMemoryParameter = 0x01000000;
     private const uint VersionParameter = 0x01000004;
     private const uint SettingsParameter = 0x05000004;
+    private const uint CertificateValidParameter = 0x05000011;
     private const uint StatisticsParameter = 0x05000016;
     private const uint FeaturesParameter = 0x81000005;
     private const uint PingPaddingParameter = 0x85000003;
@@ -35,11 +36,36 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
     private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", Private);
+    private static readonly FieldInfo? s_shutdown = typeof(QuicConnection).GetField("_shutdownTokenSource", Private);
     private static readonly nint* s_functions = MsQuicLibrary.Open();
 
     private readonly SafeHandle _handle = (SafeHandle)s_handle!.GetValue(connection)!;
 
-    public static bool HasMembers => typeof(SafeHandle).IsAssignableFrom(s_handle?.FieldType);
+    public static bool HasMembers =>
+        typeof(SafeHandle).IsAssignableFrom(s_handle?.FieldType) && s_shutdown?.FieldType == typeof(CancellationTokenSource);
+
+    /// <summary>
+    /// Rejects the certificate that is being validated as soon as the connection ends, so that msquic ignores the real
+    /// result. .NET reports the end on msquic's thread, where a parameter overtakes a result that's already queued.
+    /// </summary>
+    public static void EndValidationWithConnection(QuicConnection connection)
+    {
+        var parameters = new MsQuicParameters(connection);
+        try
+        {
+            ((CancellationTokenSource)s_shutdown!.GetValue(connection)!).Token.UnsafeRegister(Reject, state: null);
+        }
+        catch (ObjectDisposedException)
+        {
+            Reject(null);
+        }
+
+        void Reject(object? _)
+        {
+            var isValid = false;
+            parameters.TryCall(SetParam, CertificateValidParameter, sizeof(bool), &isValid);
+        }
+    }
 
     /// <summary>Sets this side's idle timeout from the next packet on. The peer isn't told.</summary>
     public void SetIdleTimeout(TimeSpan timeout)

@@ -24,6 +24,12 @@ internal sealed record MsQuicSupport(Version? Library, int Runtime, bool HasMemb
     /// <summary>Whether msquicp.h is known to have QUIC_PARAM_GLOBAL_DATAPATH_FEATURES at our number.</summary>
     public bool HasDatapathFeatures => Library is { Major: 2, Minor: >= 3 and <= 6 };
 
+    /// <summary>
+    /// Whether msquic may crash if a client's certificate is accepted after its connection has ended
+    /// (microsoft/msquic#6138). Before 2.4, .NET validates on msquic's thread, so the connection can't end meanwhile.
+    /// </summary>
+    public bool MayCrashOnLateValidation => Library is null or { Major: 2, Minor: 4 } or { Major: 2, Minor: 5, Build: < 10 };
+
     /// <summary>What the engine does without; null if it has everything.</summary>
     public string? Limitation
     {

@@ -66,6 +66,11 @@ internal static class NativeOptions
                     ? null
                     : (sender, certificate, chain, errors) =>
                     {
+                        if (support is { MayCrashOnLateValidation: true, ReachesConnections: true })
+                        {
+                            MsQuicParameters.EndValidationWithConnection((QuicConnection)sender);
+                        }
+
                         var accepted = check.Accept(sender, certificate, chain, errors);
                         if (check.Rejection is { } reason)
                         {

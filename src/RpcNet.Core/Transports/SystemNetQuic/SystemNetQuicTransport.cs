@@ -116,7 +116,7 @@ public sealed class SystemNetQuicTransport : ITransport
                     ConnectionOptionsCallback = (connection, hello, _) =>
                     {
                         var check = new PeerCertificateCheck(
-                            RefuseLate(options.Tls.ValidateClient, options.HandshakeTimeout),
+                            options.Tls.ValidateClient,
                             targetHost: null,
                             connection.RemoteEndPoint,
                             acceptAbsent: options.Tls.ClientCertificates != ClientCertificateMode.Required);
@@ -250,18 +250,6 @@ public sealed class SystemNetQuicTransport : ITransport
                 await Task.Delay(s_probeInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
         }
-    }
-
-    /// <summary>
-    /// msquic 2.5.9 crashes if a certificate is accepted after its handshake has timed out (QuicCryptoCustomCertValidationComplete). Its timer starts
-    /// a little earlier than this one.
-    /// </summary>
-    private static PeerCertificateValidator? RefuseLate(PeerCertificateValidator? validate, TimeSpan timeout)
-    {
-        var started = TimeProvider.System.GetTimestamp();
-        return validate is null || timeout <= TimeSpan.Zero
-            ? validate
-            : context => validate(context) ?? (TimeProvider.System.GetElapsedTime(started) < 0.9 * timeout ? null : "the handshake took too long");
     }
 
     private static TransportException Unavailable() =>
