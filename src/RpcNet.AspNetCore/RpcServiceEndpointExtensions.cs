@@ -46,6 +46,7 @@ public static partial class RpcServiceEndpointExtensions
         contract.Bind(binder);
         binder.Omitted.ForEach(omitted => LogOmitted(logger, omitted.Method.FullName, omitted.Reason));
         var group = endpoints.MapGroup("").WithTags(contract.ServiceName);
+        var openApi = new OpenApiBridge(contract.ServiceName, logger);
         foreach (var model in binder.Methods)
         {
             RequestDelegate handle = new MethodEndpoint(model, backend, services.GetClock(), logger).HandleAsync;
@@ -55,7 +56,7 @@ public static partial class RpcServiceEndpointExtensions
             var endpoint = group.Map(pattern, handle).WithMetadata(new HttpMethodMetadata([HttpMethods.Post]), model.Method, handle.Method).WithDisplayName($"RPC: {model.Method}");
             endpoint.DisableCookieRedirect()
                 .WithMetadata(MethodAttributes.ReadOthers(typeof(TService), model.Declaration, backend.Implementation));
-            OpenApiBridge.Describe(endpoint, model);
+            openApi.Describe(endpoint, model);
         }
 
         return group;

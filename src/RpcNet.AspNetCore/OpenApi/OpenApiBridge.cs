@@ -1,29 +1,51 @@
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Extensions.Logging;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;
 using RpcNet.AspNetCore.Services;
 
 namespace RpcNet.AspNetCore.OpenApi;
 
-/// <summary>Puts a method into the document of Microsoft.AspNetCore.OpenApi.</summary>
+/// <summary>Puts a contract's methods into the document of Microsoft.AspNetCore.OpenApi.</summary>
 /// <remarks>
 /// The package doesn't depend on that one, so this class must load without it: its types appear only in methods that run when it's there.
-/// Schemas are passed as JSON, which changes less between versions than the library's classes.
+/// Schemas are passed as JSON, which changes less between versions than the library's classes. Only public API is
+/// used, so every version is tried.
 /// </remarks>
-internal static class OpenApiBridge
+internal sealed partial class OpenApiBridge(string service, ILogger logger)
 {
-    private static readonly bool IsAvailable = Type.GetType("Microsoft.AspNetCore.OpenApi.OpenApiOperationTransformerContext, Microsoft.AspNetCore.OpenApi")
-        ?.Assembly.GetName().Version?.Major == 10;
+    private static readonly Version? LibraryVersion =
+        Type.GetType("Microsoft.AspNetCore.OpenApi.OpenApiOptions, Microsoft.AspNetCore.OpenApi")?.Assembly.GetName().Version;
 
     private static readonly ConditionalWeakTable<object, HashSet<string>> IdsByDocument = [];
     private static readonly ConditionalWeakTable<object, DocumentSchemas> SchemasByDocument = [];
 
-    public static void Describe(IEndpointConventionBuilder endpoint, HttpMethodModel model)
+    private volatile bool _hasWarned;
+
+    public void Describe(IEndpointConventionBuilder endpoint, HttpMethodModel model)
     {
-        if (IsAvailable)
+        if (LibraryVersion is not null)
         {
-            AddTransformer(endpoint, model);
+            UseLibrary(() => AddTransformer(endpoint, model));
+        }
+    }
+
+    /// <summary>A version with another API must not break the endpoints, or the rest of the document.</summary>
+    internal void UseLibrary(Action use)
+    {
+        try
+        {
+            use();
+        }
+        catch (Exception e) when (e is MemberAccessException or TypeLoadException or FileLoadException or FileNotFoundException)
+        {
+            if (!_hasWarned)
+            {
+                _hasWarned = true;
+                LogSchemasOmitted(logger, service, LibraryVersion, e);
+            }
         }
     }
 
@@ -42,7 +64,16 @@ internal static class OpenApiBridge
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void AddTransformer(IEndpointConventionBuilder endpoint, HttpMethodModel model) => endpoint.AddOpenApiOperationTransformer((operation, context, _) =>
+    private void AddTransformer(IEndpointConventionBuilder endpoint, HttpMethodModel model) =>
+        endpoint.AddOpenApiOperationTransformer((operation, context, _) =>
+        {
+            // A closure with fields of the library's types would break programs that inspect all classes.
+            object[] arguments = [operation, context];
+            UseLibrary(() => Transform((OpenApiOperation)arguments[0], (OpenApiOperationTransformerContext)arguments[1], model));
+            return Task.CompletedTask;
+        });
+
+    private static void Transform(OpenApiOperation operation, OpenApiOperationTransformerContext context, HttpMethodModel model)
     {
         var document = context.Document!;
         var (written, schemas) = SchemasByDocument.GetOrCreateValue(document).WriteOperation(model);
@@ -68,6 +99,12 @@ internal static class OpenApiBridge
         }
 
         operation.Responses = own.Responses;
-        return Task.CompletedTask;
-    });
+    }
+
+    [LoggerMessage(
+        6004,
+        LogLevel.Warning,
+        "The OpenAPI document lacks the schemas of {Service}, because RpcNet can't use Microsoft.AspNetCore.OpenApi "
+        + "{Version}. Use version 10 or 11 of that package, or update RpcNet")]
+    private static partial void LogSchemasOmitted(ILogger logger, string service, Version? version, Exception exception);
 }
