@@ -36,7 +36,7 @@ public sealed class TopicTests(Versions versions)
         await InvalidateAsync("remove-tag", "d", current, old);
     }
 
-    private static async Task InvalidateAsync(string command, string key, Member sender, Member receiver)
+    internal static async Task InvalidateAsync(string command, string key, Member sender, Member receiver)
     {
         await receiver.AskAsync($"fill {key}");
         await sender.AskAsync($"{command} {key}");
