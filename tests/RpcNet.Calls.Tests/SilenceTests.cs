@@ -154,7 +154,11 @@ public sealed class SilenceTests : IAsyncLifetime
     private async Task<List<Task>> StartAsync(string engine, int size)
     {
         _server = new RpcServer(new RpcServiceMap().AddService<IExchange>(_exchange), new RpcServerOptions());
-        var tls = new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server };
+        var tls = new TlsServerOptions
+        {
+            SelectIdentity = static _ => TestCertificates.Shared.Server,
+            ClientCertificates = ClientCertificateMode.None,
+        };
         var listener = Own(await RpcListener.StartAsync(Create(engine), new IPEndPoint(IPAddress.Loopback, 0), tls, [_server]));
         do
         {

@@ -17,7 +17,11 @@ public sealed class LastingSilenceTests : IConnectionHandler
     private static readonly TimeSpan s_long = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_pauseTimeout = TimeSpan.FromSeconds(2);
     private static readonly IPEndPoint s_anyPort = new(IPAddress.Loopback, 0);
-    private static readonly TlsServerOptions s_tls = new() { SelectIdentity = static _ => TestCertificates.Shared.Server };
+    private static readonly TlsServerOptions s_tls = new()
+    {
+        SelectIdentity = static _ => TestCertificates.Shared.Server,
+        ClientCertificates = ClientCertificateMode.None,
+    };
 
     private readonly RpcServer _server = new(new RpcServiceMap(), new RpcServerOptions { PauseTimeout = s_pauseTimeout });
     private ITransportConnection _accepted = null!;

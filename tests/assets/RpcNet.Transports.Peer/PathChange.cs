@@ -19,7 +19,14 @@ internal static class PathChange
         await using var listener = await RpcListener.StartAsync(
             Engines.Create(engine),
             new IPEndPoint(IPAddress.Loopback, Port),
-            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ValidateClient = TestCertificates.Shared.Trust },
+            new TlsServerOptions
+            {
+                SelectIdentity = static _ => TestCertificates.Shared.Server,
+                ValidateClient = TestCertificates.Shared.Trust,
+
+                // With an old msquic, a listener that asks for certificates would serve only TCP.
+                ClientCertificates = engine == "SystemNetQuic+Tcp" ? ClientCertificateMode.None : ClientCertificateMode.Requested,
+            },
             [new RpcServer(new RpcServiceMap().AddService<ISizes>(new Sizes()), new RpcServerOptions())]);
         var options = new RpcChannelOptions
         {
