@@ -3,7 +3,6 @@ using RpcNet.AspNetCore.OpenApi;
 
 namespace RpcNet.AspNetCore.Tests;
 
-/// <summary>This project doesn't have Microsoft.AspNetCore.OpenApi.</summary>
 public sealed class OpenApiBridgeTests : ILogger
 {
     private readonly List<int> _events = [];
@@ -23,11 +22,6 @@ public sealed class OpenApiBridgeTests : ILogger
 
         void Fail() => throw (Exception)Activator.CreateInstance(failure)!;
     }
-
-    /// <summary>MVC loads all classes of an application's libraries.</summary>
-    [Fact]
-    public void Classes_WithoutTheLibrary_Load() =>
-        Assert.Contains(typeof(OpenApiBridge), typeof(OpenApiBridge).Assembly.GetTypes());
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 

@@ -67,9 +67,7 @@ internal sealed partial class OpenApiBridge(string service, ILogger logger)
     private void AddTransformer(IEndpointConventionBuilder endpoint, HttpMethodModel model) =>
         endpoint.AddOpenApiOperationTransformer((operation, context, _) =>
         {
-            // A closure with fields of the library's types would break programs that inspect all classes.
-            object[] arguments = [operation, context];
-            UseLibrary(() => Transform((OpenApiOperation)arguments[0], (OpenApiOperationTransformerContext)arguments[1], model));
+            UseLibrary(() => Transform(operation, context, model));
             return Task.CompletedTask;
         });
 
