@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using RpcNet.Compatibility.Tests.Version01.Support;
@@ -27,6 +28,26 @@ public sealed class UnloadingTests
             GC.WaitForPendingFinalizers();
             return !context.IsAlive;
         });
+    }
+
+    [Fact]
+    [Tier(Tier.Sweep)]
+    public async Task Plugin_WithOtherCachesInTheSerializer_WorksWithOneWarning()
+    {
+        if (!ChangedLibraries.AreLoaded)
+        {
+            await new ChangedLibraries().Rename("Nerdbank.MessagePack", "lastConverters")
+                .RunAsync($"*.{nameof(Plugin_WithOtherCachesInTheSerializer_WorksWithOneWarning)}");
+            return;
+        }
+
+        var trace = new StringWriter();
+        Trace.Listeners.Add(new TextWriterTraceListener(trace));
+
+        await RunAsync("CallInATestHostAsync");
+        await RunAsync("CallInATestHostAsync");
+
+        Assert.Equal(1, trace.ToString().AsSpan().Count("plugins may stay loaded"));
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
