@@ -12,12 +12,16 @@ internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPub
     public bool IsPublic => isPublic;
 
     /// <summary>False if only a constructor can set it.</summary>
-    public bool CanSet => storage is FieldInfo or PropertyInfo { CanWrite: true };
+    public bool CanSet => storage is FieldInfo or PropertyInfo { CanWrite: true } || LacksParamNameField;
+
+    /// <summary>Contracts name a private field of ArgumentException, which another runtime may not have.</summary>
+    private bool LacksParamNameField => storage is null && name == nameof(ArgumentException.ParamName);
 
     public object? GetValue(Exception error) => storage switch
     {
         FieldInfo field => field.GetValue(error),
         PropertyInfo property => property.GetValue(error),
+        _ when LacksParamNameField && error is ArgumentException argument => argument.ParamName,
         _ => throw new RpcSerializationException($"{error.GetType()} doesn't store {name} as it did when the contract was built. Build the contract again."),
     };
 
@@ -25,6 +29,10 @@ internal abstract class ErrorMember(string name, MemberInfo? storage, bool isPub
     {
         (storage as FieldInfo)?.SetValue(error, value);
         (storage as PropertyInfo)?.SetValue(error, value);
+        if (LacksParamNameField)
+        {
+            ExceptionState.SetParamName((ArgumentException)error, (string?)value);
+        }
     }
 
     public abstract void BindTo(ContractScope? scope);

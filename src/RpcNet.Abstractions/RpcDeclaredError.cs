@@ -52,7 +52,7 @@ public sealed class RpcDeclaredError
     /// <summary>Runs the application's getters and converters, so it can throw anything.</summary>
     internal SerializedError Write(Exception error, IRpcSerializer serializer)
     {
-        var stored = StoredMessage(error) ?? $"Exception of type '{error.GetType()}' was thrown.";
+        var stored = ExceptionState.GetMessage(error) ?? $"Exception of type '{error.GetType()}' was thrown.";
         var isExtended = error.Message != stored && error.Message.Contains(stored, StringComparison.Ordinal);
         return new(Name, Members.ToDictionary(static m => m.Name, m => m.Write(serializer, m.GetValue(error))), isExtended ? stored : null);
     }
@@ -76,10 +76,10 @@ public sealed class RpcDeclaredError
             throw new RpcSerializationException($"The constructor of {Type} changes the value of {changed.Name}. Make it an auto-property.");
         }
 
-        StoredMessage(error) = message;
+        ExceptionState.SetMessage(error, message);
         if (baseMessage is not null && error.Message != message)
         {
-            StoredMessage(error) = baseMessage;
+            ExceptionState.SetMessage(error, baseMessage);
         }
 
         return error;
@@ -104,13 +104,7 @@ public sealed class RpcDeclaredError
         }
 
         var error = (Exception)RuntimeHelpers.GetUninitializedObject(Type);
-        Initialize(error);
+        ExceptionState.Initialize(error);
         return error;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_message")]
-    private static extern ref string? StoredMessage(Exception error);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = ".ctor")]
-    private static extern void Initialize(Exception error);
 }

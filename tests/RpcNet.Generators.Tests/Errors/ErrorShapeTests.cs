@@ -67,6 +67,13 @@ public sealed class ErrorShapeTests
         Always,
     }
 
+    [Fact]
+    [Tier(Tier.Sweep)]
+    public Task Exception_OnARuntimeWithOtherFields_StillArrives() => new ChangedLibraries()
+        .ChangeLiteral("RpcNet.Abstractions", "_message")
+        .ChangeLiteral("RpcNet.Generators", "_paramName")
+        .RunAsync($"*.{nameof(Exception_OfAnyShape_ArrivesEqualOrHasAWarning)}");
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
