@@ -10,6 +10,7 @@ internal static class BlazorDispatcher
     public static SynchronizationContext? Current =>
         SynchronizationContext.Current is { } context && IsOfBlazor(context.GetType()) ? context : null;
 
+    /// <summary>The class is internal, so only the name of its assembly is a promise.</summary>
     private static bool IsOfBlazor(Type type) =>
-        type.FullName?.StartsWith("Microsoft.AspNetCore.Components.", StringComparison.Ordinal) == true;
+        type.Assembly.FullName?.StartsWith("Microsoft.AspNetCore.Components", StringComparison.Ordinal) == true;
 }
