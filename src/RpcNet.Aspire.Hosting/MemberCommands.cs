@@ -56,9 +56,14 @@ internal static class MemberCommands
 
     private static ExecuteCommandResult Kill(ExecuteCommandContext context)
     {
-        if (Find(context) is not { IsRunning: true, ProcessId: { } id })
+        if (Find(context) is not { IsRunning: true } replica)
         {
             return NotRunning(context);
+        }
+
+        if (replica.ProcessId is not { } id)
+        {
+            return CommandResults.Failure($"Aspire doesn't report the process id of {replica.Name}.");
         }
 
         try
