@@ -115,6 +115,13 @@ internal static partial class HostingLog
         "{Service} didn't stop within the host's ShutdownTimeout. Pass its stopping token to everything that it awaits")]
     public static partial void ServiceNotStopped(ILogger logger, string service);
 
+    [LoggerMessage(
+        2050,
+        LogLevel.Warning,
+        "RpcNet can't tell when a BackgroundService of Microsoft.Extensions.Hosting {Version} is asked to stop. "
+            + "Subscriptions without a cancellation token can delay the shutdown by 10 s. Update RpcNet")]
+    public static partial void ServicesNotWatched(ILogger logger, Version? version);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 

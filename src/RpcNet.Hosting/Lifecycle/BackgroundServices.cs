@@ -1,5 +1,6 @@
-using System.Runtime.CompilerServices;
+using System.Reflection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RpcNet.Lifetime;
 
 namespace RpcNet.Hosting.Lifecycle;
@@ -7,19 +8,29 @@ namespace RpcNet.Hosting.Lifecycle;
 /// <summary>Tells the watchdog when the host begins to wait for a background service.</summary>
 internal static class BackgroundServices
 {
+    /// <summary>The host has no public event for this.</summary>
+    private static readonly FieldInfo? Stopping =
+        typeof(BackgroundService).GetField("_stoppingCts", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    /// <summary>Without the field, the watchdog acts later, as it does for other hosted services.</summary>
+    public static void WarnIfUnsupported(ILogger logger)
+    {
+        if (Stopping?.FieldType != typeof(CancellationTokenSource))
+        {
+            HostingLog.ServicesNotWatched(logger, typeof(BackgroundService).Assembly.GetName().Version);
+        }
+    }
+
     public static void Watch(BackgroundService service, StopWatchdog watchdog)
     {
         try
         {
-            GetStopping(service)?.Token.Register(() => watchdog.WatchService(service.GetType(), service.ExecuteTask ?? Task.CompletedTask));
+            var stopping = Stopping?.GetValue(service) as CancellationTokenSource;
+            stopping?.Token.Register(() => watchdog.WatchService(service.GetType(), service.ExecuteTask ?? Task.CompletedTask));
         }
-        catch (Exception e) when (e is MissingFieldException or ObjectDisposedException)
+        catch (ObjectDisposedException)
         {
-            // With another version of the library, the watchdog acts later, as it does for other hosted services.
+            // The service has ended.
         }
     }
-
-    /// <summary>The host has no public event for this.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_stoppingCts")]
-    private static extern ref CancellationTokenSource? GetStopping(BackgroundService service);
 }

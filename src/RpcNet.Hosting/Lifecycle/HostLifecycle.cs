@@ -32,6 +32,10 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         parts.Servers[0].ThrowIfUnreachable();
+        if (_background.Length > 0)
+        {
+            BackgroundServices.WarnIfUnsupported(logger);
+        }
 
         // Only this event comes after StartedAsync of all other services.
         lifetime.ApplicationStarted.Register(BecomeReady);

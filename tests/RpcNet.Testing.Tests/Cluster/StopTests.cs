@@ -56,6 +56,28 @@ public sealed class StopTests
         Assert.Equal(kind is "plain" or "transient" ? 10 : 1, (int)cluster.Time.GetElapsedTime(began).TotalSeconds);
     }
 
+    [Fact]
+    [Tier(Tier.Sweep)]
+    public async Task Wait_InABackgroundServiceWithOtherFields_EndsLaterWithAWarning()
+    {
+        if (!ChangedLibraries.AreLoaded)
+        {
+            await new ChangedLibraries().ChangeLiteral("RpcNet.Hosting", "_stoppingCts")
+                .RunAsync($"*.{nameof(Wait_InABackgroundServiceWithOtherFields_EndsLaterWithAWarning)}");
+            return;
+        }
+
+        var log = new LogLines();
+        await using var cluster = new RpcTestCluster();
+        cluster.Add("a", Application("background", Waits["events"]) + (builder => builder.Logging.AddProvider(log)));
+        await cluster.StartAsync();
+        Assert.Equal(1, log.Count("can't tell when a BackgroundService"));
+
+        var began = cluster.Time.GetTimestamp();
+        await cluster.StopAsync("a");
+        Assert.Equal(10, (int)cluster.Time.GetElapsedTime(began).TotalSeconds);
+    }
+
     [Theory]
     [InlineData("background", true, true)]
     [InlineData("background", false, false)]
