@@ -36,7 +36,7 @@ internal sealed class ApiConnection : IDisposable
     public void OnSilence()
     {
         // The application's connections can't be closed, only avoided.
-        if (Client.CoordinationV1 is k8s.Kubernetes client && Http11Client.CanWrap(client))
+        if (_shared is not null && Client.CoordinationV1 is k8s.Kubernetes client && Http11Client.CanWrap(client))
         {
             Client = new Http11Client(client);
         }
@@ -86,11 +86,11 @@ internal sealed class ApiConnection : IDisposable
         }
     }
 
-    private Http11Client Connect(KubernetesClientConfiguration configuration)
+    private k8s.Kubernetes Connect(KubernetesClientConfiguration configuration)
     {
         // A new connection may reach a healthier server, before the lease runs out.
         configuration.FirstMessageHandlerSetup = static h => h.PooledConnectionLifetime = TimeSpan.FromSeconds(3);
-        _own = new k8s.Kubernetes(configuration);
-        return new Http11Client(_own);
+        _own = new k8s.Kubernetes(configuration, new Http11Handler());
+        return _own;
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using k8s;
 using k8s.Exceptions;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Leases.Kubernetes;
@@ -24,12 +25,19 @@ public static class RpcNetKubernetesExtensions
     public static IRpcNetBuilder AddKubernetesLeases(this IRpcNetBuilder builder, string? namespaceName = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(services => Create(services.GetService<IKubernetes>(), namespaceName)));
+        builder.Services.Replace(ServiceDescriptor.Singleton<ILeaseStore>(services => Create(services, namespaceName)));
         return builder;
     }
 
-    private static KubernetesLeaseStore Create(IKubernetes? given, string? namespaceName)
+    private static KubernetesLeaseStore Create(IServiceProvider services, string? namespaceName)
     {
+        var given = services.GetService<IKubernetes>();
+        if (given is not null && services.GetService<ILoggerFactory>() is not null)
+        {
+            var createLogger = services.GetRequiredKeyedService<Func<string, ILogger>>(typeof(IRpcNetBuilder));
+            Http11Client.WarnIfUnsupported(createLogger("RpcNet.Leases.Kubernetes"));
+        }
+
         try
         {
             var configuration = given is not null && !string.IsNullOrEmpty(namespaceName) ? null : ApiConnection.LoadConfiguration();

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Reflection;
 using k8s;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RpcNet.Coordination.Tests.Support;
 using RpcNet.Hosting;
 
 namespace RpcNet.Coordination.Tests.Stores;
@@ -41,7 +43,32 @@ public sealed class KubernetesFailureTests : StoreTestBase
     }
 
     [Fact]
-    public async Task Response_ThatStopsHalfway_CanBeCancelled()
+    [Tier(Tier.Sweep)]
+    public async Task Library_WithAnotherProtectedMethod_StillKeepsLeases()
+    {
+        if (!ChangedLibraries.AreLoaded)
+        {
+            await new ChangedLibraries().Rename("KubernetesClient", "SendRequestRaw")
+                .RunAsync($"*.{nameof(Library_WithAnotherProtectedMethod_StillKeepsLeases)}");
+            return;
+        }
+
+        await Connection_Silent_IsReplaced(isShared: false);
+
+        var warnings = new Warnings();
+        await using var server = new MockApiServer();
+        using var file = new Kubeconfig(server.Address);
+        var store = Open(file.Use(isShared: true) + (rpc => rpc.Services.AddLogging(log => log.AddProvider(warnings))));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => store.ReadAsync("job", new(canceled: true)).AsTask());
+
+        Assert.Equal(First, await store.ReadAsync("job", Token));
+        Assert.Equal(1, warnings.Count(6300));
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(500)]
+    public async Task Response_ThatStopsHalfway_CanBeCancelled(int status)
     {
         await using var server = new MockApiServer();
         using var file = new Kubeconfig(server.Address);
@@ -49,7 +76,7 @@ public sealed class KubernetesFailureTests : StoreTestBase
         server.Answer = _ =>
         {
             limit.CancelAfter(300);
-            return MockApiServer.Lease[..^10];
+            return MockApiServer.Respond(status)[..^1];
         };
 
         var reading = Open(file.Use(isShared: false)).ReadAsync("job", limit.Token).AsTask();

@@ -30,6 +30,7 @@ public sealed class EventIdsTests
         | 6000 – 6099 | ASP.NET Core |
         | 6100 – 6199 | gRPC |
         | 6200 – 6299 | caches |
+        | 6300 – 6399 | lease stores |
         | 9000 – 9999 | testing |
 
         | Id | Level | Event | Message |
@@ -43,6 +44,7 @@ public sealed class EventIdsTests
         typeof(RpcNetOptions).Assembly, typeof(RpcNet.AI.ChatModelOptions).Assembly, typeof(RpcNet.Testing.RpcTestHost).Assembly,
         typeof(Microsoft.AspNetCore.Builder.RpcProblemDetailsExtensions).Assembly, typeof(RpcNet.Grpc.GrpcChannelExtensions).Assembly,
         typeof(Microsoft.Extensions.DependencyInjection.RpcNetFusionCacheExtensions).Assembly,
+        typeof(Microsoft.Extensions.DependencyInjection.RpcNetKubernetesExtensions).Assembly,
     ];
 
     [Fact]
@@ -65,6 +67,7 @@ public sealed class EventIdsTests
             "RpcNet.AspNetCore" => e.Id is >= 6000 and < 6100,
             "RpcNet.Grpc" => e.Id is >= 6100 and < 6200,
             "RpcNet.FusionCache" => e.Id is >= 6200 and < 6300,
+            "RpcNet.Leases.Kubernetes" => e.Id is >= 6300 and < 6400,
             _ => e.Id is >= 9000 and < 10_000,
         },
         $"{e.Id} {e.Name} of {e.Library} is outside of its block"));
