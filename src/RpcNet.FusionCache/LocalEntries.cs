@@ -135,7 +135,7 @@ internal sealed class LocalEntries(IMemoryCache memory, Loads loads, FusionCache
     private static bool SeemsOlder(long createdAt, long timeOfDay) =>
         createdAt > TimeOfDay || (createdAt < timeOfDay && timeOfDay <= TimeOfDay);
 
-    private object? Peek(string key) => memory.Get(key) is var entry && EntryType.IsInstanceOfType(entry) ? entry : null;
+    private object? Peek(string key) => memory.Get(key) is var entry && IsEntry(entry) ? entry : null;
 
     private void Store(ICacheEntry target, object entry)
     {

@@ -5,6 +5,7 @@ using RpcNet.Caching;
 using RpcNet.Cluster;
 using RpcNet.Hosting;
 using ZiggyCreatures.Caching.Fusion;
+using ZiggyCreatures.Caching.Fusion.NullObjects;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -41,10 +42,20 @@ public static class RpcNetFusionCacheExtensions
         private readonly Loads _loads = new();
         private LocalEntries? _entries;
         private ClusterBackplane? _backplane;
+        private CacheBypass? _bypass;
 
         public void Install()
         {
             options.WaitForInitialBackplaneSubscribe = true;
+            builder.PostSetupAction = Start + builder.PostSetupAction;
+            if (!FusionInternals.AreKnown)
+            {
+                // No value comes of waiting for a key's lock, so its readers would only take turns.
+                builder.WithMemoryLocker(new NullMemoryLocker()).WithMemoryCache(GetBypass).WithBackplane(GetBypass);
+                options.EnableBestPracticesAdvisor = false;
+                return;
+            }
+
             var findMemory = FindMemory();
             builder
                 .WithMemoryLocker(_ => new FillLocks(_loads, _entries!))
@@ -55,7 +66,6 @@ public static class RpcNetFusionCacheExtensions
                     return _entries = new LocalEntries(findMemory(services) ?? new MemoryCache(new MemoryCacheOptions()), _loads, options);
                 })
                 .WithBackplane(CreateBackplane);
-            builder.PostSetupAction = Start + builder.PostSetupAction;
         }
 
         private void Start(IServiceProvider services, IFusionCache cache)
@@ -63,7 +73,8 @@ public static class RpcNetFusionCacheExtensions
             // A NullFusionCache holds nothing to invalidate.
             if (cache is FusionCache real)
             {
-                _backplane!.Start(real);
+                _backplane?.Start(real);
+                _bypass?.Start(real);
             }
         }
 
@@ -86,6 +97,12 @@ public static class RpcNetFusionCacheExtensions
             _entries!,
             _loads,
             options,
-            services.GetRequiredKeyedService<Func<string, ILogger>>(typeof(IRpcNetBuilder))("RpcNet.FusionCache"));
+            GetLogger(services));
+
+        private CacheBypass GetBypass(IServiceProvider services) =>
+            _bypass ??= new CacheBypass(services.GetRequiredService<IClusterTopic<CacheNotice>>(), options, GetLogger(services));
+
+        private static ILogger GetLogger(IServiceProvider services) =>
+            services.GetRequiredKeyedService<Func<string, ILogger>>(typeof(IRpcNetBuilder))("RpcNet.FusionCache");
     }
 }

@@ -3,7 +3,9 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
+using RpcNet.Coordination.Tests.Support;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson;
 
@@ -31,6 +33,11 @@ internal sealed class SteppedCaches(bool hasSecondLevel) : IDistributedCache, ID
 
     public ConcurrentDictionary<string, byte[]> Stored { get; } = new();
 
+    public Warnings Warnings { get; } = new();
+
+    /// <summary>The notices that wait for the first member.</summary>
+    public ConcurrentQueue<object> Notices => _members[0].Inbox.Waiting;
+
     public Step? PauseAt { get; set; }
 
     public Task Paused => _paused.Task.WaitAsync(Limit);
@@ -46,7 +53,7 @@ internal sealed class SteppedCaches(bool hasSecondLevel) : IDistributedCache, ID
 
     public IFusionCache Add(Action<FusionCacheOptions>? configure = null)
     {
-        var services = new ServiceCollection().AddLogging();
+        var services = new ServiceCollection().AddLogging(log => log.AddProvider(Warnings));
         services.AddFusionCache().WithRpcNetBackplane().WithCacheKeyPrefix("shop:").WithOptions(options =>
         {
             options.DefaultEntryOptions.Duration = TimeSpan.FromHours(1);
