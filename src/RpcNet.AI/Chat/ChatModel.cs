@@ -11,7 +11,7 @@ namespace RpcNet.AI.Chat;
 /// <summary>A chat model that this process serves.</summary>
 internal sealed class ChatModel(string name, IChatClient client, ChatModelOptions options, ILogger logger, TimeProvider time) : IServedModel, IDisposable
 {
-    private readonly ModelRunner _runner = new(name, Providers.IsPlain(client), logger, time);
+    private readonly ModelRunner _runner = ModelRunner.Create(name, client, logger, time);
     private readonly bool _invokesFunctions = Providers.InvokesFunctions(client);
     private volatile bool _hasTimedOut;
 

@@ -38,12 +38,14 @@ internal sealed record ModelRequest(
     /// <exception cref="ModelException">The model has failed.</exception>
     public async IAsyncEnumerable<ChatResponseUpdate> StreamAsync()
     {
-        var (isUnfinished, isEmpty) = (Runner.IsPlain, true);
+        bool? isUnfinished = Runner.IsPlain ? true : null;
+        var isEmpty = true;
         var updates = Runner.StreamAsync(token => Client.GetStreamingResponseAsync(CopyMessages(), Options?.Clone(), token), Interrupts, CancellationToken);
         await foreach (var update in updates.ConfigureAwait(false))
         {
-            (isUnfinished, isEmpty) = (Providers.IsUnfinished(update) ?? isUnfinished, false);
-            if (isUnfinished && Runner.IsPlain && update.RawRepresentation is null && update.Contents.Any(static c => c is FunctionCallContent))
+            isUnfinished = Providers.IsUnfinished(update, Runner.KeepsUpdates) ?? isUnfinished;
+            isEmpty = false;
+            if (isUnfinished == true && Runner.IsPlain && update.RawRepresentation is null && update.Contents.Any(static c => c is FunctionCallContent))
             {
                 // At the end of a stream, OpenAI's client makes calls of whatever it has.
                 break;
@@ -55,9 +57,15 @@ internal sealed record ModelRequest(
             }
         }
 
-        if (isUnfinished || (isEmpty && Providers.IsBehind(Client)))
+        if (isUnfinished == true || (isEmpty && Providers.IsBehind(Client)))
         {
             throw new ModelException(RpcStatusCode.Unavailable, Remedy.Again, "Its server ended the answer without a finish reason, so a part may be missing.");
+        }
+
+        if (isUnfinished is null && !Runner.KeepsUpdates && Providers.IsBehind(Client))
+        {
+            // This can't be a failure, because middleware may answer by itself.
+            Runner.ReportUnknownEnd();
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class EmbeddingModel : IServedModel, IAsyncDisposable
     {
         Name = name;
         _generator = generator;
-        _runner = new ModelRunner(name, Providers.IsPlain(generator), logger, time);
+        _runner = ModelRunner.Create(name, generator, logger, time);
         _batcher = RpcBatcher<(string, EmbeddingCall), EmbeddedText>.ForCalls(RunAsync, options, time);
         _maxQueue = options.MaxQueue;
     }

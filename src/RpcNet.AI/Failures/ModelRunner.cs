@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.AI;
 using Microsoft.Extensions.Logging;
 using RpcNet.AI.Models;
 
@@ -12,8 +13,34 @@ namespace RpcNet.AI.Failures;
 internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, TimeProvider time)
 {
     private volatile Pause? _pause;
+    private bool _hasWarnedOfEnds;
+    private bool _hasCheckedWatch;
 
     public bool IsPlain => isPlain;
+
+    /// <inheritdoc cref="Providers.KeepsUpdates"/>
+    public bool KeepsUpdates { get; private init; }
+
+    /// <summary>Creates the runner for a chat client or an embedding generator.</summary>
+    public static ModelRunner Create(string name, object client, ILogger logger, TimeProvider time)
+    {
+        if (!Providers.CanUnwrap)
+        {
+            AILog.MiddlewareUnknown(logger, name, typeof(IChatClient).Assembly.GetName().Version);
+        }
+
+        return new(name, Providers.IsPlain(client), logger, time) { KeepsUpdates = Providers.KeepsUpdates(client) };
+    }
+
+    /// <summary>Warns once that no update of an answer has shown whether it's whole.</summary>
+    public void ReportUnknownEnd()
+    {
+        var hasWarned = Interlocked.Exchange(ref _hasWarnedOfEnds, true);
+        if (!hasWarned)
+        {
+            AILog.EndUnknown(logger, name);
+        }
+    }
 
     /// <param name="start">Calls the model.</param>
     /// <param name="interrupts">When to end the retries of a plain client.</param>
@@ -25,7 +52,9 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
         try
         {
             watch.Enter();
-            return await start(watch.Token).ConfigureAwait(false);
+            var result = await start(watch.Token).ConfigureAwait(false);
+            CheckWatch(watch);
+            return result;
         }
         catch (Exception e) when (e is not RpcFaultException && !cancellationToken.IsCancellationRequested)
         {
@@ -51,6 +80,7 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
                     {
                         // Some models end their stream without an error when they're cancelled.
                         watch.Token.ThrowIfCancellationRequested();
+                        CheckWatch(watch);
                         yield break;
                     }
                 }
@@ -94,6 +124,16 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
         _pause is { } pause && pause.Response.RetryAfter - time.GetElapsedTime(pause.Since) is { Ticks: > 0 } rest
             ? throw Paused(new HttpOutcome(pause.Response.Status, rest), cause: null)
             : new HttpWatch(isPlain ? interrupts : Interrupt.Never, time, cancellationToken);
+
+    /// <summary>Checks at the first answer that the watch works. Only a request shows that, since it depends on the client's handler.</summary>
+    private void CheckWatch(HttpWatch watch)
+    {
+        var isFirst = !Interlocked.Exchange(ref _hasCheckedWatch, true);
+        if (isFirst && isPlain && watch.Last is null)
+        {
+            AILog.ResponsesUnseen(logger, name);
+        }
+    }
 
     private ModelException Classify(Exception exception, HttpWatch watch)
     {
