@@ -84,6 +84,10 @@ internal static class Packages
 
     private static async Task CheckCacheAsync(IHost seed)
     {
+        // A cache whose internals were trimmed away would keep no values.
+        await seed.Get<IFusionCache>().SetAsync("milk", 1m, TimeSpan.FromHours(1));
+        Check("cache keeps values", 1m, await seed.Get<IFusionCache>().GetOrDefaultAsync<decimal>("milk"));
+
         using var other = await StartAsync(
             static rpc => rpc.AddCluster().Services.AddFusionCache().WithRpcNetBackplane(), $"Cluster:Seeds={seed.GetAddress()}");
         var cache = seed.Get<IFusionCache>();
