@@ -124,6 +124,7 @@ make_download_apt() {
 #clear APT::Update;
 APT::Architecture "$2";
 APT::Architectures { $(printf '"%s"; ' "${@:2}")};
+Dir::Cache::pkgcache "pkgcache.bin";
 Dir::State::status "$private_apt/status";
 Dir::State::extended_states "$private_apt/extended_states";
 Acquire::IndexTargets::deb::Contents-deb::DefaultEnabled "false";
