@@ -28,13 +28,7 @@ public sealed class LostStreamTests
     {
         await using var pair = await StartAsync(limit: 2);
         await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
-        var (client, server) = await pair.ConnectAsync(new TransportConnectOptions
-        {
-            ApplicationProtocols = [Ngtcp2Pair.Protocol],
-            EndPoint = proxy.EndPoint,
-            Tls = Ngtcp2Pair.ConnectOptions(proxy.EndPoint).Tls,
-            IdleTimeout = Eventually.Limit,
-        });
+        var (client, server) = await ConnectAsync(pair, proxy);
 
         // The writer sends no reset if the last acknowledgement arrives before the reader's STOP_SENDING.
         proxy.ToTarget = new UdpFaults { ReorderRate = 0.3, ReorderDelay = TimeSpan.FromMilliseconds(2) };
@@ -71,6 +65,24 @@ public sealed class LostStreamTests
     }
 
     [Fact]
+    public async Task Streams_AbortedDuringAnOutage_DoNotCountAsLost()
+    {
+        await using var pair = await StartAsync(limit: 100);
+        await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
+        var (client, _) = await ConnectAsync(pair, proxy);
+        proxy.SetFaults(new UdpFaults { Blackhole = true });
+
+        for (var i = 0; i < 100; i++)
+        {
+            await (await client.OpenStreamAsync(TransportStreamDirection.Bidirectional)).DisposeAsync();
+        }
+
+        // The time is the subject: two checks must pass.
+        var report = ((IStreamLossReporter)client).StreamsLost;
+        await Assert.ThrowsAsync<TimeoutException>(() => report.WaitAsync(TimeSpan.FromSeconds(3)));
+    }
+
+    [Fact]
     public void Shortage_CountsOnlyIfItLastsFromOneCheckToTheNext()
     {
         var shortage = default(StreamShortage);
@@ -85,6 +97,15 @@ public sealed class LostStreamTests
         shortage.OnClosed();
         Assert.Equal((false, true), (shortage.Check(), shortage.Check()));
     }
+
+    private static Task<(ITransportConnection, ITransportConnection)> ConnectAsync(Ngtcp2Pair pair, UdpFaultProxy proxy) =>
+        pair.ConnectAsync(new TransportConnectOptions
+        {
+            ApplicationProtocols = [Ngtcp2Pair.Protocol],
+            EndPoint = proxy.EndPoint,
+            Tls = Ngtcp2Pair.ConnectOptions(proxy.EndPoint).Tls,
+            IdleTimeout = Eventually.Limit,
+        });
 
     private static Task<Ngtcp2Pair> StartAsync(int limit)
     {

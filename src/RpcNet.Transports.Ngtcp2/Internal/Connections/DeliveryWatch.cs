@@ -49,9 +49,6 @@ internal sealed class DeliveryWatch(Connection connection)
     /// <summary>The lost packets that the streams report. It stands in for the count that older libraries lack.</summary>
     public long StreamLosses { get; private set; }
 
-    /// <summary>The last check that found the peer silent, or this process paused.</summary>
-    public ulong InterruptedAt => _excusedAt;
-
     /// <summary>The path at the last check.</summary>
     public PathMeasurement Measurement =>
         new(TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks)), Volatile.Read(ref _losses));

@@ -47,8 +47,8 @@ internal sealed class LostStreams(Connection connection)
             return;
         }
 
-        // No stream can close during an outage or a pause.
-        var wasConnected = connection.Delivery.InterruptedAt <= _checkedAt;
+        // No stream can close while the peer doesn't answer.
+        var wasConnected = connection.KeepAlive.Silence < now - _checkedAt || connection.Native.BytesInFlight == 0;
         _checkedAt = now;
         _checkAt = now + Math.Max(ShortestInterval, IntervalInProbes * NgApi.GetPto(connection.Native.Handle));
         var lost = CheckStreams(wasConnected);
@@ -77,7 +77,7 @@ internal sealed class LostStreams(Connection connection)
             }
             else if (stream.HasEnded)
             {
-                stream.HadEnded = true;
+                stream.HadEnded = wasConnected;
                 _isWatching = true;
             }
         }
