@@ -117,7 +117,7 @@ public sealed class PathChangeTests
         _ => false,
     };
 
-    // CI has each change once for each engine, with varying kinds of call.
+    // CI has each change once for each engine, with varying kinds of call. A stream shows that a connection ends.
     private static IEnumerable<(string, string, string)> CreateCases()
     {
         var isSweep = TestRun.IsSweep;
@@ -127,7 +127,7 @@ public sealed class PathChangeTests
             from change in s_changes.Keys.Index()
             where engine != "Tcp" || !change.Item.Contains("udp", StringComparison.Ordinal)
             from kind in s_kinds.Index()
-            where isSweep || kind.Index == change.Index % s_kinds.Length
+            where isSweep || kind.Index == change.Index % s_kinds.Length || (change.Item, kind.Item) is ("mtu-1000", "stream")
             select (engine, change.Item, kind.Item);
     }
 

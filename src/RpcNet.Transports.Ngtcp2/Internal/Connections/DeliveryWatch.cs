@@ -21,6 +21,9 @@ internal sealed class DeliveryWatch(Connection connection)
     // A stream has failed only if it was sent again and lost this often.
     private const int FailureLosses = 4;
 
+    // An outage explains one stall without progress, and a link that flaps explains a few.
+    private const int MostStalls = 3;
+
     private readonly PacketSizeLimit _sizeLimit = new();
     private ulong _checkedAt;
     private ulong _acknowledgedAt;
@@ -28,6 +31,7 @@ internal sealed class DeliveryWatch(Connection connection)
     private ulong _probeTimeout;
     private long _roundTripTicks;
     private long _losses;
+    private int _stalls;
     private bool _isSizeTheCause;
     private bool _hasLogged;
 
@@ -57,6 +61,7 @@ internal sealed class DeliveryWatch(Connection connection)
     public void OnAcknowledged(Stream stream)
     {
         _acknowledgedAt = connection.Loop.Now;
+        _stalls = 0;
         stream.Progress.WaitingSince = 0;
         stream.Progress.LossyChecks = 0;
         if (!NgApi.CountsLosses && !connection.Congestion.RoundTrips.IsShort)
@@ -142,8 +147,20 @@ internal sealed class DeliveryWatch(Connection connection)
         }
 
         // A loss shows only when a later packet is acknowledged, which proves that there's no outage.
-        var isUnanswered = Math.Min(longestWait, now - _acknowledgedAt) >= limit;
-        return longestLoss < limit && (!isUnanswered || keepAlive.TryStall());
+        if (longestLoss >= limit)
+        {
+            return false;
+        }
+
+        if (Math.Min(longestWait, now - _acknowledgedAt) < limit)
+        {
+            return true;
+        }
+
+        // Any acknowledgement ends a stall. If stalls keep ending while no data arrives, only small packets get through.
+        // The library doesn't count that data as lost, because its probes have already repeated it.
+        _stalls++;
+        return _stalls <= MostStalls && keepAlive.TryStall();
     }
 
     /// <returns>How long a stream has waited for an acknowledgement, and how long one whose data is lost again and again has.</returns>
