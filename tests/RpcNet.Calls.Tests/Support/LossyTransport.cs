@@ -37,7 +37,8 @@ internal sealed class LossyTransport(ITransport engine) : ITransport
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 
-    private sealed class Connection(ITransportConnection inner) : ITransportConnection, IWatchedConnection, IMeasuredPath, IStreamLossReporter
+    private sealed class Connection(ITransportConnection inner)
+        : ITransportConnection, IWatchedConnection, IMeasuredPath, IStreamLossReporter
     {
         private long _losses;
 

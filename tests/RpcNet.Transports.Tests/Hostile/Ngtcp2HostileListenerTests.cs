@@ -45,7 +45,7 @@ public sealed class Ngtcp2HostileListenerTests : HostileListenerTests
     [Fact]
     public async Task Handshakes_FailingAtOnce_AreAskedForRetryAndNotLoggedOneByOne()
     {
-        var log = new Ngtcp2.EngineLog();
+        var log = new EngineLog();
         var transport = new Ngtcp2Transport(new Ngtcp2TransportOptions { RetryThreshold = 50 }, log);
         var forge = await ForgeAsync(transport);
         var listener = await ListenAsync(transport);

@@ -4,7 +4,10 @@ using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
-/// <summary>Sizes and offsets against what a C compiler printed for libngtcp2 1.11 on x86_64, the settings of 1.16 and the callbacks of 1.24.</summary>
+/// <summary>
+/// Sizes and offsets against what a C compiler printed for libngtcp2 1.11 on x86_64, the settings of 1.16 and the
+/// callbacks of 1.24.
+/// </summary>
 public sealed class StructLayoutTests
 {
     private static readonly Dictionary<string, Type> s_types = new()

@@ -33,7 +33,7 @@ public sealed class LateValidationTests
     [InlineData(null, ClientCertificateMode.Requested, true)]
     public async Task QuicAndTcp_WhereMsQuicMayCrash_ServesOnlyTcp(string? library, ClientCertificateMode mode, bool onlyTcp)
     {
-        var log = new WarningCollector();
+        var log = new EngineLog();
         var quic = new SystemNetQuicTransport { Support = new(MsQuicSupportTests.Parse(library), 10, HasMembers: true) };
         var tcp = new TcpTransport { AllowTls12 = Needs.Tls12 };
 
@@ -48,7 +48,7 @@ public sealed class LateValidationTests
         await using var listener = await listening;
         await using var client = await tcp.ConnectAsync(CreateConnectOptions(listener.LocalEndPoint), Token);
         Assert.Equal(onlyTcp, listener is not Transports.QuicAndTcp.JointListener);
-        Assert.Equal(onlyTcp, log.EventIds.Contains(ServingOnlyTcp));
+        Assert.Equal(onlyTcp, log.Warnings.Contains(ServingOnlyTcp));
     }
 
     /// <summary>If this test fails, the process dies.</summary>

@@ -70,19 +70,19 @@ public sealed class MsQuicParametersTests
     [InlineData("127.0.0.1", false, false, null)]
     public void WarnOfFloods_OnlyWhereForgedPacketsCanStartHandshakes(string address, bool isLimited, bool alwaysRetries, int? expected)
     {
-        var log = new WarningCollector();
+        var log = new EngineLog();
         var transport = new SystemNetQuicTransport(log) { AlwaysRetries = alwaysRetries };
 
         transport.WarnOfFloods(new IPEndPoint(IPAddress.Parse(address), 7000), isLimited);
 
-        Assert.Equal(expected, log.EventIds.Cast<int?>().SingleOrDefault());
+        Assert.Equal(expected, log.Warnings.Cast<int?>().SingleOrDefault());
     }
 
     [Fact]
     public async Task Bbr_BothSidesSelectIt_AndDataFlows()
     {
         SkipWithoutMsQuic();
-        var log = new WarningCollector();
+        var log = new EngineLog();
         var transport = new SystemNetQuicTransport(log) { UsesBbr = true };
         await using var listener = await ListenAsync(transport);
         await using var client = await ConnectAsync(transport, listener.LocalEndPoint, s_limit);
@@ -90,7 +90,7 @@ public sealed class MsQuicParametersTests
 
         await Ngtcp2.Ngtcp2PacketTests.EchoAsync(client, server).WaitAsync(s_limit);
 
-        Assert.Empty(log.EventIds);
+        Assert.Empty(log.Warnings);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class MsQuicParametersTests
     public async Task Connections_OnAnyRuntime_CarryData_AndOnlyACheckedOneWatchesPeers(int runtime, bool isChecked)
     {
         SkipWithoutMsQuic();
-        var log = new WarningCollector();
+        var log = new EngineLog();
         var transport = new SystemNetQuicTransport(log) { Support = new(new Version(2, 5, 10), runtime, HasMembers: true) };
         await using var listener = await ListenAsync(transport);
         await using var client = await ConnectAsync(transport, listener.LocalEndPoint, s_limit, defersIdleTimeout: true);
@@ -147,7 +147,7 @@ public sealed class MsQuicParametersTests
         await Ngtcp2.Ngtcp2PacketTests.EchoAsync(client, server).WaitAsync(s_limit);
 
         Assert.Equal(isChecked, ((IWatchedConnection)client).Watch is not null);
-        Assert.Equal(isChecked ? [] : [1208], log.EventIds.ToArray());
+        Assert.Equal(isChecked ? [] : [1208], log.Warnings.ToArray());
     }
 
     private static void SkipWithoutMsQuic() =>
