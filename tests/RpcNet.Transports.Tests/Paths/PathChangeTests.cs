@@ -48,7 +48,11 @@ public sealed class PathChangeTests
         // Without UDP, the connection is silent as in an outage, and a stream waits for it.
         var failure = change == "drop-udp" ? "DeadlineExceeded" : "Unavailable";
         Assert.Matches(survives ? "large: answered" : $"large: (answered|{failure})", output);
-        Assert.Matches(canCarry ? "again: answered" : "again: (answered|Unavailable)", output);
+
+        // msquic may put its probes into batches too, which is the same silence.
+        var mayBeSilent = (engine, kind) is ("SystemNetQuic+Tcp", "stream");
+        var nextFailure = mayBeSilent ? "Unavailable|DeadlineExceeded" : "Unavailable";
+        Assert.Matches(canCarry ? "again: answered" : $"again: (answered|{nextFailure})", output);
     }
 
     /// <summary>A user's process hasn't compiled the TCP engine when it first needs it.</summary>
