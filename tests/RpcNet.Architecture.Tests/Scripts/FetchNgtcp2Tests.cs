@@ -109,8 +109,8 @@ public sealed class FetchNgtcp2Tests : IDisposable
     [InlineData(FromMirror, $"{Pinned} 99.0.0-1", "", Pinned, true)]
     [InlineData(FromMirror, "98.0.0-1 99.0.0-1", "+b1", "99.0.0-1", false)]
     [InlineData(FromMirror, Pinned, "+b1", Pinned, false)]
-    [InlineData(FromFolder, Pinned, "", Pinned, true)]
-    [InlineData(FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
+    [TierData(Tier.Sweep, FromFolder, Pinned, "", Pinned, true)]
+    [TierData(Tier.Sweep, FromFolder, "99.0.0-1", "", "99.0.0-1", false)]
     public async Task Fetch_PrefersThePinnedBuild_AndAReleaseTakesNoOther(
         string source, string offered, string rebuild, string taken, bool canRelease)
     {

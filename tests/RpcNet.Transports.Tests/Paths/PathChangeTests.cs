@@ -130,6 +130,9 @@ public sealed class PathChangeTests
             from engine in engines
             from change in s_changes.Keys.Index()
             where engine != "Tcp" || !change.Item.Contains("udp", StringComparison.Ordinal)
+
+            // It takes half a minute, and TCP can't carry the call anyway.
+            where isSweep || (engine, change.Item) is not ("Tcp", "drop-large-batches")
             from kind in s_kinds.Index()
             where isSweep || kind.Index == change.Index % s_kinds.Length || (change.Item, kind.Item) is ("mtu-1000", "stream")
             select (engine, change.Item, kind.Item);

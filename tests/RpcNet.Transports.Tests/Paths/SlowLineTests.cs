@@ -8,7 +8,7 @@ public sealed class SlowLineTests
 {
     // CUBIC loses less than 10 % here. A sender that ignores the losses, or BBR in its start phase, loses about half.
     [Theory]
-    [InlineData(1, 1_000_000)]
+    [TierData(Tier.Sweep, 1, 1_000_000)]
     [InlineData(15, 60_000)]
     public async Task Calls_WithTheDefaultCongestionControl_DoNotFloodTheLine(int calls, int bytes)
     {
