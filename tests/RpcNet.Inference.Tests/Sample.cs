@@ -27,7 +27,6 @@ public sealed class Sample : IAsyncLifetime
         _director = Start(
         [
             "--Urls=http://127.0.0.1:0",
-            "--Chat:WordDelay=00:00:00.04",
             $"--Documentation={Path.Combine(s_sample, "docs/write-services")}",
             $"--RpcNet:Certificates:DevelopmentDirectory={_certificates.FullName}",
         ]);

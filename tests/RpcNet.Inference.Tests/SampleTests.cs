@@ -45,13 +45,19 @@ public sealed class SampleTests(Sample sample)
     {
         await using var tab = await Tab.OpenAsync(sample.Address);
         var speakers = tab.Page.Locator(".answer .name");
+
+        // The page presses the button at the first word. A click from outside can take as long as the whole answer.
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Kill" }).EvaluateAsync("""
+            button => new MutationObserver((_, observer) => {
+              if (button.textContent.includes(', which is speaking')) { observer.disconnect(); button.click(); }
+            }).observe(button, { childList: true })
+            """);
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Ask" }).ClickAsync();
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = ", which is speaking" }).ClickAsync();
-        await Expect(speakers).ToHaveCountAsync(2);
-        Assert.Equal(2, (await speakers.AllTextContentsAsync()).Distinct().Count());
 
         // The sources stand below a complete answer.
         await Expect(tab.Page.Locator(".sources")).ToBeVisibleAsync();
-        await Expect(tab.Page.Locator(".error")).ToHaveCountAsync(0);
+        Assert.Empty(await tab.Page.Locator(".error").AllTextContentsAsync());
+        await Expect(speakers).ToHaveCountAsync(2);
+        Assert.Equal(2, (await speakers.AllTextContentsAsync()).Distinct().Count());
     }
 }
