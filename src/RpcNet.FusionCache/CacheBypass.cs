@@ -97,7 +97,8 @@ internal sealed partial class CacheBypass(IClusterTopic<CacheNotice> topic, Fusi
     {
         if (settings.DistributedCacheKeyModifierMode == CacheKeyModifierMode.Prefix)
         {
-            var format = FusionCacheOptions.DistributedCacheWireFormatVersion + settings.InternalStrings.DistributedCacheWireFormatSeparator;
+            var format = FusionCacheOptions.DistributedCacheWireFormatVersion
+                + settings.InternalStrings.DistributedCacheWireFormatSeparator;
             return key.Length > format.Length && IsTag(key[format.Length..]);
         }
 

@@ -45,7 +45,8 @@ internal sealed record ModelRequest(
         {
             isUnfinished = Providers.IsUnfinished(update, Runner.KeepsUpdates) ?? isUnfinished;
             isEmpty = false;
-            if (isUnfinished == true && Runner.IsPlain && update.RawRepresentation is null && update.Contents.Any(static c => c is FunctionCallContent))
+            var isMadeByClient = Runner.IsPlain && update.RawRepresentation is null;
+            if (isUnfinished == true && isMadeByClient && update.Contents.Any(static c => c is FunctionCallContent))
             {
                 // At the end of a stream, OpenAI's client makes calls of whatever it has.
                 break;

@@ -125,7 +125,8 @@ internal sealed class ModelRunner(string name, bool isPlain, ILogger logger, Tim
             ? throw Paused(new HttpOutcome(pause.Response.Status, rest), cause: null)
             : new HttpWatch(isPlain ? interrupts : Interrupt.Never, time, cancellationToken);
 
-    /// <summary>Checks at the first answer that the watch works. Only a request shows that, since it depends on the client's handler.</summary>
+    /// <summary>Checks at the first answer that the watch works.</summary>
+    /// <remarks>Only a request shows that, since it depends on the client's handler.</remarks>
     private void CheckWatch(HttpWatch watch)
     {
         var isFirst = !Interlocked.Exchange(ref _hasCheckedWatch, true);
