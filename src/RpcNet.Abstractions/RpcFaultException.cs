@@ -78,6 +78,9 @@ public class RpcFaultException : Exception
     /// <summary>Unless it's 0, the call hasn't failed. It can wait for one of the server's slots with this ticket.</summary>
     internal long SlotTicket { get; init; }
 
+    /// <summary>What the server says about <see cref="SlotTicket"/>.</summary>
+    internal long[]? SlotTerms { get; init; }
+
     internal SerializedError? SerializedError { get; set; }
 
     /// <summary>Returns the fault that a declared error arrived with, the exception itself if it's a fault, or else null.</summary>

@@ -85,6 +85,12 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    internal void Remove(string key)
+    {
+        _entries.RemoveAll(entry => entry.Key == key);
+        _snapshot = null;
+    }
+
     /// <summary>Returns the entries as they are now. The result must not be changed.</summary>
     internal RpcMetadata TakeSnapshot()
     {
@@ -93,7 +99,7 @@ public sealed class RpcMetadata : IReadOnlyCollection<KeyValuePair<string, RpcMe
             return Empty;
         }
 
-        // Entries are only ever added, so the count shows a change.
+        // Removing an entry drops the snapshot, so the count shows a change.
         if (_snapshot is { } last && last.Count == Count)
         {
             return last;

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
 using RpcNet.Resolvers;
+using RpcNet.Threading;
 
 namespace RpcNet.Balancing;
 
@@ -74,6 +75,9 @@ public class RpcEndpoint
     /// <summary>The calls of this process that a late report may still include; null for a fixed address.</summary>
     internal RecentPeak? OwnPeak { get; set; }
 
+    /// <inheritdoc cref="EndpointPool.LoadChanged"/>
+    internal Signal? LoadChanged { get; set; }
+
     /// <summary>The state according to the resolver and the server itself: never Ejected.</summary>
     internal RpcEndpointState ListedState { get; private set; }
 
@@ -140,6 +144,10 @@ public class RpcEndpoint
     {
         OwnPeak?.Add(wasSent ? LocalInFlight : 0);
         Interlocked.Decrement(ref _load);
+        if (wasSent)
+        {
+            LoadChanged?.RaiseAfterBarrier();
+        }
     }
 
     /// <summary>Counts a call that another process makes, until the next report, which includes the call if it's running.</summary>
@@ -249,6 +257,7 @@ public class RpcEndpoint
         if (change != 0)
         {
             Interlocked.Add(ref _load, change);
+            LoadChanged?.RaiseAfterBarrier();
         }
     }
 

@@ -117,6 +117,14 @@ public abstract class RpcCallContext
 
     internal RpcMetadata? TrailersOrNull => _trailers;
 
+    /// <summary>Names the limits of which this call or one of its callers holds a slot; null for none.</summary>
+    internal virtual long[]? HeldLimits => null;
+
+    /// <summary>Lets a client's filter replace an entry of the metadata when the call is sent after a wait for a slot.</summary>
+    internal virtual void RenewAfterWait(string key, Func<ValueTask> addAgain)
+    {
+    }
+
     private protected void ResetAnswer()
     {
         _responseMetadata = null;

@@ -1,27 +1,76 @@
+using System.Buffers;
+using Nerdbank.MessagePack;
+using RpcNet.Queues;
+
 namespace RpcNet;
 
-/// <summary>How the wait for a slot has ended. The numbers are on the wire.</summary>
+/// <summary>How the wait with a single ticket has ended. The numbers are on the wire.</summary>
 internal enum SlotOutcome { Gone, Granted, QueueFull }
 
-/// <summary>How a call waits for a slot at several servers: docs/decisions/0044-calls-wait-with-tickets.md.</summary>
+/// <summary>The service rpcnet.Slots, and the values that stand in for a ticket. Real tickets are negative.</summary>
 internal static class SlotTickets
 {
     public const long None = 0;
 
-    /// <summary>Sent instead of a ticket by a call that already counts as waiting at another server.</summary>
-    public const long WaitsElsewhere = 1;
+    /// <summary>On a request: a queue has already let the call in, so a full queue doesn't refuse it.</summary>
+    public const long Admitted = 1;
 
-    /// <summary>The most servers at which one call waits.</summary>
-    public const int MaxPlaces = 16;
+    /// <summary>On a fault: the server can't issue a ticket without the call's arguments.</summary>
+    public const long NeedsArguments = 2;
 
-    /// <summary>Enters the queue with a ticket, and returns a <see cref="SlotOutcome"/>.</summary>
+    /// <summary>On a fault of the client's own: the arguments are too large to send without an offer.</summary>
+    public const long AskFirst = 3;
+
+    /// <summary>The number of servers that a client asks for each waiting call.</summary>
+    public const int ServersPerCall = 16;
+
+    private const string Service = "rpcnet.Slots";
+
+    /// <summary>Carries a client's demands and a server's offers, for the queue that has issued the ticket.</summary>
+    public static RpcStreamingMethod<long, SlotMessage, SlotMessage> Watch { get; } =
+        new(Service, "Watch", RpcMethodKind.Bidirectional, RpcMarshaller.Value<long>(), new Messages(), new Messages());
+
+    /// <summary>Enters the queue with a single ticket, and returns a <see cref="SlotOutcome"/>.</summary>
     public static RpcUnaryMethod<long, int> Wait { get; } = Create("Wait");
 
     /// <summary>Gives up a ticket's place or slot.</summary>
     public static RpcUnaryMethod<long, int> Drop { get; } = Create("Drop");
 
-    public static bool Owns(RpcMethod method) => method == Wait || method == Drop;
+    public static bool Owns(RpcMethod method) => method == Watch || method == Wait || method == Drop;
+
+    public static RpcFaultException CreateFault(string message, SlotTicket ticket) =>
+        new(RpcStatusCode.ResourceExhausted, message)
+        {
+            MayHaveExecuted = false,
+            SlotTicket = ticket.Id,
+            SlotTerms = ticket.Terms,
+        };
 
     private static RpcUnaryMethod<long, int> Create(string name) =>
-        new("rpcnet.Slots", name, RpcMarshaller.Value<long>(), RpcMarshaller.Value<int>());
+        new(Service, name, RpcMarshaller.Value<long>(), RpcMarshaller.Value<int>());
+
+    private sealed class Messages : RpcMarshaller<SlotMessage>
+    {
+        public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in SlotMessage value)
+        {
+            var numbers = new MessagePackWriter(writer);
+            NumberList.Write(ref numbers, value.Write());
+            numbers.Flush();
+        }
+
+        public override SlotMessage Read(IRpcSerializer serializer, ReadOnlyMemory<byte> payload)
+        {
+            try
+            {
+                var numbers = new MessagePackReader(payload);
+                return SlotMessage.Read(NumberList.Read(ref numbers));
+            }
+            catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
+            {
+                throw new RpcSerializationException("The item isn't a list of integers.", e);
+            }
+        }
+
+        public override bool Describe(IRpcPayloadVisitor visitor) => RpcMarshaller.Raw.Describe(visitor);
+    }
 }

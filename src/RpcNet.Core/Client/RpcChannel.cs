@@ -212,6 +212,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 
     private void OnStateChanged(RpcEndpoint endpoint, RpcChannelStateChange change)
     {
+        _context.ConnectionsChanged.Raise();
         if (StateChanged is { } handlers && Endpoints.Contains(endpoint))
         {
             handlers(this, change);
@@ -222,6 +223,7 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     {
         if (_context.TryClose(reason))
         {
+            _context.ConnectionsChanged.Raise();
             _subchannels.StateChanged -= OnStateChanged;
             _selector.Pool.Release(_selector);
         }

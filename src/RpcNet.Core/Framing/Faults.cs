@@ -18,6 +18,7 @@ internal static class Faults
             Origin = header.Flags.HasFlag(FrameFlags.NotExecuted | FrameFlags.SendLater) ? FaultOrigin.Backpressure : FaultOrigin.Server,
             Trailers = extension.Trailers ?? new RpcMetadata(),
             SlotTicket = header.Flags.HasFlag(FrameFlags.NotExecuted) ? extension.Ticket : 0,
+            SlotTerms = extension.Slot,
             SerializedError = extension.Fault?.Error,
             ValidationErrors = extension.Fault?.Invalid ?? ReadOnlyDictionary<string, string[]>.Empty,
         };
@@ -42,6 +43,7 @@ internal static class Faults
                 : new() { Details = fault.Details, Error = fault.SerializedError, Invalid = fault.ValidationErrors },
             Metadata = answer.Metadata,
             Ticket = fault.Origin == FaultOrigin.Application ? fault.SlotTicket : 0,
+            Slot = fault.Origin == FaultOrigin.Application ? fault.SlotTerms : null,
             Trailers = Join(answer.Trailers, fault.Trailers),
         };
         if (TryWrite(extension) || (extension.Metadata is not null && TryWrite(extension with { Metadata = null })))

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Nerdbank.MessagePack;
+using RpcNet.Queues;
 
 namespace RpcNet.Framing;
 
@@ -20,6 +21,8 @@ internal struct FrameExtension
     public bool IsForwarded;
     public byte[]? User;
     public long Ticket;
+    public long[]? Slot;
+    public long[]? HeldLimits;
     public uint? Sent;
 
     /// <summary>What baggage takes besides its text: the key, and the header of a string of up to 64 KiB.</summary>
@@ -49,6 +52,8 @@ internal struct FrameExtension
         + (User is null ? 0 : 1)
         + (Sent is null ? 0 : 1)
         + (Ticket == 0 ? 0 : 1)
+        + (Slot is null ? 0 : 1)
+        + (HeldLimits is null ? 0 : 1)
         + (IsForwarded ? 1 : 0);
 
     public readonly void Write(IBufferWriter<byte> output)
@@ -141,6 +146,8 @@ internal struct FrameExtension
             writer.Write(Ticket);
         }
 
+        WriteNumbers(ref writer, ExtensionKey.Slot, Slot);
+        WriteNumbers(ref writer, ExtensionKey.HeldLimits, HeldLimits);
         writer.Flush();
     }
 
@@ -210,6 +217,12 @@ internal struct FrameExtension
             case ExtensionKey.Ticket:
                 result.Ticket = reader.ReadInt64();
                 break;
+            case ExtensionKey.Slot:
+                result.Slot = NumberList.Read(ref reader);
+                break;
+            case ExtensionKey.HeldLimits:
+                result.HeldLimits = NumberList.Read(ref reader);
+                break;
             default:
                 reader.Skip(new SerializationContext());
                 break;
@@ -222,6 +235,15 @@ internal struct FrameExtension
         {
             writer.Write(key);
             writer.Write(value);
+        }
+    }
+
+    private static void WriteNumbers(ref MessagePackWriter writer, int key, long[]? numbers)
+    {
+        if (numbers is not null)
+        {
+            writer.Write(key);
+            NumberList.Write(ref writer, numbers);
         }
     }
 

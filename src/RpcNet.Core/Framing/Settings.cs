@@ -1,5 +1,6 @@
 using System.Buffers;
 using Nerdbank.MessagePack;
+using RpcNet.Queues;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Framing;
@@ -20,7 +21,8 @@ internal readonly record struct PeerSettings(
     MemberHashes Member = default,
     uint? Clock = null,
     bool AcceptsUsers = false,
-    string? MemberId = null)
+    string? MemberId = null,
+    SlotSettings? Slots = null)
 {
     public const int MaxBytes = 4096;
 
@@ -58,6 +60,8 @@ internal readonly record struct PeerSettings(
             (SettingKey.Clock, Clock ?? 0, Clock is not null),
             (SettingKey.AcceptsUsers, 1, AcceptsUsers),
             .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
+            (SettingKey.SlotServer, Slots?.ServerId ?? 0, Slots is not null),
+            .. (Slots?.Methods ?? []).Select(static (hash, i) => (SettingKey.LimitedMethod + i, (long)hash, true)),
         ];
         var sent = Array.FindAll(settings, static setting => setting.IsSent);
         var writer = new MessagePackWriter(output);
@@ -112,6 +116,9 @@ internal readonly record struct PeerSettings(
         SettingKey.Clock => this with { Clock = reader.ReadUInt32() },
         SettingKey.AcceptsUsers => this with { AcceptsUsers = ReadLimit(ref reader, 0) != 0 },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
+        SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
+        >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>
+            this with { Slots = new(Slots?.ServerId ?? 0, (Slots?.Methods ?? []).Add(reader.ReadUInt32())) },
         _ => Skip(ref reader),
     };
 

@@ -42,6 +42,8 @@ internal static class ExtensionKey
     public const int Ticket = 14;
     public const int Sent = 15;
     public const int User = 16;
+    public const int Slot = 17;
+    public const int HeldLimits = 18;
 }
 
 /// <summary>RpcNet's own codecs besides MessagePack.</summary>
@@ -71,8 +73,11 @@ internal static class SettingKey
     public const int NodeHash = 15;
     public const int Clock = 16;
     public const int AcceptsUsers = 17;
+    public const int SlotServer = 18;
     public const int MemberId = 32;
     public const int LastOfMemberId = 39;
+    public const int LimitedMethod = 1024;
+    public const int LastLimitedMethod = 1535;
 }
 
 /// <summary>The reason for a CANCEL frame.</summary>

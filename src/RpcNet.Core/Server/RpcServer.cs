@@ -74,9 +74,9 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastTrial, poolDelay) : null;
         }
 
-        if (services.Methods.Any(static m => m.FindSlots is not null))
+        if (services.Methods.Where(static m => m.FindSlots is not null).ToList() is { Count: > 0 } limited)
         {
-            Dispatcher.Slots = new SlotGate(Dispatcher.Admission, Dispatcher.Callers, _time);
+            Dispatcher.Slots = new SlotGate(limited, Dispatcher.Admission, Dispatcher.Callers, _time, Dispatcher.Logger);
             foreach (var method in Dispatcher.Slots.CreateMethods())
             {
                 // Only an authorized call gets a ticket, so the ticket is the credential.

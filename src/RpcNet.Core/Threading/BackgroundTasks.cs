@@ -17,6 +17,9 @@ internal sealed class BackgroundTasks
         }
     }
 
+    /// <inheritdoc cref="RunDetached{T}"/>
+    public static Task RunDetached(Func<Task> work) => RunDetached<Task>(() => Task.FromResult(work())).Unwrap();
+
     public void Add(Task task)
     {
         if (task.IsCompleted)

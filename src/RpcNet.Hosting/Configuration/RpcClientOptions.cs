@@ -148,6 +148,18 @@ public sealed class RpcClientOptions
         Credentials.Add(AddTokenAsync);
         Filters.Add(root => new RpcInlineFilter(async (call, next) =>
         {
+            if (!call.IsForwarded && !call.RequestMetadata.TryGet("authorization", out _))
+            {
+                await AddInScopeAsync(call, root).ConfigureAwait(false);
+                call.RenewAfterWait("authorization", () => AddInScopeAsync(call, root));
+            }
+
+            await next(call).ConfigureAwait(false);
+        }));
+        return this;
+
+        async ValueTask AddInScopeAsync(RpcCallContext call, IServiceProvider root)
+        {
             var caller = call.Services;
             try
             {
@@ -159,12 +171,8 @@ public sealed class RpcClientOptions
                 await CallerScope.RunAsync(caller: null, root, AddAsync).ConfigureAwait(false);
             }
 
-            await next(call).ConfigureAwait(false);
-
-            ValueTask AddAsync(IServiceProvider scope) =>
-                call.IsForwarded ? default : AddTokenAsync(call.RequestMetadata, scope, call.CancellationToken);
-        }));
-        return this;
+            ValueTask AddAsync(IServiceProvider scope) => AddTokenAsync(call.RequestMetadata, scope, call.CancellationToken);
+        }
 
         async ValueTask AddTokenAsync(RpcMetadata metadata, IServiceProvider scope, CancellationToken cancellationToken)
         {

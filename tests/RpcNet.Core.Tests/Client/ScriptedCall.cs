@@ -3,6 +3,7 @@ using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
 using RpcNet.Input;
+using RpcNet.Queues;
 using RpcNet.Resolvers;
 
 namespace RpcNet.Core.Tests.Client;
@@ -60,7 +61,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     public Failover CreateFailover()
     {
         var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, IsIdempotent);
-        var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady) { Route = Route };
+        var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady) { Route = Route, WaitsAnywhere = true, RestartTimeout = TimeSpan.FromSeconds(10) };
         return new Failover(traits, this, new RandomSource(1));
     }
 
@@ -72,11 +73,10 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         {
             Assert.True(steps < 10_000, "The call spins.");
             servers.Where(s => s.Connection(Time) is not (Link.Connecting or Link.Silent)).ToList().ForEach(failover.OnConnectingEnded);
-            Assert.InRange(failover.Places.All.Count, 0, SlotTickets.MaxPlaces);
-            failover.Places.All.Where(p => ((ScriptedServer)p.Server).Answer(Time) is null).ToList()
-                .ForEach(p => failover.OnWaitEnded(p, SlotOutcome.Granted));
             var server = kept ?? servers.FirstOrDefault(s => !failover.Excluded.Contains(s));
-            var step = failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
+            var step = failover.Slots.Route is { } line
+                ? WaitInLine(failover, line, out server)
+                : failover.Next(server is null ? null : new Candidate(server, server.Connection(Time)), Now);
             FilterRuns += step.Kind == StepKind.Send ? 1 : 0;
             step = step.Kind is StepKind.Send or StepKind.SendIfConnected ? Send(failover, server!) ?? step : step;
             Assert.NotEmpty(step.Reason);
@@ -97,12 +97,34 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public bool Lacks(RpcEndpoint server, RpcMethod method) => RetryPolicy.IsUnknownMethod(((ScriptedServer)server).Answer(Time));
 
-    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces) => [];
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method) => [];
+
+    public bool HasLine(RpcEndpoint server, RpcMethod method) => false;
 
     public bool HasRoom(RpcEndpoint[] excluded) => servers.Except(excluded).Any();
 
     public RpcFaultException CreateShortageFault(RpcEndpoint[] excluded) =>
         new(RpcStatusCode.Unavailable, "No server is left.") { MayHaveExecuted = false, Origin = FaultOrigin.Local };
+
+    /// <summary>Stands in for the line: a server that no longer answers with a ticket makes an offer.</summary>
+    private Step WaitInLine(Failover failover, LineRoute line, out ScriptedServer? server)
+    {
+        server = null;
+        Turn? turn = null;
+        while (turn is null && Now.Remaining > TimeSpan.Zero)
+        {
+            Time += 250;
+            var reachable = Array.ConvertAll(line.FindReachable(this), static s => new LineServer(s, TakesAsks: true));
+            var offering = Array.Find(reachable, s => ((ScriptedServer)s.Endpoint).Answer(Time) is not { SlotTicket: < 0 });
+            server = (ScriptedServer?)offering.Endpoint;
+            if (server is not null || reachable.Length == 0)
+            {
+                turn = new Turn(server is null ? TurnKind.Stranded : TurnKind.Offer, offering, Offer: -1) { Servers = reachable };
+            }
+        }
+
+        return failover.OnTurn(turn, hasAttempt: server is not null, Now);
+    }
 
     private Step? Send(Failover failover, ScriptedServer server)
     {
@@ -120,7 +142,12 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
         if (fault.SlotTicket != SlotTickets.None)
         {
-            return failover.OnTicket(server, fault.SlotTicket);
+            return failover.OnTicket(server, SlotTicket.Read(fault), sent: null);
+        }
+
+        if (failover.Slots.OnFault(server, fault, isCommitted: false) is { } back)
+        {
+            return back;
         }
 
         var attempt = new FailedAttempt(server, fault);

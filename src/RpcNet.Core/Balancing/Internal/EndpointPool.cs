@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RpcNet.Diagnostics;
 using RpcNet.Resolvers;
+using RpcNet.Threading;
 
 namespace RpcNet.Balancing;
 
@@ -73,6 +74,12 @@ internal sealed class EndpointPool : IAsyncDisposable
 
     /// <summary>Raised for each decision, while the call waits. Costs only a comparison when there are no handlers.</summary>
     public event Action<RoutingDecision>? DecisionMade;
+
+    /// <summary>Raised when the targets have new snapshots.</summary>
+    public Signal Rebuilt { get; } = new();
+
+    /// <summary>Raised when an endpoint may have room again, or when a limit of its health may have ended.</summary>
+    public Signal LoadChanged { get; } = new();
 
     public string Name { get; }
 
@@ -369,6 +376,7 @@ internal sealed class EndpointPool : IAsyncDisposable
         }
 
         endpoint = _create(resolved);
+        endpoint.LoadChanged = LoadChanged;
         endpoint.OwnPeak = IsFixed ? null : new RecentPeak(Time);
         endpoint.SetState(StateOf(endpoint), ejection: null);
         endpoint.ReadySince = isFirstList ? null : Time.GetTimestamp();
@@ -420,6 +428,7 @@ internal sealed class EndpointPool : IAsyncDisposable
     private void OnTick() => Change(notices =>
     {
         _targets.ForEach(target => target.Tick(notices));
+        LoadChanged.Raise();
         if (!_targets.Exists(static target => target.NeedsTicks))
         {
             _isTicking = false;
@@ -433,6 +442,8 @@ internal sealed class EndpointPool : IAsyncDisposable
         {
             target.Rebuild(_endpoints.Values);
         }
+
+        Rebuilt.Raise();
     }
 
     /// <summary>Raises the events for the changes, outside the lock.</summary>

@@ -111,7 +111,7 @@ internal sealed class EndpointSelector
         if (limits is not null && WaitsWhenFull && kind is RpcMethod method)
         {
             // A failing endpoint always has room, so it would get all calls that otherwise wait in line.
-            var rest = candidates.Without([.. FindShunned(route, method, hasPlaces: false)]);
+            var rest = candidates.Without([.. FindShunned(route, method)]);
             candidates = rest.Count > 0 && rest.Count < candidates.Count ? rest : candidates;
         }
 
@@ -132,15 +132,14 @@ internal sealed class EndpointSelector
     }
 
     /// <summary>Returns the failing endpoints whose free slots a call doesn't take, because it can wait for others.</summary>
-    /// <param name="hasPlaces">Whether this is about the endpoints at which the call already waits.</param>
-    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces)
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method)
     {
         if (route.IsSticky || Health.FindLimits(method) is not { } limits)
         {
             return [];
         }
 
-        var shunned = Health.FindWorseThanWaiting(limits, hasPlaces);
+        var shunned = Health.FindWorseThanWaiting(limits);
         var hasOthers = route.FindSide(Health.Snapshot, []).Candidates.Without([.. shunned]).Count > 0;
         return hasOthers || IsTakenOver(route, method) ? shunned : [];
     }
@@ -166,12 +165,26 @@ internal sealed class EndpointSelector
             : new RpcFaultException(RpcStatusCode.Unavailable, _pool.DescribeShortage(this, exclude.Length)) { MayHaveExecuted = false, Origin = FaultOrigin.Local };
     }
 
+    public bool HasRoomAt(RpcEndpoint endpoint) => endpoint.Load < MaxCalls;
+
+    /// <summary>As <see cref="TrySelect"/>, for the endpoint that has offered a slot.</summary>
+    public bool TrySelectOffered(RpcEndpoint endpoint, RpcMethod method)
+    {
+        if (!TryEnter(endpoint))
+        {
+            return false;
+        }
+
+        Health.FindLimits(method)?.OnSelected(endpoint);
+        return true;
+    }
+
     /// <summary>Returns whether a selection would succeed now, because something has changed since the last one.</summary>
     public bool HasRoom(ReadOnlySpan<RpcEndpoint> exclude)
     {
         foreach (var candidate in Snapshot.Without(exclude).Endpoints)
         {
-            if (candidate.Load < MaxCalls)
+            if (HasRoomAt(candidate))
             {
                 return true;
             }
@@ -222,6 +235,13 @@ internal sealed class EndpointSelector
         if (endpoint.Enter() > MaxCalls)
         {
             endpoint.Leave(wasSent: false);
+
+            // While this call was counted, it may have hidden the room from a waiting call.
+            if (HasRoomAt(endpoint))
+            {
+                _pool.LoadChanged.Raise();
+            }
+
             return false;
         }
 

@@ -120,15 +120,14 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
     }
 
     /// <summary>Returns the endpoints that a call skips even if it must then wait for a slot.</summary>
-    /// <param name="hasPlaces">Whether the call already waits at the endpoints, so that it may be their trial.</param>
-    public List<RpcEndpoint> FindFirmlySkipped(bool hasPlaces)
+    public List<RpcEndpoint> FindFirmlySkipped()
     {
         var now = Now;
         List<RpcEndpoint> skipped = [];
         foreach (var entry in _limited)
         {
             var limit = entry.Limit;
-            if (limit.IsFirmlyPaused(now) || (limit.IsFirm && !hasPlaces && limit.HasTrial(now)))
+            if (limit.IsFirmlyPaused(now) || (limit.IsFirm && limit.HasTrial(now)))
             {
                 skipped.Add(entry.Endpoint);
             }

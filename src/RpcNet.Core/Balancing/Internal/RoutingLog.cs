@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RpcNet.Balancing;
 
-/// <summary>Log messages about a channel's servers: event ids 4000 … 4049.</summary>
+/// <summary>Log messages about a channel's servers: event ids 4000 … 4048.</summary>
 internal static partial class RoutingLog
 {
     [LoggerMessage(4000, LogLevel.Information, "Server {Name} at {Address} is available")]
@@ -63,6 +63,11 @@ internal static partial class RoutingLog
     [LoggerMessage(4047, LogLevel.Warning,
         "{Method} has [RpcAffinityKey], but {Strategy} sends its calls to any server of {Target}. Set Balancing:Strategy to StickyKeys")]
     public static partial void KeyIgnored(ILogger logger, string method, LoadBalancingStrategy strategy, string target);
+
+    [LoggerMessage(4049, LogLevel.Warning,
+        "A handler's call of {Method} waits because {Target} has reached {Limit}. If the handler's own call counts against "
+        + "that limit, this can deadlock ({Suppressed} similar messages suppressed)")]
+    public static partial void NestedCallWaits(ILogger logger, string method, string target, string limit, long suppressed);
 
     [LoggerMessage(4044, LogLevel.Information, "Server {Name} at {Address} doesn't implement {Method}; other servers get its calls")]
     public static partial void MethodUnknown(ILogger logger, string name, IPEndPoint address, string method);

@@ -107,9 +107,8 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     /// <summary>
     /// Returns the paused endpoints. While waiting calls are about to expire, those that answer some calls are left out.
     /// </summary>
-    /// <inheritdoc cref="MethodHealth.FindFirmlySkipped"/>
-    public List<RpcEndpoint> FindWorseThanWaiting(MethodHealth method, bool hasPlaces) =>
-        method.FindFirmlySkipped(hasPlaces).FindAll(e => !IsRecent(_longWaitAt) || FailsEveryCall(e, method));
+    public List<RpcEndpoint> FindWorseThanWaiting(MethodHealth method) =>
+        method.FindFirmlySkipped().FindAll(e => !IsRecent(_longWaitAt) || FailsEveryCall(e, method));
 
     /// <summary>Ejects an endpoint for a while, within the limit on ejections.</summary>
     public void Eject(RpcEndpoint endpoint, string reason, EjectionCause cause = EjectionCause.Failing) =>

@@ -3,6 +3,7 @@ using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Serialization;
 using RpcNet.Transports.Liveness;
 
@@ -85,6 +86,13 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         _isForwarded = extension.IsForwarded;
         ForwardedUser = extension.User;
         SlotTicket = extension.Ticket;
+        HeldLimits = extension.HeldLimits;
+        if (extension.Slot is [var mode, var age, ..])
+        {
+            SlotMode = (SlotMode)Math.Clamp(mode, int.MinValue, int.MaxValue);
+            AgeAtArrival = SlotMessage.ToTime(age);
+        }
+
         _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
         NoteArrival(Connection.Time);

@@ -4,6 +4,7 @@ using System.Security.Claims;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -211,6 +212,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 Pauses = _pauses!.Settings,
                 Member = Member,
                 AcceptsUsers = Server.Options.AcceptsUsers,
+                Slots = Server.Dispatcher.Slots?.Settings ?? SlotSettings.None,
             };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))

@@ -1,4 +1,5 @@
 using RpcNet.Balancing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -13,20 +14,20 @@ internal readonly record struct Attempt(
     /// <summary>False for the default value, which stands for no attempt.</summary>
     public bool Exists => Endpoint is not null;
 
-    /// <inheritdoc cref="Step.SlotTicket"/>
-    public long SlotTicket { get; init; }
+    /// <inheritdoc cref="CallSetup.Slot"/>
+    public SlotRequest? Slot { get; init; }
+
+    /// <inheritdoc cref="CallSetup.Filters"/>
+    public FilterRun? Filters { get; init; }
 
     public ISubchannel Subchannel => Lease!.Subchannel;
 
     /// <summary>The server, if the attempt counts as load there.</summary>
     public RpcEndpoint? CountedAt { get; init; }
 
-    public CallLine? Line { get; init; }
-
     public void Dispose()
     {
         Lease?.Dispose();
         CountedAt?.Leave();
-        Line?.OnAttemptEnded();
     }
 }

@@ -1,9 +1,14 @@
 using RpcNet.Balancing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>How a run of the <see cref="AttemptLoop"/> has ended, with the metadata of the attempt that counts.</summary>
-internal readonly record struct RunOutcome<T>(T Result, RpcFaultException? Fault, ReceivedMetadata? Received);
+internal readonly record struct RunOutcome<T>(T Result, RpcFaultException? Fault, ReceivedMetadata? Received)
+{
+    /// <summary>The attempt of a response stream, which the stream disposes.</summary>
+    public Attempt Attempt { get; init; }
+}
 
 /// <summary>
 /// Makes the attempts of one call, whatever its kind. It tells <see cref="Failover"/> what happens, awaits what that
@@ -18,7 +23,6 @@ internal sealed class AttemptLoop(ClientCall call)
     /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
     private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
     private Failover? _failover;
-    private TicketCalls? _tickets;
     private bool _hasItems;
 
     /// <summary>Null while the call has nothing to decide. Any thread may ask.</summary>
@@ -39,13 +43,31 @@ internal sealed class AttemptLoop(ClientCall call)
     public async ValueTask<RunOutcome<T>> RunAsync<T>(
         Func<Attempt, ValueTask<T>> send, Attempt attempt, bool isReady = false, RpcFaultException? fault = null)
     {
+        var sender = new AttemptSender<T>(call, send);
+        SlotLines.Seat? seat = null;
         try
         {
             var step = fault is not null ? OnFault(attempt, fault)
                 : isReady ? new Step(StepKind.Send, "it's the first attempt")
                 : Decide(attempt, hasWaitedForIt: false);
-            while (step.Kind != StepKind.Fail)
+            while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
             {
+                if (step.Kind == StepKind.WaitForSlot)
+                {
+                    attempt.Dispose();
+                    attempt = default;
+                    seat ??= new SlotLines.Seat(call);
+                    var turn = seat.EnterAsync(Failover.Slots.Route!, step.Entry!);
+                    await call.WaitAsync(sender.Paused is { } filters ? Task.WhenAny(turn, filters) : turn, limit: null).ConfigureAwait(false);
+                    step = OnTurn(turn.IsCompleted ? await turn.ConfigureAwait(false) : null, ref attempt);
+                    continue;
+                }
+
+                if (seat is not null && Failover.Slots.Route is null)
+                {
+                    seat.Leave();
+                }
+
                 if (step.Kind is not (StepKind.Send or StepKind.SendIfConnected))
                 {
                     await call.WaitAsync(FindAwaited(step, attempt) ?? Task.CompletedTask, step.Duration).ConfigureAwait(false);
@@ -71,8 +93,9 @@ internal sealed class AttemptLoop(ClientCall call)
                         await attempt.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
                     }
 
-                    attempt = call.Begin(attempt with { SlotTicket = step.SlotTicket });
-                    var outcome = new RunOutcome<T>(await send(attempt).ConfigureAwait(false), Fault: null, attempt.Received);
+                    attempt = sender.Begin(attempt with { Slot = step.Slot });
+                    var result = await sender.SendAsync(attempt).ConfigureAwait(false);
+                    var outcome = new RunOutcome<T>(result, Fault: null, attempt.Received) { Attempt = attempt };
                     _channel.Recorder.OnAnswer(call, attempt);
                     attempt = call.HasResponseStream ? default : attempt;
                     return outcome;
@@ -83,15 +106,23 @@ internal sealed class AttemptLoop(ClientCall call)
                 }
             }
 
-            return new RunOutcome<T>(default!, step.Fault, step.Received);
+            seat?.Leave();
+            return sender.Paused is null
+                ? new RunOutcome<T>(default!, step.Fault, step.Received)
+                : await sender.EndAsync(step.Fault).ConfigureAwait(false);
+        }
+        catch (Exception e) when (sender.Paused is not null)
+        {
+            seat?.Leave();
+            return await sender.EndAsync(e).ConfigureAwait(false);
         }
         finally
         {
             attempt.Dispose();
+            seat?.Leave();
             lock (_gate)
             {
-                _failover?.Places.Clear();
-                _tickets?.Keep([]);
+                _failover?.OnRunEnded();
             }
         }
     }
@@ -176,7 +207,6 @@ internal sealed class AttemptLoop(ClientCall call)
             }
 
             step = Failover.Next(attempt.Exists ? ToCandidate(attempt, pending) : null, Now);
-            _tickets?.Keep(Failover.Places.All, step.SlotTicket);
             failsOver = step.Kind == StepKind.PassOver && Failover.HasUntriedServer;
         }
 
@@ -187,13 +217,15 @@ internal sealed class AttemptLoop(ClientCall call)
     private Step OnFault(in Attempt attempt, RpcFaultException fault)
     {
         var server = attempt.Endpoint;
-        if (fault.SlotTicket != SlotTickets.None && !call.IsCommitted)
+        if (SlotTurns.IsTicket(fault, attempt.Slot) && !call.IsBound)
         {
-            lock (_gate)
-            {
-                _tickets ??= new TicketCalls(_channel.Picker, OnWaitEnded);
-                return Failover.OnTicket(server, fault.SlotTicket);
-            }
+            return OnTicket(attempt, SlotTicket.Read(fault));
+        }
+
+        var isUnanswered = fault.Origin == FaultOrigin.Connection || fault.Status == RpcStatusCode.DeadlineExceeded;
+        if (attempt.Slot is { OnlyAsks: true } && isUnanswered)
+        {
+            fault = fault.Restate(fault.Message, mayHaveExecuted: false);
         }
 
         call.Span?.Server ??= server.Address;
@@ -209,6 +241,11 @@ internal sealed class AttemptLoop(ClientCall call)
             var hasProgressed = call.Advisor?.TakeProgress() ?? false;
             _failover = hasProgressed ? null : _failover;
             ReportConnections();
+            if (Failover.Slots.OnFault(server, fault, call.IsCommitted) is { } back)
+            {
+                return back;
+            }
+
             decision = Failover.Judge(failed, call.IsCommitted, Now);
             var isPaid = decision.Cost != RetryCost.Budget || _channel.Budget.TryTake();
             step = Failover.Continue(failed, decision, isPaid, Now);
@@ -219,13 +256,38 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    private void OnWaitEnded(SlotPlace place, SlotOutcome outcome)
+    private Step OnTicket(in Attempt attempt, SlotTicket ticket)
     {
+        Step step;
         lock (_gate)
         {
-            _failover?.OnWaitEnded(place, outcome);
-            _tickets!.Keep(_failover?.Places.All ?? []);
+            step = Failover.OnTicket(attempt.Endpoint, ticket, attempt.Slot);
         }
+
+        if (step.Kind == StepKind.Fail)
+        {
+            _channel.SlotLines.Drop(attempt.Endpoint, ticket.Offer == SlotTickets.None ? ticket.Id : ticket.Offer);
+        }
+
+        return step;
+    }
+
+    private Step OnTurn(Turn? turn, ref Attempt attempt)
+    {
+        if (turn is { Kind: TurnKind.Offer or TurnKind.Visit } && Failover.Slots.MayUse(turn))
+        {
+            attempt = call.Pick(turn);
+        }
+
+        Step step;
+        lock (_gate)
+        {
+            CheckChannel();
+            step = Failover.OnTurn(turn, attempt.Exists, Now);
+        }
+
+        _channel.Recorder.OnStep(call.Method, step, passedOver: null);
+        return step;
     }
 
     private Task? FindAwaited(Step step, in Attempt attempt)
@@ -237,7 +299,6 @@ internal sealed class AttemptLoop(ClientCall call)
                 StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
                 StepKind.WaitForResolver => Pool.Start(),
-                StepKind.WaitForSlot => _tickets!.WaitAsync(Failover.Places.All),
                 StepKind.Pause => new TaskCompletionSource().Task,
                 _ => null,
             };

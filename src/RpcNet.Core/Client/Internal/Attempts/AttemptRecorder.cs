@@ -14,11 +14,15 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
     /// <summary>If a call has waited for this share of its timeout, the calls behind it are about to expire.</summary>
     private const double LongWaitShare = 2.0 / 3;
 
+    /// <summary>Under load, handlers' calls wait briefly all the time.</summary>
+    private static readonly TimeSpan LongNestedWait = TimeSpan.FromSeconds(1);
+
     private readonly EndpointPool _pool = selector.Pool;
     private readonly ConcurrentDictionary<RpcMethod, LatencyHistogram> _latencies = new(ReferenceEqualityComparer.Instance);
     private readonly LogLimiter _retriedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _repeatedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private readonly LogLimiter _refusedLog = LogLimiter.ForCalls(selector.Pool.Time);
+    private readonly LogLimiter _nestedLog = LogLimiter.ForCalls(selector.Pool.Time);
     private bool _warnsOfKey = !selector.HasKeyOwners && selector.Health.Options.CreateBalancer is null;
 
     public UnimplementedMethods Unimplemented { get; } = new();
@@ -65,6 +69,11 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
             RoutingLog.KeyIgnored(logger, method.FullName, selector.Health.Options.Strategy, selector.Name);
         }
     }
+
+    /// <inheritdoc cref="ICallOwner.WatchWait"/>
+    public IDisposable WatchNestedWait(RpcMethod method, string limit) => _pool.Time.CreateTimer(
+        _ => _nestedLog.Log(count => RoutingLog.NestedCallWaits(logger, method.FullName, selector.Name, limit, count)),
+        state: null, LongNestedWait, Timeout.InfiniteTimeSpan);
 
     /// <summary>Returns the timestamp of the attempt's start.</summary>
     public long OnSending(RpcMethod method, in Attempt attempt)
@@ -242,7 +251,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
         // How long a stream takes depends on its content, not on the server's speed.
         TimeSpan? duration = isTimed && call.Method.Kind == RpcMethodKind.Unary ? _pool.Time.GetElapsedTime(attempt.StartedAt) : null;
         selector.Health.Record(attempt.Endpoint, call.Method, duration, outcome, call.AffinityKey, attempt.StartedAt);
-        if (attempt.SlotTicket != SlotTickets.None && HasWaitedLong(call, attempt))
+        if (attempt.Slot is { Ticket: < 0 } && HasWaitedLong(call, attempt))
         {
             selector.Health.OnLongWait();
         }

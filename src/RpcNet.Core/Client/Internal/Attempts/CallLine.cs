@@ -1,52 +1,75 @@
+using RpcNet.Queues;
+using RpcNet.Threading;
+
 namespace RpcNet.Client.Internal;
 
-/// <summary>The calls of a channel that wait, in order, for a server with fewer than MaxCallsPerServer calls.</summary>
+/// <summary>The calls of a channel that wait, the oldest first, for a server with fewer than MaxCallsPerServer calls.</summary>
 internal sealed class CallLine
 {
-    /// <summary>Other channels and processes don't say when their calls end, so the first call looks this often.</summary>
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
-
-    private Task _lastLeft = Task.CompletedTask;
-    private TaskCompletionSource? _attemptEnded;
+    private readonly Lock _gate = new();
+    private readonly WaitOrder<Place> _order = new();
+    private volatile Place? _first;
 
     /// <summary>Without this, a caller that makes one call after the other would keep its place at the server forever.</summary>
-    public bool IsAheadOf(ClientCall call) => !call.IsFirstInLine && !Volatile.Read(ref _lastLeft).IsCompleted;
-
-    public void OnAttemptEnded() => Volatile.Read(ref _attemptEnded)?.TrySetResult();
+    public bool IsAheadOf(ClientCall call) => _first is { } first && first.Call != call;
 
     /// <summary>Returns an attempt; none at the deadline, or if the call has no server left to wait for.</summary>
     public async ValueTask<Attempt> WaitAsync(ClientCall call, Func<bool> hasServers)
     {
-        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var turn = Interlocked.Exchange(ref _lastLeft, left.Task);
+        var place = new Place(call) { Since = call.Lifetime.Start, Freshest = call.Lifetime };
+        var pool = call.Channel.Selector.Pool;
+        using var warning = call.WatchWait("MaxCallsPerServer");
+        Change(_order.Add, place);
         try
         {
-            Attempt attempt = default;
-            while (!attempt.Exists && !call.Deadline.HasPassed && hasServers())
+            while (!call.Deadline.HasPassed)
             {
-                if (!turn.IsCompleted)
+                var becameFirst = place.BecameFirst.Next;
+                var isFirst = _first == place;
+                var changed = isFirst
+                    ? Task.WhenAny(becameFirst, pool.LoadChanged.Next, pool.Rebuilt.Next, call.Channel.ConnectionsChanged.Next)
+                    : becameFirst;
+                if (!hasServers())
                 {
-                    await call.WaitAsync(turn, TimeSpan.FromHours(1)).ConfigureAwait(false);
-                    continue;
+                    break;
                 }
 
-                var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                Interlocked.Exchange(ref _attemptEnded, ended);
-                call.IsFirstInLine = true;
-                attempt = call.Loop.Pick();
-                call.IsFirstInLine = false;
-                if (!attempt.Exists)
+                if (isFirst && call.Loop.Pick() is { Exists: true } attempt)
                 {
-                    await call.WaitAsync(ended.Task, LookInterval).ConfigureAwait(false);
+                    return attempt;
                 }
+
+                await call.WaitAsync(changed, limit: null).ConfigureAwait(false);
             }
 
-            return attempt;
+            return default;
         }
         finally
         {
-            _ = turn.ContinueWith(
-                _ => left.SetResult(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            Change(_order.Remove, place);
+
+            // Ends the last wait, which the other signals would keep in memory.
+            place.BecameFirst.Raise();
         }
+    }
+
+    private void Change(Action<Place> change, Place place)
+    {
+        lock (_gate)
+        {
+            change(place);
+            if (_first != _order.First)
+            {
+                _first = _order.First;
+                _first?.BecameFirst.Raise();
+            }
+        }
+    }
+
+    private sealed class Place(ClientCall call) : Waiter
+    {
+        public ClientCall Call => call;
+
+        public Signal BecameFirst { get; } = new();
     }
 }

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
+using RpcNet.Queues;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
@@ -23,7 +25,9 @@ internal sealed class ChannelContext
         MayHaveFilters = Connections is not { Filters.Count: 0 };
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
-        Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage);
+        RestartTimeout = CallSpan.Limit(options.PauseTimeout == Timeout.InfiniteTimeSpan ? null : options.PauseTimeout);
+        SlotLines = new SlotLines(this, subchannels);
+        Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage, SlotLines);
         Telemetry = new ClientTelemetry(options.Target.Name, options.Target.EndPoint, options.Host, Time, logger);
     }
 
@@ -59,6 +63,14 @@ internal sealed class ChannelContext
     public AttemptRecorder Recorder { get; }
 
     public ServerPicker Picker { get; }
+
+    public SlotLines SlotLines { get; }
+
+    /// <inheritdoc cref="CallTraits.RestartTimeout"/>
+    public TimeSpan RestartTimeout { get; }
+
+    /// <summary>Raised when a connection changes its state, and when the channel is closed.</summary>
+    public Signal ConnectionsChanged { get; } = new();
 
     public ClientTelemetry Telemetry { get; }
 

@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -12,6 +13,9 @@ internal class ClientCall : ICallOwner
     private CallRoute _route;
     private RpcEndpoint? _keyOwner;
     private RpcMetadata? _metadata;
+    private long _startedAt;
+    private bool _isNested;
+    private bool _onlyAsks;
     private bool _hasDeliveredMetadata;
     private volatile bool _hasBegunStream;
 
@@ -52,7 +56,14 @@ internal class ClientCall : ICallOwner
 
     public CallLine? Line => Channel.Picker.FindLine(_route);
 
-    public bool IsFirstInLine { get; set; }
+    public CallRoute Route => _route;
+
+    /// <summary>It stays the same through retries and resumes, so the call keeps its place in any line.</summary>
+    public CallSpan Lifetime => new(Channel.Time.GetElapsedTime(0, _startedAt), CallSpan.Limit(Timeout));
+
+    public TimeSpan Age => _invoker?.Channel.Time.GetElapsedTime(_startedAt) ?? TimeSpan.Zero;
+
+    public long[]? HeldLimits { get; private set; }
 
     public AttemptLoop Loop => _loop ??= new AttemptLoop(this);
 
@@ -60,13 +71,19 @@ internal class ClientCall : ICallOwner
     {
         WaitsForBusyServers = Channel.WaitsForBusyServers,
         WaitsWhenFull = Line is not null,
+        WaitsAnywhere = WaitsAnywhere,
+        HasChosenServer = _invoker!.OnlyServer is not null,
+        RestartTimeout = Channel.RestartTimeout,
         RepeatedStatuses = Channel.Retries.RepeatedStatuses,
         Route = _route,
         Advisor = Advisor,
     };
 
     /// <inheritdoc cref="RetryState.IsCommitted"/>
-    public bool IsCommitted => (Advisor?.IsCommitted ?? _hasBegunStream) || _invoker?.OnlyServer is not null || IsOrphaned;
+    public bool IsCommitted => IsBound || _invoker?.OnlyServer is not null;
+
+    /// <summary>Whether the call can't even be sent to the same server again.</summary>
+    public bool IsBound => (Advisor?.IsCommitted ?? _hasBegunStream) || IsOrphaned;
 
     public ConnectionWait ConnectionWait =>
         HasOneServer && WaitsForReady ? ConnectionWait.UntilReady
@@ -83,7 +100,11 @@ internal class ClientCall : ICallOwner
 
     public void Start(ChannelInvoker invoker, RpcMethod method, RpcCallOptions? options, CancellationToken cancellationToken)
     {
-        var inherited = RpcContextAccessor.Current is { } handled && BlazorDispatcher.Current is null ? handled.StartNestedCall() : null;
+        var handled = RpcContextAccessor.Current is { } current && BlazorDispatcher.Current is null ? current : null;
+        var inherited = handled?.StartNestedCall();
+        _isNested = handled is { HasEnded: false };
+        _startedAt = invoker.Channel.Time.GetTimestamp();
+        HeldLimits = handled?.HeldLimits;
         invoker.Channel.Budget.Earn();
         _invoker = invoker;
         Method = method;
@@ -95,7 +116,7 @@ internal class ClientCall : ICallOwner
         var timeout = options?.Timeout ?? method.Timeout ?? invoker.Channel.DefaultTimeout;
         timeout = timeout == System.Threading.Timeout.InfiniteTimeSpan ? null : timeout;
         Timeout = inherited is not null && !(timeout < inherited) ? inherited : timeout;
-        Deadline = CallDeadline.After(Timeout, invoker.Channel.Time);
+        Deadline = CallDeadline.After(Timeout, invoker.Channel.Time, _startedAt);
     }
 
     /// <summary>Decides where the call belongs and what it carries, for all attempts. Runs in the caller's context.</summary>
@@ -134,8 +155,18 @@ internal class ClientCall : ICallOwner
         }
 
         var hasAttemptsLeft = _loop?.HasAttemptsLeft ?? channel.Retries.MaxAttempts > 1;
-        return Failover.Moves(new StuckAttempt(Method, IsCommitted, hasAttemptsLeft, _keyOwner), channel.Picker);
+        var stuck = new StuckAttempt(Method, IsCommitted, hasAttemptsLeft, _keyOwner) { OnlyAsks = _onlyAsks };
+        return Failover.Moves(stuck, channel.Picker);
     }
+
+    public IDisposable? WatchWait(string limit) => _isNested ? _invoker?.Channel.Recorder.WatchNestedWait(Method, limit) : null;
+
+    /// <summary>
+    /// Whether an attempt needs a <see cref="FilterRun"/>. If each server has its own filters, their work must not reach
+    /// another server.
+    /// </summary>
+    public bool HidesTickets(in Attempt attempt) =>
+        Channel is { MayHaveFilters: true, Connections: not null } && attempt.Subchannel.Slots?.Limits(Method) != false;
 
     /// <summary>Ties the call to its current attempt, because a stream has begun that can't be repeated.</summary>
     public void Commit() => _hasBegunStream = true;
@@ -145,10 +176,14 @@ internal class ClientCall : ICallOwner
         : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
         : Channel.Picker.Pick(Method, route ?? _route, excluded);
 
+    public Attempt Pick(Turn turn) =>
+        _invoker!.OnlyServer is { } only ? Channel.Picker.Pick(Method, only) : Channel.Picker.Pick(Method, turn);
+
     /// <summary>Fills in an attempt that is about to be sent.</summary>
     public Attempt Begin(in Attempt attempt)
     {
         Span?.Server = attempt.Endpoint.Address;
+        _onlyAsks = attempt.Slot is { OnlyAsks: true };
         _keyOwner = _route.IsSticky ? attempt.Endpoint : null;
         var received = Options is null or { OnResponseMetadata: null, OnTrailers: null }
             ? null
@@ -162,10 +197,11 @@ internal class ClientCall : ICallOwner
         IsForwarded = Options is { IsForwarded: true },
         User = Options?.User,
         Scope = Options?.Scope,
-        SlotTicket = attempt.SlotTicket,
+        Slot = attempt.Slot,
+        Filters = attempt.Filters,
 
         // A request that comes too late for its slot stays at the server. It could be too late each time.
-        Flags = WaitsAnywhere && attempt.SlotTicket is SlotTickets.None or SlotTickets.WaitsElsewhere ? FrameFlags.TakesTicket : default,
+        Flags = WaitsAnywhere && attempt.Slot is not { Ticket: < 0 } ? FrameFlags.TakesTicket : default,
     };
 
     /// <summary>Makes all attempts of the call.</summary>
@@ -212,13 +248,13 @@ internal class ClientCall : ICallOwner
     }
 
     /// <summary>Waits for a task, but no longer than a limit and the deadline. Only the caller's cancellation throws.</summary>
-    public async ValueTask WaitAsync(Task task, TimeSpan limit)
+    public async ValueTask WaitAsync(Task task, TimeSpan? limit)
     {
         if (!task.IsCompleted)
         {
             using var scope = new DeadlineScope(Method, Deadline, CancellationToken);
-            await task.WaitAsync(Timestamps.RoundUp(limit), Channel.Time, scope.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var timeout = limit is null ? System.Threading.Timeout.InfiniteTimeSpan : Timestamps.RoundUp(limit.Value);
+            await task.WaitAsync(timeout, Channel.Time, scope.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         CancellationToken.ThrowIfCancellationRequested();
@@ -228,7 +264,8 @@ internal class ClientCall : ICallOwner
     /// Whether a first attempt leaves nothing to decide. With nowhere else to go, the wait for the connection is part
     /// of the attempt, so that filters include it.
     /// </summary>
-    protected bool IsReady(in Attempt first) => first.Lease is { } lease && (HasOneServer || lease.Subchannel.IsConnected);
+    protected bool IsReady(in Attempt first) =>
+        first.Lease is { } lease && (HasOneServer || lease.Subchannel.IsConnected) && !Channel.Picker.HasLine(first.Endpoint, Method);
 
     /// <summary>Drops what belongs to the caller, before the object is used for another call.</summary>
     protected void Reset()
@@ -239,7 +276,7 @@ internal class ClientCall : ICallOwner
         _loop = null;
         _route = default;
         _keyOwner = null;
-        IsFirstInLine = false;
+        HeldLimits = null;
         _hasDeliveredMetadata = false;
         Options = null;
         Arguments = null;

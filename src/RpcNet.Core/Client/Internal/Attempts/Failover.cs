@@ -1,5 +1,6 @@
 using RpcNet.Balancing;
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -33,10 +34,6 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private static readonly TimeSpan ReconnectAfterSilence = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReconnectAfterClose = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often a call that waits for a slot looks for new servers. It returns to the others ever less often.</summary>
-    private static readonly TimeSpan SlotPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestSlotPause = TimeSpan.FromSeconds(4);
-
     private readonly Dictionary<RpcEndpoint, Visit> _visits = [];
     private readonly FaultSummary _faults = new(call.Method);
 
@@ -48,9 +45,13 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private int _returns;
     private int? _outage;
     private TimeSpan? _resolveUntil;
-    private TimeSpan? _nextRound;
     private TimeSpan? _waitingSince;
-    private int _rounds;
+
+    /// <summary>Until when a call whose line has lost all servers waits for one to come back.</summary>
+    private TimeSpan? _restartUntil;
+
+    /// <summary>Whether both runs of a hedged call are under way.</summary>
+    private bool _hasTwoRuns;
 
     /// <summary>Whether the call has tried all servers, and waits for one to come.</summary>
     private bool _isWaiting;
@@ -66,20 +67,20 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that the picker must not offer.</summary>
     public RpcEndpoint[] Excluded =>
-        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Places.Excluded, .. Foreign];
+        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Slots.Shunned, .. Foreign];
 
-    public SlotPlaces Places { get; } = new(servers, call);
+    public SlotTurns Slots { get; } = new(call, servers, random);
 
     public bool HasUntriedServer => servers.HasRoom(Excluded);
 
     /// <summary>Whether connecting should shorten its backoff, because the call waits for nothing else.</summary>
-    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff);
+    public bool IsUrgent => _isWaiting && (call.WaitsForReady || IsInOutage || servers.MayBeCutOff || _restartUntil is not null);
 
     /// <summary>If the target has answered other calls meanwhile, its servers refuse this one, and waiting won't help.</summary>
     private bool IsInOutage => _outage is not null && _outage == servers.RecentOutage;
 
     private IEnumerable<RpcEndpoint> Foreign =>
-        call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method) || Places.Shuns(s));
+        call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method) || Slots.Shunned.Contains(s));
 
     private bool IsRunning => With(Standing.Running).Count > 0;
 
@@ -92,7 +93,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public static bool Moves(in StuckAttempt attempt, IServerView servers)
     {
         var method = attempt.Method;
-        if (!method.Idempotent || attempt.IsCommitted || !attempt.HasAttemptsLeft)
+        var mayRunAgain = attempt.OnlyAsks || (method.Idempotent && attempt.HasAttemptsLeft);
+        if (!mayRunAgain || attempt.IsCommitted)
         {
             return false;
         }
@@ -135,10 +137,6 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         _faults.Add(attempt);
         SetUnfit(attempt.Server, ShowsUnfit(attempt.Fault));
         _visits[attempt.Server] = new Visit(Standing.Tried);
-        if (Places.Exist && !isCommitted && attempt.Fault is { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false })
-        {
-            return new RetryDecision(RetryAction.Wait, RetryCost.None, "it can wait for a slot elsewhere");
-        }
 
         // A server that can never take the call must not end its wait for others.
         var isPassedBy = attempt.Fault is { Origin: FaultOrigin.Withheld, Status: not RpcStatusCode.ResourceExhausted };
@@ -160,36 +158,60 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
         var patience = attempt.Server.Resolved.Route?.ReconnectTime ?? (isSilent ? ReconnectAfterSilence : ReconnectAfterClose);
         _attempts += decision.Cost == RetryCost.None ? 0 : 1;
-        var visit = decision.Action switch
+        _visits[attempt.Server] = decision.Action switch
         {
             RetryAction.Reconnect => new Visit(Standing.Lost) { ReconnectUntil = now.Time + patience },
             RetryAction.Wait => new Visit(Standing.Busy) { Pause = decision.Pause },
             _ when fault is { Status: RpcStatusCode.Unavailable, MayHaveExecuted: false } => new Visit(Standing.Unavailable),
             _ => new Visit(Standing.Tried),
         };
-        _visits[attempt.Server] = visit with { HasFailed = fault.MayHaveExecuted && decision.Action != RetryAction.Reconnect };
         return new Step(StepKind.Pick, decision.Reason);
     }
 
     /// <summary>Notes that a server has answered with a ticket. That's no failure, so it costs nothing.</summary>
-    public Step OnTicket(RpcEndpoint server, long ticket)
+    public Step OnTicket(RpcEndpoint server, SlotTicket ticket, SlotRequest? sent)
     {
-        _visits[server] = new Visit(Standing.Busy);
-        Places.Add(server, ticket);
-        return new Step(StepKind.Pick, "the server's slots are in use");
+        if (Slots.FindResend(server, ticket, sent) is { } resend)
+        {
+            return resend;
+        }
+
+        if (_hasTwoRuns)
+        {
+            _hasTwoRuns = false;
+            _visits[server] = new Visit(Standing.Busy);
+            var full = new RpcFaultException(RpcStatusCode.ResourceExhausted, "All slots are in use.") { MayHaveExecuted = false };
+            return new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = full };
+        }
+
+        // When the call leaves the line, what it knew about the servers is out of date.
+        _visits.Clear();
+        _unfit.Clear();
+        _returns = 0;
+        _restartUntil = null;
+        _isWaiting = false;
+        return Slots.Enter(server, ticket, sent);
     }
 
-    public void OnWaitEnded(SlotPlace place, SlotOutcome outcome)
+    /// <summary>Follows <see cref="StepKind.WaitForSlot"/>. The turn is null at the deadline.</summary>
+    /// <param name="hasAttempt">Whether the picker has let the call go to the turn's server.</param>
+    public Step OnTurn(Turn? turn, bool hasAttempt, CallTime now)
     {
-        if (Places.All.Contains(place))
+        if (turn is null || now.Remaining <= TimeSpan.Zero)
         {
-            // An attempt that is out may have started a long job, so no slot is kept idle for the call.
-            var isGranted = outcome == SlotOutcome.Granted;
-            Places.OnEnded(place, isGranted && IsRunning ? SlotOutcome.Gone : outcome);
-            Places.LeaveUnfitServers();
-            Reopen(isGranted ? [place.Server] : []);
+            return Expire(now);
         }
+
+        if (turn.Kind == TurnKind.Stranded)
+        {
+            _restartUntil = now.Time + call.RestartTimeout;
+        }
+
+        return Slots.OnTurn(turn, hasAttempt);
     }
+
+    /// <summary>Notes that one run of the call has ended.</summary>
+    public void OnRunEnded() => _hasTwoRuns = false;
 
     /// <summary>Notes that connecting to a server that the call has passed over has succeeded or failed.</summary>
     public void OnConnectingEnded(RpcEndpoint server) => Reopen(With(Standing.Connecting).FindAll(s => s == server));
@@ -198,11 +220,12 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     public bool ExpectsOtherServer(CallTime now) => HasUntriedServer || ExpectsConnection(now);
 
     public bool MayHedge(CallTime now) =>
-        !(now.Remaining <= TimeSpan.Zero) && !Places.Exist && HasAttemptsLeft && ExpectsOtherServer(now);
+        !(now.Remaining <= TimeSpan.Zero) && Slots.Route is null && HasAttemptsLeft && ExpectsOtherServer(now);
 
     public void OnHedged()
     {
         _attempts++;
+        _hasTwoRuns = true;
         _faults.MayHaveExecuted = true;
     }
 
@@ -217,9 +240,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             return new Step(StepKind.Pick, "another attempt of the call is running there");
         }
 
-        if (Places.Granted is { } granted && granted.Server != candidate.Server)
+        if (call.HasChosenServer)
         {
-            return new Step(StepKind.Pick, "another server has a slot for it");
+            return new Step(StepKind.Send, "the caller has chosen the server") { Slot = Slots.CreateRequest(candidate.Server) };
         }
 
         _faults.ConnectFailure = candidate.LastFailure ?? _faults.ConnectFailure;
@@ -243,21 +266,17 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 _visits[candidate.Server] = new Visit(Standing.Connecting);
                 return new Step(StepKind.PassOver, "it doesn't answer");
             case Link.Removed:
-            case Link.Down when Places.Exist || (_isWaiting && _faults.MostTelling is not null):
+            case Link.Down when _isWaiting && _faults.MostTelling is not null:
                 // More attempts that can't be sent would only fill logs and traces.
                 _visits[candidate.Server] = new Visit(Standing.Tried);
                 return new Step(StepKind.Pick, "it can't be reached");
-            case Link.Connected when Places.Granted is { Ticket: var ticket }:
-                Reopen([.. Places.All.Select(static p => p.Server)]);
-                Places.Clear();
-                _visits[candidate.Server] = new Visit(Standing.Running);
-                return new Step(StepKind.Send, "it has a slot there") { SlotTicket = ticket };
             default:
                 _visits[candidate.Server] = new Visit(Standing.Running);
-                var waits = Places.Exist ? SlotTickets.WaitsElsewhere : SlotTickets.None;
-                return candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected") { SlotTicket = waits }
+                var send = candidate.Link == Link.Connected ? new Step(StepKind.Send, "it's connected")
+                    : _restartUntil is not null ? new Step(StepKind.SendIfConnected, "it waits for a restart")
                     : ExpectsOtherServer(now) ? new Step(StepKind.SendIfConnected, "other servers are left")
                     : new Step(StepKind.Send, "the filters should see why the last server fails");
+                return send with { Slot = Slots.CreateRequest(candidate.Server) };
         }
     }
 
@@ -276,9 +295,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
         // Created before the check. Otherwise a server that comes in between would be reported as full.
         var shortage = servers.CreateShortageFault(Excluded);
-
-        // In the line, a call with tickets would miss its slot.
-        if (call.WaitsWhenFull && !Places.Exist && shortage.Status == RpcStatusCode.ResourceExhausted)
+        if (call.WaitsWhenFull && shortage.Status == RpcStatusCode.ResourceExhausted)
         {
             return new Step(StepKind.WaitInLine, "all servers have reached MaxCallsPerServer");
         }
@@ -286,11 +303,6 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (HasUntriedServer)
         {
             return new Step(StepKind.Pick, "a server has come");
-        }
-
-        if (Places.Exist)
-        {
-            return IsRunning ? new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = shortage } : WaitForSlot(now);
         }
 
         // While an attempt ran at one server, another that was restarting may have come back.
@@ -319,26 +331,6 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         return WaitOrFail(shortage, now);
     }
 
-    private Step WaitForSlot(CallTime now)
-    {
-        // The picker would have offered a granted slot if the call could use it.
-        Places.Remove(Places.Granted);
-        Places.LeaveUnfitServers();
-        _nextRound ??= now.Time + BackOff.Growing(SlotPause, _rounds, LongestSlotPause, random);
-        if (Places.Exist && now.Time < _nextRound)
-        {
-            return new Step(StepKind.WaitForSlot, "all slots are in use", SlotPause);
-        }
-
-        _rounds++;
-        _nextRound = null;
-        var asked = With(Standing.Lost, Standing.Unavailable, Standing.Busy, Standing.Tried);
-        asked.RemoveAll(s => _visits[s].HasFailed || servers.Lacks(s, call.Method) || Places.All.Any(p => p.Server == s));
-        Reopen(asked);
-        Places.MakeRoom();
-        return new Step(StepKind.Pick, "a server without its ticket may have a slot");
-    }
-
     private Step WaitOrFail(RpcFaultException shortage, CallTime now)
     {
         var last = _faults.MostTelling;
@@ -354,15 +346,17 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         // The wait for a replacement leaves time, so that the caller learns the cause instead of DeadlineExceeded.
         var isShortOfTime = now.Remaining < call.Timeout / 2 || now.Remaining < 2 * ShortestPause;
         var awaitsReplacement = IsInOutage && _attempts == 0 && !isShortOfTime;
-        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || servers.MayBeCutOff);
+        var awaitsRestart = now.Time < _restartUntil;
+        var waits = isOutage && (call.WaitsForReady || awaitsReplacement || awaitsRestart || servers.MayBeCutOff);
         if (waits)
         {
             _isWaiting = true;
             Reopen(With(Standing.Lost, Standing.Unavailable, Standing.Tried).FindAll(s => !servers.Lacks(s, call.Method)));
         }
 
+        var pause = awaitsRestart ? FindLookInterval(now) : ShortestPause;
         var step = Connecting(now).Count > 0 ? new Step(StepKind.WaitForConnection, "a server is connecting", FindLookInterval(now))
-            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a server may come", ShortestPause)
+            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a server may come", pause)
             : last is not null && (!isFull || MayHaveExecuted) ? Fail("no other server is left", last)
             : new Step(StepKind.Fail, "no server can take it") { Fault = _faults.Conclude(shortage, server: null) };
         return step with { IsOutage = isOutage && !IsRunning };
@@ -390,7 +384,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     private Step Expire(CallTime now) => new(StepKind.Fail, "its deadline has passed")
     {
-        Fault = Places.Exist
+        Fault = Slots.Route is not null
             ? Faults.DeadlineExceeded(call.Method, MayHaveExecuted, "waiting for a free slot", cause: null)
             : _faults.CreateDeadlineFault(Connecting(now), servers.HasRoom([]) ? null : servers.CreateShortageFault([])),
     };
@@ -430,8 +424,6 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <param name="ReconnectUntil">After a lost connection: until when the call waits for a new one.</param>
     /// <param name="ExpectedUntil">While connecting: until when the server counts as untried.</param>
     /// <param name="Pause">How long a busy server has asked the call to stay away.</param>
-    /// <param name="HasFailed">Whether the handler has failed there. A call that waits for a slot doesn't return.</param>
     private readonly record struct Visit(
-        Standing Standing, TimeSpan? ReconnectUntil = null, TimeSpan? ExpectedUntil = null, TimeSpan Pause = default,
-        bool HasFailed = false);
+        Standing Standing, TimeSpan? ReconnectUntil = null, TimeSpan? ExpectedUntil = null, TimeSpan Pause = default);
 }

@@ -10,6 +10,15 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
 
     public bool WaitsWhenFull { get; init; }
 
+    /// <summary>Whether the call can take a slot of any server of its route.</summary>
+    public bool WaitsAnywhere { get; init; }
+
+    /// <summary>Whether the caller has chosen the server.</summary>
+    public bool HasChosenServer { get; init; }
+
+    /// <summary>How long a call that has waited for a slot waits for a server to come back.</summary>
+    public TimeSpan RestartTimeout { get; init; }
+
     public IReadOnlyCollection<RpcStatusCode>? RepeatedStatuses { get; init; }
 
     public CallRoute Route { get; init; }
@@ -45,7 +54,11 @@ internal readonly record struct Candidate(
 /// <summary>An attempt that is running at a silent or failed server.</summary>
 /// <param name="IsCommitted">See <see cref="RetryState.IsCommitted"/>.</param>
 /// <param name="KeyOwner">The attempt's server if the call has a sticky key; otherwise null.</param>
-internal readonly record struct StuckAttempt(RpcMethod Method, bool IsCommitted, bool HasAttemptsLeft, RpcEndpoint? KeyOwner);
+internal readonly record struct StuckAttempt(RpcMethod Method, bool IsCommitted, bool HasAttemptsLeft, RpcEndpoint? KeyOwner)
+{
+    /// <summary>Whether the attempt only asks for a ticket, so that it can't have run.</summary>
+    public bool OnlyAsks { get; init; }
+}
 
 /// <summary>An attempt that has ended with a fault.</summary>
 /// <param name="IsKnownServer">False for an address that may never have had a server, such as ::1 of "localhost".</param>
@@ -74,8 +87,11 @@ internal interface IServerView
     /// <summary>Whether the server has said that it doesn't know the method.</summary>
     bool Lacks(RpcEndpoint server, RpcMethod method);
 
+    /// <summary>Whether calls of the method already wait for the server, and a new call can ask it for a ticket.</summary>
+    bool HasLine(RpcEndpoint server, RpcMethod method);
+
     /// <inheritdoc cref="EndpointSelector.FindShunned"/>
-    List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces);
+    List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method);
 
     /// <summary>Whether a server that isn't excluded can take a call.</summary>
     bool HasRoom(RpcEndpoint[] excluded);

@@ -5,7 +5,8 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>Selects and leases a server of one target. It never waits, and doesn't know the call.</summary>
 internal sealed class ServerPicker(
-    EndpointSelector selector, SubchannelPool subchannels, UnimplementedMethods unimplemented, Outage outage) : IServerView
+    EndpointSelector selector, SubchannelPool subchannels, UnimplementedMethods unimplemented, Outage outage, SlotLines lines)
+    : IServerView
 {
     /// <summary>The subchannel of a fixed address, which the picker never releases.</summary>
     private readonly SubchannelLease? _fixed =
@@ -39,7 +40,7 @@ internal sealed class ServerPicker(
             || selector.TrySelect(route, excluded, out server, method);
         var counted = EndpointSelector.IsLoad(method) ? server : null;
         return isSelected
-            ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(counted)) { CountedAt = counted, Line = FindLine(route) }
+            ? new Attempt(server, _fixed ?? subchannels.TryUse(server) ?? NoLease(counted)) { CountedAt = counted }
             : default;
     }
 
@@ -52,6 +53,33 @@ internal sealed class ServerPicker(
         return attempt;
     }
 
+    /// <summary>Returns an attempt for a call's turn; none if the server is gone or has reached MaxCallsPerServer.</summary>
+    public Attempt Pick(RpcMethod method, Turn turn)
+    {
+        var server = turn.Server.Endpoint;
+        if (subchannels.TryUse(server) is not { } lease)
+        {
+            return default;
+        }
+
+        if (turn is { Kind: TurnKind.Visit, Server.TakesAsks: true })
+        {
+            return new Attempt(server, lease);
+        }
+
+        if (selector.TrySelectOffered(server, method))
+        {
+            return new Attempt(server, lease) { CountedAt = server };
+        }
+
+        lease.Dispose();
+        return default;
+    }
+
+    public bool TakesAsks(RpcEndpoint server, RpcMethod method) => subchannels.Find(server)?.Slots?.Limits(method) == true;
+
+    public bool HasLine(RpcEndpoint server, RpcMethod method) => lines.WaitAt(server, method) && TakesAsks(server, method);
+
     public bool IsSteady(RpcEndpoint server)
     {
         using var lease = subchannels.TryUse(server);
@@ -59,15 +87,12 @@ internal sealed class ServerPicker(
         return lease is { Subchannel.IsSteady: true };
     }
 
-    /// <summary>Leases a subchannel for a call that isn't load.</summary>
-    public SubchannelLease Lease(RpcEndpoint server) => subchannels.Use(server);
-
     public bool IsConnected(RpcEndpoint server) => subchannels.IsConnected(server);
 
     public bool Lacks(RpcEndpoint server, RpcMethod method) => unimplemented.Of(method).Contains(server);
 
-    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method, bool hasPlaces) =>
-        selector.FindShunned(route, method, hasPlaces);
+    public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method) =>
+        selector.FindShunned(route, method);
 
     public bool HasRoom(RpcEndpoint[] excluded) => selector.HasRoom(excluded);
 

@@ -1,3 +1,5 @@
+using RpcNet.Queues;
+
 namespace RpcNet.Client.Internal;
 
 internal enum StepKind
@@ -26,7 +28,7 @@ internal enum StepKind
     /// <summary>Wait for the target's first list of servers.</summary>
     WaitForResolver,
 
-    /// <summary>Wait in the queues where the call has places, until one of the waits has ended.</summary>
+    /// <summary>Wait for a turn in the call's <see cref="SlotLine"/>.</summary>
     WaitForSlot,
     Pause,
     Fail,
@@ -43,8 +45,11 @@ internal readonly record struct Step(StepKind Kind, string Reason, TimeSpan Dura
     /// <summary>The server's metadata that came with <see cref="Fault"/>.</summary>
     public ReceivedMetadata? Received { get; init; }
 
-    /// <summary>What the request says about the call's wait for a slot. See <see cref="SlotTickets"/>.</summary>
-    public long SlotTicket { get; init; }
+    /// <summary>With <see cref="StepKind.Send"/>: what the request says about the call's wait for a slot.</summary>
+    public SlotRequest? Slot { get; init; }
+
+    /// <summary>With <see cref="StepKind.WaitForSlot"/>: what the call brings into the line.</summary>
+    public LineEntry? Entry { get; init; }
 
     /// <summary>Whether the call has found the target without a working server.</summary>
     public bool IsOutage { get; init; }

@@ -127,11 +127,11 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
                 ExceptionDispatchInfo.Throw(outcome.Fault);
             }
 
-            _attempt = outcome.Result.Attempt;
+            _attempt = outcome.Attempt;
             Server = _attempt.Endpoint.Name;
             call.Loop.OnItems();
             call.DeliverMetadata();
-            return outcome.Result.HasItem;
+            return outcome.Result;
         }
 
         public async ValueTask DisposeAsync()
@@ -146,7 +146,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
 
         private ValueTask DisposeItemsAsync() => Items is null ? default : Items.DisposeAsync();
 
-        private ValueTask<RunOutcome<(Attempt Attempt, bool HasItem)>> ResumeAsync(RpcFaultException lost)
+        private ValueTask<RunOutcome<bool>> ResumeAsync(RpcFaultException lost)
         {
             call.CancellationToken.ThrowIfCancellationRequested();
 
@@ -157,7 +157,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
             return call.Loop.RunAsync(ReadFirstAsync, failed, fault: lost);
         }
 
-        private async ValueTask<(Attempt Attempt, bool HasItem)> ReadFirstAsync(Attempt attempt)
+        private async ValueTask<bool> ReadFirstAsync(Attempt attempt)
         {
             await DisposeItemsAsync().ConfigureAwait(false);
             Items = send(attempt).GetAsyncEnumerator(call.CancellationToken);
@@ -165,7 +165,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
 
             // The empty chunk that begins a resumed Stream isn't progress. Otherwise the attempts would never run out.
             var isEmptyStart = hasItem && Server is not null && Items.Current is RpcStreamChunk { Bytes.IsEmpty: true };
-            return (attempt, isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem);
+            return isEmptyStart ? await Items.MoveNextAsync().ConfigureAwait(false) : hasItem;
         }
     }
 }

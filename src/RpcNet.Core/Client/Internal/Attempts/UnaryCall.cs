@@ -115,9 +115,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             }
 
             var first = Pick([]);
-            if (!IsReady(first))
+            var isReady = IsReady(first);
+            if (!isReady || HidesTickets(first))
             {
-                return LoopAsync(first, fault: null);
+                return LoopAsync(first, isReady, fault: null);
             }
 
             _first = Begin(first);
@@ -135,8 +136,8 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private ValueTask<TResponse> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private ValueTask<TResponse> LoopAsync(Attempt first, RpcFaultException? fault) =>
-        FinishAsync(Loop.RunAsync(SendAsync, first, fault: fault));
+    private ValueTask<TResponse> LoopAsync(Attempt first, bool isReady, RpcFaultException? fault) =>
+        FinishAsync(Loop.RunAsync(SendAsync, first, isReady, fault));
 
     private ValueTask<TResponse> SendAsync(Attempt attempt) => SendAsync(attempt, Deadline.Remaining);
 
@@ -205,7 +206,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _first = default;
         if (first.Exists && error is RpcFaultException fault)
         {
-            RunAsCaller(_ => Await(LoopAsync(first, fault)));
+            RunAsCaller(_ => Await(LoopAsync(first, isReady: false, fault)));
             return;
         }
 

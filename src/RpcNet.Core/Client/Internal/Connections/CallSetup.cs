@@ -1,4 +1,5 @@
 using RpcNet.Framing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -22,7 +23,11 @@ internal readonly record struct CallSetup(
     /// <summary><see cref="FrameFlags.TakesTicket"/> or none.</summary>
     public FrameFlags Flags { get; init; }
 
-    public long SlotTicket { get; init; }
+    /// <summary>Null for a first attempt, which runs if a slot is free.</summary>
+    public SlotRequest? Slot { get; init; }
+
+    /// <summary>Null if the attempt has no filters or can't get a ticket.</summary>
+    public FilterRun? Filters { get; init; }
 
     /// <summary>Whether a forwarded or built-in call has been counted against the connection that it uses.</summary>
     public bool HasPlace { get; init; }

@@ -21,6 +21,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
 {
     private readonly CallSetup _setup;
     private readonly IServiceProvider? _services;
+    private Func<ValueTask>? _renew;
     private bool _hasResponse;
 
     /// <summary>Whether a filter has set the request, or has got an object that it may have changed.</summary>
@@ -102,6 +103,8 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     /// <exception cref="RpcFaultException">Internal; a filter has neither called next nor set the response.</exception>
     public TResponse FinalResponse => _hasResponse || typeof(TResponse) == typeof(RpcEmpty) ? TypedResponse! : throw CreateNoResponseFault();
 
+    public FilterRun? Filters => _setup.Filters;
+
     private MessageSnapshot<TRequest>? Arguments => (MessageSnapshot<TRequest>?)_setup.Arguments;
 
     public RpcFaultException CreateNoResponseFault()
@@ -114,13 +117,34 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     public CallSetup StartAttempt()
     {
         ResetAnswer();
-        return _setup with
+        return (Filters?.Current?.Setup ?? _setup) with
         {
             Arguments = _hasOwnRequest ? Arguments?.TakeOther(TypedRequest) : Arguments,
             Metadata = _setup.IsForwarded ? _setup.Metadata : RequestMetadataOrNull,
             Context = this,
         };
     }
+
+    /// <summary>Waits until a call with a ticket has its next attempt. Throws the fault if the filters have to see it.</summary>
+    public async ValueTask PauseAsync(RpcFaultException ticket)
+    {
+        if (Filters is null || !Filters.TryPause(ticket, out var resumed))
+        {
+            throw ticket;
+        }
+
+        await resumed.ConfigureAwait(false);
+        foreach (var renew in Delegate.EnumerateInvocationList(_renew))
+        {
+            await renew().ConfigureAwait(false);
+        }
+    }
+
+    internal override void RenewAfterWait(string key, Func<ValueTask> addAgain) => _renew += () =>
+    {
+        RequestMetadata.Remove(key);
+        return addAgain();
+    };
 
     /// <summary>Keeps the metadata for the caller as the filters have left it.</summary>
     public void DeliverMetadata()

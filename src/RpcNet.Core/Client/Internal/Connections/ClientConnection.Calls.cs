@@ -47,10 +47,10 @@ internal sealed partial class ClientConnection
         try
         {
             var serializer = SerializerOf(method);
-            Extension.Write(buffer, setup, timeout, serializer, joinsBatch: lane.Writer.HasBatch);
+            Extension.Write(buffer, setup, timeout, serializer, method, isInLane: true, joinsBatch: lane.Writer.HasBatch);
             var extensionLength = buffer.Count;
             var (payloadLength, flags) =
-                WriteRequest(method, method.Request, request, setup.Arguments, buffer, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
+                RequestWriter.Write(this, method, method.Request, request, setup, buffer, Math.Max(MessageLimit.Bytes, MaxInlineBytes));
             tookSlot = payloadLength <= MaxInlineBytes;
             if (!tookSlot || (_laneChoice.ShouldAvoidLanes() && HasSpareStreams))
             {
@@ -106,24 +106,6 @@ internal sealed partial class ClientConnection
         }
     }
 
-    /// <summary>Appends a call's arguments, in the form that the server reads.</summary>
-    /// <param name="arguments">See <see cref="CallSetup.Arguments"/>.</param>
-    /// <inheritdoc cref="PayloadCompression.Write"/>
-    public (int Length, FrameFlags Flags) WriteRequest<T>(
-        RpcMethod method, RpcMarshaller<T> marshaller, in T request, MessageSnapshot? arguments, PooledBufferWriter buffer, int maxBytes)
-    {
-        var fitted = Parameters.Fit(method, marshaller);
-        var serializer = SerializerOf(method);
-        if (arguments is not MessageSnapshot<T> snapshot)
-        {
-            return Compression.Write(fitted, serializer, buffer, request, maxBytes);
-        }
-
-        return snapshot.TryAppend(fitted, serializer, Compression, buffer, maxBytes, out var written)
-            ? written
-            : Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
-    }
-
     // The limit on small calls is the same whether or not they avoid the lanes.
     private async ValueTask<TResponse> KeepSlotAsync<TResponse>(int slot, ValueTask<TResponse> response)
     {
@@ -155,7 +137,7 @@ internal sealed partial class ClientConnection
         }
 
         MakeRoom();
-        var waiter = _slotWaiters.Add();
+        var waiter = _roomWaiters.Add();
         if (!IsReady || _calls.Used < _calls.Capacity)
         {
             // A slot has become free in the meantime.
@@ -177,9 +159,9 @@ internal sealed partial class ClientConnection
     // This waiter no longer needs its wake-up, so the next one gets it.
     private void CancelWait(LinkedListNode<TaskCompletionSource> waiter)
     {
-        if (!_slotWaiters.Remove(waiter))
+        if (!_roomWaiters.Remove(waiter))
         {
-            _slotWaiters.WakeNext();
+            _roomWaiters.WakeNext();
         }
     }
 
@@ -262,7 +244,7 @@ internal sealed partial class ClientConnection
     private void WakeAllWaiters()
     {
         Streams.Interrupt();
-        while (_slotWaiters.WakeNext())
+        while (_roomWaiters.WakeNext())
         {
         }
     }
@@ -447,7 +429,7 @@ internal sealed partial class ClientConnection
     {
         if (_calls.TryRelease(callId))
         {
-            _slotWaiters.WakeNext();
+            _roomWaiters.WakeNext();
             OnCallEnded();
         }
     }
@@ -455,7 +437,7 @@ internal sealed partial class ClientConnection
     private void ReturnSlot(int slot)
     {
         _calls.ReturnUnused(slot);
-        _slotWaiters.WakeNext();
+        _roomWaiters.WakeNext();
         OnCallEnded();
     }
 
@@ -464,7 +446,7 @@ internal sealed partial class ClientConnection
     {
         if (_calls.Used < _calls.Capacity)
         {
-            _slotWaiters.WakeNext();
+            _roomWaiters.WakeNext();
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SlotWaiters _slotWaiters = new();
+    private readonly RoomWaiters _roomWaiters = new();
     private readonly ConcurrentDictionary<Task, byte> _readers = new();
     private readonly Lock _largeGate = new();
     private readonly Dictionary<uint, LaneAttempt> _largeResponses = [];

@@ -28,6 +28,15 @@ internal interface ICallOwner
     /// <summary>Whether it's a long call of RpcNet that ends when the application needs its room. Its caller asks again.</summary>
     bool Yields => false;
 
+    /// <summary>The time since the call began.</summary>
+    TimeSpan Age => TimeSpan.Zero;
+
+    /// <summary>See <see cref="RpcCallContext.HeldLimits"/>.</summary>
+    long[]? HeldLimits => null;
+
+    /// <summary>Warns if a handler's call waits long for a limit of the client. Dispose the result after the wait.</summary>
+    IDisposable? WatchWait(string limit) => null;
+
     /// <summary>Returns whether the call may run again, and another connection can take it.</summary>
     bool CanMove();
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -12,7 +13,7 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
     /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
     public void Write(
         PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
-        RpcMethod? method = null, bool joinsBatch = false)
+        RpcMethod method, bool isInLane, bool joinsBatch = false)
     {
         if (setup.User is not null && !peer.AcceptsUsers)
         {
@@ -24,15 +25,24 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             throw Faults.CannotForward(options.EndPoint);
         }
 
+        var isLimited = peer.Slots?.Limits(method) == true;
+        if (setup.Slot is { OnlyAsks: true } && !isLimited)
+        {
+            // This server would run the call.
+            throw Faults.Unavailable($"Another server has taken the place of {options.EndPoint}.", mayHaveExecuted: false);
+        }
+
         var extension = new FrameExtension
         {
             TimeoutMicroseconds = timeout is { } t ? Math.Max(1, (long)t.TotalMicroseconds) : null,
             Metadata = setup.Metadata,
             IsForwarded = setup.IsForwarded,
             User = setup.User,
-            Ticket = setup.SlotTicket,
+            Ticket = setup.Slot?.Ticket ?? SlotTickets.None,
+            Slot = isLimited ? [(long)(setup.Slot?.Mode ?? SlotMode.Run), SlotMessage.ToNumber(setup.Owner.Age)] : null,
+            HeldLimits = setup.Owner.HeldLimits,
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
-            Method = method?.FullName,
+            Method = isInLane ? null : method.FullName,
         };
         if ((timeout is not null || !joinsBatch) && peer.Clock is not null && time == TimeProvider.System)
         {
@@ -55,10 +65,17 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             extension.Write(buffer);
         }
 
-        if (extension.Sent is not null && buffer.Count - start > _maxBytes)
+        if (buffer.Count - start > _maxBytes)
         {
-            // The time never takes the room of the application's metadata.
+            // What a call can do without never takes the room of the application's metadata.
             extension.Sent = null;
+            extension.HeldLimits = null;
+            if (setup.Slot is not { OnlyAsks: true })
+            {
+                extension.Slot = null;
+                extension.Ticket = Math.Min(extension.Ticket, SlotTickets.None);
+            }
+
             buffer.Truncate(start);
             extension.Write(buffer);
         }

@@ -41,6 +41,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     public ICallOwner Owner => _setup.Owner;
 
+    /// <summary>The room that a forwarded or built-in call takes until it ends.</summary>
+    public IDisposable? Place { get; set; }
+
     public static ValueTask<StreamAttempt> OpenAsync(
         ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
         connection.Parameters.NeedsProbe(method)
@@ -89,6 +92,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
             opening = connection.Transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
+            using var warning = opening.IsCompleted ? null : setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
             return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime);
         }
         catch (Exception e)
@@ -139,14 +143,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
     }
 
     public static async ValueTask<TOutput> ClientStreamingAsync<TRequest, TInput, TOutput>(
-        ClientConnection connection,
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        CallSetup setup,
-        CancellationToken cancellationToken)
+        StreamAttempt call, RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput> input)
     {
-        var call = await OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
             await call.SendAsync(method, request, input).ConfigureAwait(false);
@@ -204,6 +202,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _disposed = true;
             await _lifetime.Limit(CloseAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _lifetime.Dispose();
+            Place?.Dispose();
         }
     }
 
@@ -237,8 +236,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends the request and starts to send the input. An input can be read only once. So if another server could take the call, the
-    /// input waits until this one has accepted it.
+    /// Sends the request and starts to send the input. An input can be read only once. So if the call could be sent again, the
+    /// input waits until this server has accepted it.
     /// </summary>
     private async ValueTask SendAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method, TRequest request, IAsyncEnumerable<TInput>? input)
@@ -247,7 +246,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             await SendRequestAsync(method.Request, request, FrameFlags.EndOfInput).ConfigureAwait(false);
         }
-        else if (_connection.Peer.SendsAccepted && Owner.SurvivesRefusal)
+        else if (_connection.Peer.SendsAccepted && (Owner.SurvivesRefusal || _connection.Peer.Slots?.Limits(method) == true))
         {
             await SendRequestAsync(method.Request, request, FrameFlags.AwaitsAcceptance).ConfigureAwait(false);
             _sendWhenAccepted = () => SendItemsAsync(input, method.Input);
@@ -275,7 +274,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         try
         {
             var limit = _connection.MessageLimit;
-            var (length, flags) = _connection.WriteRequest(_method, marshaller, request, _setup.Arguments, buffer, limit.Bytes);
+            var (length, flags) = RequestWriter.Write(_connection, _method, marshaller, request, _setup, buffer, limit.Bytes);
             limit.Check(length);
             return new SerializedMessage(buffer, 0, flags);
         }
@@ -287,8 +286,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     private async ValueTask WriteRequestAsync(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
     {
+        RequestWriter.ThrowIfUninvited(_connection, _method, _setup, message.Payload.Length);
         using var extension = new PooledBufferWriter();
-        _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method);
+        _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
         _writer.AppendVarInt(StreamType.Call);
         flags |= _setup.Flags;
         try

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
@@ -37,42 +36,6 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
 
     private int OwnShare => isForBuiltIn ? 0 : options.Connections * _perConnection / 2;
 
-    /// <exception cref="RpcFaultException">ResourceExhausted, nothing was sent: all connections are full.</exception>
-    public async ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
-        RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, TimeSpan? timeout, CancellationToken token)
-    {
-        using var place = Enter();
-        return await place.Subchannel.InvokeUnaryAsync(method, request, setup with { HasPlace = true }, timeout, token)
-            .ConfigureAwait(false);
-    }
-
-    public async ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput> input,
-        CallSetup setup,
-        CancellationToken token)
-    {
-        using var place = Enter();
-        return await place.Subchannel.InvokeClientStreamingAsync(method, request, input, setup with { HasPlace = true }, token)
-            .ConfigureAwait(false);
-    }
-
-    public async IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
-        RpcStreamingMethod<TRequest, TInput, TOutput> method,
-        TRequest request,
-        IAsyncEnumerable<TInput>? input,
-        CallSetup setup,
-        [EnumeratorCancellation] CancellationToken token)
-    {
-        using var place = Enter();
-        var items = place.Subchannel.InvokeStreaming(method, request, input, setup with { HasPlace = true }, token);
-        await foreach (var item in items.ConfigureAwait(false))
-        {
-            yield return item;
-        }
-    }
-
     /// <inheritdoc cref="ISubchannel.CloseAsync"/>
     public Task CloseAsync(string? reason)
     {
@@ -84,7 +47,8 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
         }
     }
 
-    private Place Enter()
+    /// <exception cref="RpcFaultException">ResourceExhausted, nothing was sent: all connections are full.</exception>
+    public Place Enter()
     {
         var capacity = own.CallCapacity;
         lock (_gate)
@@ -142,7 +106,7 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
     };
 
     /// <summary>A subchannel and its forwarded calls. Each of them disposes it once.</summary>
-    private sealed class Place(ForwardedCalls owner, Subchannel subchannel) : IDisposable
+    internal sealed class Place(ForwardedCalls owner, Subchannel subchannel) : IDisposable
     {
         public Subchannel Subchannel => subchannel;
 

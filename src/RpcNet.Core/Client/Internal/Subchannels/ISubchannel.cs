@@ -1,4 +1,5 @@
 using RpcNet.Diagnostics;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -22,6 +23,9 @@ internal interface ISubchannel
 
     /// <summary>Measures the calls that are made without a channel; null if they aren't measured.</summary>
     ClientTelemetry? Telemetry => null;
+
+    /// <summary>Null without a connection, and for a server before RpcNet 0.5.</summary>
+    SlotSettings? Slots => null;
 
     TimeProvider Time => TimeProvider.System;
 

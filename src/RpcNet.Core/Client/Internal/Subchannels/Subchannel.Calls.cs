@@ -14,9 +14,14 @@ internal sealed partial class Subchannel
         CallSetup setup,
         TimeSpan? timeout,
         CancellationToken cancellationToken) =>
-        FindPlaces(method, setup) is { } places ? places.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
-        : _pipelines.IsEmpty || SlotTickets.Owns(method) ? SendUnaryAsync(method, request, setup, timeout, cancellationToken)
-        : FilterUnaryAsync(method, request, setup, cancellationToken);
+        HasFilters(method)
+            ? FilterUnaryAsync(method, request, setup, cancellationToken)
+            : SendUnaryAsync(method, request, setup, timeout, cancellationToken);
+
+    private bool HasFilters(RpcMethod method) => !_pipelines.IsEmpty && !SlotTickets.Owns(method);
+
+    /// <summary>After a wait for a slot, a run of the filters goes on at the server that has the slot.</summary>
+    private Subchannel TargetOf(FilterRun? filters) => (Subchannel?)filters?.Current?.Subchannel ?? this;
 
     /// <summary>RpcNet's own calls avoid a full connection. Those that would have to yield avoid one that is half full.</summary>
     private ForwardedCalls? FindPlaces(RpcMethod method, in CallSetup setup) =>
@@ -35,8 +40,13 @@ internal sealed partial class Subchannel
         TimeSpan? timeout,
         CancellationToken cancellationToken)
     {
+        if (FindPlaces(method, setup) is { } places)
+        {
+            return SendUnaryInPlaceAsync(places, method, request, setup with { HasPlace = true }, cancellationToken);
+        }
+
         var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
-        if (!hasEnded && TryGetReady() is { } connection)
+        if (!hasEnded && TryGetReady(setup.Slot) is { } connection)
         {
             try
             {
@@ -52,6 +62,14 @@ internal sealed partial class Subchannel
         }
 
         return SendUnaryWhenReadyAsync(method, request, setup, cancellationToken);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static async ValueTask<TResponse> SendUnaryInPlaceAsync<TRequest, TResponse>(
+        ForwardedCalls places, RpcUnaryMethod<TRequest, TResponse> method, TRequest request, CallSetup setup, CancellationToken token)
+    {
+        using var place = places.Enter();
+        return await place.Subchannel.SendUnaryAsync(method, request, setup, setup.Deadline.Remaining, token).ConfigureAwait(false);
     }
 
     /// <summary>Sends a call that has to wait for a connection, for room in a lane or for a slot.</summary>
@@ -79,6 +97,7 @@ internal sealed partial class Subchannel
 
                 awaited?.WakeNextWaiter();
                 awaited = null;
+                using var warning = setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
                 await connection.WaitForCapacityAsync(scope.Token).ConfigureAwait(false);
                 awaited = connection;
             }
@@ -127,16 +146,7 @@ internal sealed partial class Subchannel
         CancellationToken cancellationToken)
     {
         var context = new ClientCallContext<TRequest, TResponse>(method, request, setup, _options.Services, cancellationToken);
-        var pipeline = _pipelines.Get(method, this, static channel => [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))] async ValueTask (RpcCallContext context) =>
-        {
-            var call = (ClientCallContext<TRequest, TResponse>)context;
-            call.TypedResponse = await channel.SendUnaryAsync(
-                (RpcUnaryMethod<TRequest, TResponse>)call.Method,
-                call.TypedRequest,
-                call.StartAttempt(),
-                call.RemainingTime,
-                call.CancellationToken).ConfigureAwait(false);
-        });
+        var pipeline = _pipelines.Get(method, this, static channel => channel.SendFilteredAsync<TRequest, TResponse>);
         try
         {
             await pipeline(context).ConfigureAwait(false);
@@ -149,6 +159,27 @@ internal sealed partial class Subchannel
         return context.FinalResponse;
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask SendFilteredAsync<TRequest, TResponse>(RpcCallContext context)
+    {
+        var call = (ClientCallContext<TRequest, TResponse>)context;
+        var method = (RpcUnaryMethod<TRequest, TResponse>)call.Method;
+        while (true)
+        {
+            try
+            {
+                call.TypedResponse = await TargetOf(call.Filters)
+                    .SendUnaryAsync(method, call.TypedRequest, call.StartAttempt(), call.RemainingTime, call.CancellationToken)
+                    .ConfigureAwait(false);
+                return;
+            }
+            catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+            {
+                await call.PauseAsync(e).ConfigureAwait(false);
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
         RpcStreamingMethod<TRequest, TInput, TOutput> method,
@@ -157,18 +188,23 @@ internal sealed partial class Subchannel
         CallSetup setup,
         CancellationToken cancellationToken)
     {
-        if (FindPlaces(method, setup) is { } places)
-        {
-            return await places.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken).ConfigureAwait(false);
-        }
-
         var context = new ClientCallContext<TRequest, TOutput>(method, request, setup, _options.Services, cancellationToken);
         RpcFilterDelegate terminal = async _ =>
         {
-            context.Connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-            context.TypedResponse = await StreamAttempt.ClientStreamingAsync(
-                context.Connection, method, context.TypedRequest, input, context.StartAttempt(), cancellationToken)
-                .ConfigureAwait(false);
+            while (true)
+            {
+                try
+                {
+                    var call = await OpenStreamAsync(context).ConfigureAwait(false);
+                    context.TypedResponse =
+                        await StreamAttempt.ClientStreamingAsync(call, method, context.TypedRequest, input).ConfigureAwait(false);
+                    return;
+                }
+                catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+                {
+                    await context.PauseAsync(e).ConfigureAwait(false);
+                }
+            }
         };
         try
         {
@@ -189,16 +225,60 @@ internal sealed partial class Subchannel
         IAsyncEnumerable<TInput>? input,
         CallSetup setup,
         CancellationToken cancellationToken) =>
-        FindPlaces(method, setup) is { } places ? places.InvokeStreaming(method, request, input, setup, cancellationToken)
-        : _pipelines.IsEmpty
-            ? StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, cancellationToken), method, request, input)
-        : FilterStreamingAsync(method, request, input, setup, cancellationToken);
+        HasFilters(method)
+            ? FilterStreamingAsync(method, request, input, setup, cancellationToken)
+            : StreamAttempt.StreamAsync(() => OpenStreamAsync(method, setup, cancellationToken), method, request, input);
+
+    private ValueTask<StreamAttempt> OpenStreamAsync<TRequest, TResponse>(ClientCallContext<TRequest, TResponse> context) =>
+        TargetOf(context.Filters).OpenStreamAsync(context.Method, context.StartAttempt(), context.CancellationToken);
 
     private async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
-        var connection = await GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-        setup.Context?.Connection = connection;
-        return await StreamAttempt.OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
+        var place = FindPlaces(method, setup)?.Enter();
+        try
+        {
+            setup = setup with { HasPlace = place is not null };
+            var connection = await (place?.Subchannel ?? this).GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
+            setup.Context?.Connection = connection;
+            var attempt = await StreamAttempt.OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
+            attempt.Place = place;
+            return attempt;
+        }
+        catch
+        {
+            place?.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Reads a response stream whose first answer may be a ticket.</summary>
+    private async IAsyncEnumerable<TOutput> ReadPastTicketsAsync<TRequest, TInput, TOutput>(
+        ClientCallContext<TRequest, IAsyncEnumerable<TOutput>> context, IAsyncEnumerable<TOutput> response, IAsyncEnumerable<TInput>? input)
+    {
+        var method = (RpcStreamingMethod<TRequest, TInput, TOutput>)context.Method;
+        while (true)
+        {
+            var items = response.GetAsyncEnumerator();
+            await using var disposal = items.ConfigureAwait(false);
+            bool hasItem;
+            try
+            {
+                hasItem = await items.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+            {
+                await context.PauseAsync(e).ConfigureAwait(false);
+                response = StreamAttempt.StreamAsync(() => OpenStreamAsync(context), method, context.TypedRequest, input);
+                continue;
+            }
+
+            for (; hasItem; hasItem = await items.MoveNextAsync().ConfigureAwait(false))
+            {
+                yield return items.Current;
+            }
+
+            yield break;
+        }
     }
 
     private async IAsyncEnumerable<TOutput> FilterStreamingAsync<TRequest, TInput, TOutput>(
@@ -213,8 +293,9 @@ internal sealed partial class Subchannel
         StreamAttempt? call = null;
         RpcFilterDelegate terminal = async _ =>
         {
-            var opened = call = await OpenStreamAsync(method, context.StartAttempt(), cancellationToken).ConfigureAwait(false);
-            context.TypedResponse = StreamAttempt.StreamAsync(() => new(opened), method, context.TypedRequest, input);
+            var opened = call = await OpenStreamAsync(context).ConfigureAwait(false);
+            var response = StreamAttempt.StreamAsync(() => new(opened), method, context.TypedRequest, input);
+            context.TypedResponse = setup.Filters is null ? response : ReadPastTicketsAsync(context, response, input);
         };
         try
         {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -77,6 +78,8 @@ internal sealed partial class Subchannel : ISubchannel
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
 
+    public SlotSettings? Slots => FindOpenConnector()?.Usable?.Peer.Slots;
+
     private bool IsAdditional => _main != this;
 
     public PendingConnection? StartConnecting(bool isUrgent)
@@ -117,11 +120,16 @@ internal sealed partial class Subchannel : ISubchannel
         await closing.ConfigureAwait(false);
     }
 
-    private ClientConnection? TryGetReady()
+    private ClientConnection? TryGetReady(SlotRequest? slot)
     {
         if (_connectors.Length == 1)
         {
             return _connectors[0].Ready;
+        }
+
+        if (slot is { ServerId: not 0 } && FindConnectionTo(slot.ServerId) is { } issuer)
+        {
+            return issuer;
         }
 
         var start = Interlocked.Increment(ref _next);
@@ -137,6 +145,10 @@ internal sealed partial class Subchannel : ISubchannel
         return null;
     }
 
+    /// <summary>Behind a load balancer, the connections to one address can lead to different servers.</summary>
+    private ClientConnection? FindConnectionTo(long serverId) =>
+        _connectors.Select(static c => c.Ready).FirstOrDefault(c => c?.Peer.Slots?.ServerId == serverId);
+
     /// <summary>Returns a connection, or fails when the call's time is over.</summary>
     private async ValueTask<ClientConnection> GetConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
@@ -145,7 +157,7 @@ internal sealed partial class Subchannel : ISubchannel
             throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false);
         }
 
-        if (TryGetReady() is { } ready)
+        if (TryGetReady(setup.Slot) is { } ready)
         {
             return ready;
         }

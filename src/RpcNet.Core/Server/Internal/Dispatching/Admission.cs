@@ -10,6 +10,7 @@ internal sealed class Admission(int maxConcurrentCalls)
     private const int MinBuiltInCalls = 65_536;
 
     private CallCounters _calls;
+    private int _waiting;
     private volatile int _maxConcurrentCalls = maxConcurrentCalls;
     private volatile string? _drainReason;
     private volatile bool _drainsOwnHost;
@@ -47,15 +48,19 @@ internal sealed class Admission(int maxConcurrentCalls)
     {
         var limit = method.IsBuiltIn ? Math.Max(MinBuiltInCalls, _maxConcurrentCalls) : _maxConcurrentCalls;
         var calls = Interlocked.Increment(ref CounterOf(method));
-        if (calls <= limit)
+        if (calls <= limit || calls - Volatile.Read(ref _waiting) <= limit)
         {
             method.Load.AddInFlight(1);
             return null;
         }
 
         Interlocked.Decrement(ref CounterOf(method));
-        return new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server has {limit} calls in flight, which is its limit.");
+        return new RpcFaultException(
+            RpcStatusCode.ResourceExhausted, $"The server has {limit} calls in flight, which is its limit. See MaxConcurrentCalls.");
     }
+
+    /// <summary>Calls that wait for a slot have their own limit, so they leave this one to the other methods.</summary>
+    public void AddWaiting(int calls) => Interlocked.Add(ref _waiting, calls);
 
     public void Leave(ServerMethod method)
     {

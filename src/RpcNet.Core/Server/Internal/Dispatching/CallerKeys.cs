@@ -1,4 +1,7 @@
+using System.Net;
 using System.Security.Claims;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace RpcNet.Server.Internal;
 
@@ -8,6 +11,11 @@ internal sealed class CallerKeys(Func<RpcCallContext, string?>? applicationKey =
 {
     /// <summary>Returns equal keys for the calls of one caller. The caller must have been authorized.</summary>
     public object Of(ServerCallContext context) => applicationKey?.Invoke(context) ?? UserOf(context.Call) ?? context.Call.Sender;
+
+    /// <summary>Returns a number for a key, on which all servers agree. The calling process itself is 0.</summary>
+    public static long HashOf(object key) => key is string or IPAddress or ValueTuple<string, string>
+        ? BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{key}")))
+        : 0;
 
     /// <summary>A certificate doesn't count, because all members of a cluster may have the same one.</summary>
     private static object? UserOf(IncomingCall call)

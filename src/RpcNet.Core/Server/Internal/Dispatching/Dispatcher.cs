@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Queues;
 
 namespace RpcNet.Server.Internal;
 
@@ -137,8 +138,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         var method = call.Method;
         var now = time.GetTimestamp();
         var isCounted = false;
-        SlotClaim? slot = null;
-        RpcFaultException? fault;
+        RpcFaultException? fault = null;
         try
         {
             try
@@ -162,22 +162,13 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     }
 
                     await call.ReceiveRequestAsync().ConfigureAwait(false);
-                    method.ReadRequest(context);
-                    if (method.FindSlots?.Invoke(context) is { } queue)
-                    {
-                        slot = await Slots!.EnterAsync(queue, call).ConfigureAwait(false);
-                    }
-                    else if (method.Overload is { IsActive: true } gate)
-                    {
-                        fault = await gate.EnterAsync(call).ConfigureAwait(false);
-                    }
-
+                    fault = await EnterLimitAsync(call).ConfigureAwait(false);
                     if (isStale && fault is null)
                     {
                         await call.CatchUpAsync().ConfigureAwait(false);
                     }
 
-                    fault ??= AbandonedFault(call, slot is null && call.OverloadEntry is null ? now : time.GetTimestamp());
+                    fault ??= AbandonedFault(call, call.SlotGrant is null && call.OverloadEntry is null ? now : time.GetTimestamp());
                 }
 
                 if (fault is null)
@@ -210,7 +201,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
         finally
         {
-            slot?.Dispose();
+            if (call.SlotGrant is not null)
+            {
+                Slots!.Leave(call, fault);
+            }
         }
 
         fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
@@ -221,6 +215,24 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         return fault;
+    }
+
+    /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>
+    private ValueTask<RpcFaultException?> EnterLimitAsync(IncomingCall call)
+    {
+        var method = call.Method;
+        if (call.SlotMode is not (null or SlotMode.Run))
+        {
+            return new(Slots?.AnswerAsk(call) ?? new(RpcStatusCode.InvalidArgument, "The server has no slots to ask for."));
+        }
+
+        method.ReadRequest(call.Context!);
+        if (method.FindSlots?.Invoke(call.Context!) is { } queue)
+        {
+            return Slots!.EnterAsync(queue, call);
+        }
+
+        return method.Overload is { IsActive: true } gate ? gate.EnterAsync(call) : default;
     }
 
     private ServerCallContext CreateContext(IncomingCall call)

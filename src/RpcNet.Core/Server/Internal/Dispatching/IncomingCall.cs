@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Queues;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
@@ -56,6 +57,20 @@ internal abstract class IncomingCall
     public virtual bool TakesTicket => false;
 
     public long SlotTicket { get; protected set; }
+
+    /// <summary>Null unless the client keeps its waiting calls in a line, and takes offers for them.</summary>
+    public SlotMode? SlotMode { get; protected set; }
+
+    /// <summary>How long the call had waited or run elsewhere before it came here.</summary>
+    public TimeSpan AgeAtArrival { get; protected set; }
+
+    /// <summary>Whether the call asks for a ticket without its arguments.</summary>
+    public bool LacksArguments { get; set; }
+
+    public SlotGrant? SlotGrant { get; set; }
+
+    /// <inheritdoc cref="RpcCallContext.HeldLimits"/>
+    public long[]? HeldLimits { get; set; }
 
     /// <summary>The caller's own certificate, which the server's authorities have validated. It identifies the caller.</summary>
     public virtual X509Certificate2? PeerCertificate => null;
@@ -184,6 +199,11 @@ internal abstract class IncomingCall
         _service = null;
         Expiration = null;
         OverloadEntry = null;
+        SlotMode = null;
+        AgeAtArrival = default;
+        LacksArguments = false;
+        SlotGrant = null;
+        HeldLimits = null;
         Method = null!;
         Serializer = null!;
         Metadata = null;

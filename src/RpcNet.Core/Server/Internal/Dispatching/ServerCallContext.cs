@@ -60,6 +60,8 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     internal override bool HasEnded => _call is null;
 
+    internal override long[]? HeldLimits => RunningCall?.HeldLimits;
+
     internal override TimeSpan? StartNestedCall()
     {
         if (RunningCall is not { } call)
@@ -105,7 +107,9 @@ internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, 
 
     public override object? Request
     {
-        get => TypedRequest;
+        get => RunningCall is { LacksArguments: true }
+            ? throw SlotTickets.CreateFault("The server needs the call's arguments.", new(SlotTickets.NeedsArguments))
+            : TypedRequest;
         set => TypedRequest = (TRequest)value!;
     }
 

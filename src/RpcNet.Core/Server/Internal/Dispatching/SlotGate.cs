@@ -1,130 +1,277 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
+using RpcNet.Queues;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>Makes a server's calls wait for their slots: here, or with a ticket at their caller.</summary>
+/// <summary>
+/// Takes a server's calls through their <see cref="SlotQueue"/>. A call without a slot gets a ticket and waits at its
+/// client. It waits here only if its client can't do that, or if its slot is about to be free.
+/// </summary>
 /// <remarks>All members can be called concurrently.</remarks>
-internal sealed class SlotGate(Admission admission, CallerKeys callers, TimeProvider time)
+internal sealed class SlotGate
 {
-    /// <summary>How long a client can ask other servers before it waits. The ticket holds nothing meanwhile.</summary>
-    private static readonly TimeSpan TicketLifetime = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long a slot stays idle for a call that was told to come.</summary>
-    private static readonly TimeSpan GrantLifetime = TimeSpan.FromSeconds(1);
-
-    private readonly ConcurrentDictionary<long, Ticket> _tickets = new();
     private readonly TaskCompletionSource _othersDrain = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ownHostDrains = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Admission _admission;
+    private readonly CallerKeys _callers;
+    private readonly TimeProvider _time;
+    private readonly TicketBook _tickets;
+    private readonly SlotWarnings _warnings;
 
-    public ServerMethod[] CreateMethods() =>
-    [
-        new UnaryServerMethod<long, int>(SlotTickets.Wait, (id, context, _) => WaitWithTicketAsync(id, context.Call)),
-        new UnaryServerMethod<long, int>(SlotTickets.Drop, (id, _, _) => new(Drop(id))),
-    ];
+    public SlotGate(IEnumerable<ServerMethod> limited, Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
+    {
+        var hashes = limited.Take(SlotSettings.MaxMethods).Select(static m => SlotSettings.HashOf(m.Descriptor.FullName));
+        Settings = new SlotSettings(BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue, [.. hashes]);
+        _admission = admission;
+        _callers = callers;
+        _time = time;
+        _tickets = new TicketBook(time);
+        _warnings = new SlotWarnings(Settings.ServerId, time, logger);
+    }
+
+    public SlotSettings Settings { get; }
+
+    private TimeSpan Now => _tickets.Now;
+
+    public ServerMethod[] CreateMethods() => new SlotService(_tickets, WhenDraining).CreateMethods();
 
     /// <summary>Sends away the waiters whose new calls the server would refuse.</summary>
     public void OnDrainStarted()
     {
         _othersDrain.TrySetResult();
-        if (admission.DrainsOwnHost)
+        if (_admission.DrainsOwnHost)
         {
             _ownHostDrains.TrySetResult();
         }
     }
 
-    /// <summary>Returns the call's slot, which the caller disposes.</summary>
-    /// <exception cref="RpcFaultException">The call gets a ticket instead, the queue is full, or the server drains.</exception>
-    public async ValueTask<SlotClaim> EnterAsync(SlotQueue queue, IncomingCall call)
+    /// <summary>Answers an authorized call that only asks for a ticket.</summary>
+    public RpcFaultException AnswerAsk(IncomingCall call)
     {
-        var claim = Take(call.SlotTicket);
-        if (claim is not { HasSlot: true } || claim.Queue != queue)
+        var context = call.Context!;
+        call.LacksArguments = call.SlotMode != SlotMode.AskWithArguments;
+        if (!call.LacksArguments)
         {
-            claim?.Dispose();
-            var isSpare = call.TakesTicket && call.SlotTicket == SlotTickets.WaitsElsewhere;
-            claim = new SlotClaim(queue, callers.Of(call.Context!), call.Method.Load) { IsSpare = isSpare };
-            queue.Enter(claim, waits: !call.TakesTicket);
+            call.Method.ReadRequest(context);
         }
 
-        if (call.TakesTicket && !claim.Outcome.Task.IsCompleted)
+        if (call.Method.FindSlots?.Invoke(context) is not { } queue)
         {
-            throw queue.CreateFault("The call can wait for a slot.", Issue(claim));
+            return SlotTickets.CreateFault("The call needs no slot.", new SlotTicket(SlotTickets.NeedsArguments));
         }
 
-        return await WaitAsync(claim, call).ConfigureAwait(false) switch
+        var caller = _callers.Of(context);
+        lock (queue.Gate)
         {
-            SlotOutcome.Granted => claim,
-            SlotOutcome.QueueFull => throw queue.CreateFault("The queue is full. Try again later, or start more workers."),
-            _ when call.Deadline.HasPassed => throw Faults.DeadlineExceeded(call.Method.Descriptor, mayHaveExecuted: false),
-            _ when call.CancellationToken.IsCancellationRequested => throw new OperationCanceledException(call.CancellationToken),
-            _ => throw Admission.CreateClosedFault(admission.DrainReason!),
-        };
-    }
-
-    private async ValueTask<SlotOutcome> WaitAsync(SlotClaim claim, IncomingCall call)
-    {
-        var outcome = claim.Outcome.Task;
-        Task ended = Task.WhenAny(outcome, call.IsOfOwnHost ? _ownHostDrains.Task : _othersDrain.Task);
-        await ended.WaitAsync(call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (outcome.IsCompleted && !call.CancellationToken.IsCancellationRequested && !call.Deadline.HasPassed)
-        {
-            return await outcome.ConfigureAwait(false);
+            if (queue.TryGrant(caller, Now) is { } grant)
+            {
+                var offer = _tickets.Issue(new Ticket(queue) { Grant = grant }, TicketBook.OfferLifetime(queue));
+                return Issue(new Ticket(queue) { Claim = CreateClaim(call, caller) }, call, offer);
+            }
         }
 
-        claim.Dispose();
-        return SlotOutcome.Gone;
+        return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
     }
 
-    private async ValueTask<int> WaitWithTicketAsync(long id, IncomingCall call)
+    /// <summary>
+    /// Returns null when the call has a slot, and otherwise its ticket or why it doesn't run. <see cref="Leave"/> must
+    /// follow in any case.
+    /// </summary>
+    public async ValueTask<RpcFaultException?> EnterAsync(SlotQueue queue, IncomingCall call)
     {
-        var ticket = _tickets.GetValueOrDefault(id);
-        var isFirstWait = ticket is { IsAwaited: false } && _tickets.TryUpdate(id, ticket with { IsAwaited = true }, ticket);
-        if (!isFirstWait)
+        var caller = _callers.Of(call.Context!);
+        var offer = _tickets.Find(call.SlotTicket);
+        call.SlotGrant = FindGrant(queue, offer, caller);
+        if (call.SlotGrant is null)
         {
-            return (int)SlotOutcome.Gone;
+            // A request that comes too late for its offer stays here. It could be too late each time.
+            var hadOffer = call.SlotTicket < 0;
+            if (!hadOffer && (call.TakesTicket || call.SlotMode is not null))
+            {
+                return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
+            }
+
+            if (await WaitForGrantAsync(queue, call, caller, isCounted: offer?.Grant is null).ConfigureAwait(false) is { } fault)
+            {
+                return fault;
+            }
         }
 
-        ticket!.Expiry.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        ticket.Claim.Queue.Enter(ticket.Claim, waits: true);
-
-        // A silent caller can't come for its slot, so each of its tickets would keep one idle. It asks again when it's back.
-        using var waited = new CancellationTokenSource();
-        var waiting = WaitAsync(ticket.Claim, call).AsTask();
-        if (call.CallerStatus is { } caller
-            && await Task.WhenAny(waiting, caller.WhenSilentAsync(waited.Token)).ConfigureAwait(false) != waiting)
+        if (await StartAsync(queue, call, caller).ConfigureAwait(false))
         {
-            ticket.Claim.Dispose();
+            _warnings.OnStarted(queue, call);
+            return null;
         }
 
-        await waited.CancelAsync().ConfigureAwait(false);
-        var outcome = await waiting.ConfigureAwait(false);
-        ticket.Expiry.Change(GrantLifetime, Timeout.InfiniteTimeSpan);
-        return (int)outcome;
+        return SendAway(queue, call, caller);
     }
 
-    private long Issue(SlotClaim claim)
+    /// <summary>Frees the slot of a call that has a grant.</summary>
+    public void Leave(IncomingCall call, RpcFaultException? fault)
     {
-        // Negative, so that it's none of the reserved values.
-        var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue;
-        var expiry = time.CreateTimer(_ => Drop(id), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _tickets[id] = new Ticket(claim, expiry);
-        expiry.Change(TicketLifetime, Timeout.InfiniteTimeSpan);
-        return id;
+        var grant = call.SlotGrant!;
+        var result = fault is null ? RunResult.Answered : RunResult.Failed;
+
+        // In a chain of services, the deadline can pass at the next server first.
+        if (call.HasCallerLeft || call.Deadline.HasPassed || fault?.Status == RpcStatusCode.DeadlineExceeded)
+        {
+            result = RunResult.GivenUp;
+        }
+
+        lock (grant.Queue.Gate)
+        {
+            grant.Queue.Release(grant, Now, new RunEnd(call.Method.Load, SpanOf(call), result));
+        }
     }
 
-    private int Drop(long id)
+    private static string Describe(SlotQueue queue) => $"{queue.Name} is busy (slots: {queue.Slots}, queue: {queue.MaxWaiting}).";
+
+    /// <summary>Returns the grant of the call's offer, or else that of a free slot.</summary>
+    private SlotGrant? FindGrant(SlotQueue queue, Ticket? offer, object caller)
     {
-        Take(id)?.Dispose();
-        return (int)SlotOutcome.Gone;
+        SlotGrant? grant;
+        lock (queue.Gate)
+        {
+            if (offer is { Grant: { } offered } && offer.Queue == queue)
+            {
+                queue.Lookahead.AddRoundTrip(Now - offered.GrantedAt);
+                if (!offered.IsReleased && _tickets.TryTake(offer))
+                {
+                    return offered;
+                }
+            }
+
+            grant = queue.TryGrant(caller, Now);
+        }
+
+        _tickets.Drop(offer?.Id ?? SlotTickets.None);
+        return grant;
     }
 
-    private SlotClaim? Take(long id)
+    private async ValueTask<RpcFaultException?> WaitForGrantAsync(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
     {
-        _tickets.TryRemove(id, out var ticket);
-        ticket?.Expiry.Dispose();
-        return ticket?.Claim;
+        var claim = CreateClaim(call, caller);
+        SingleWait wait;
+        lock (queue.Gate)
+        {
+            wait = new SingleWait(queue, claim, isCounted, Now);
+        }
+
+        _warnings.OnWaiting(queue, call);
+        await HoldAsync(call, wait.Ended, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        lock (queue.Gate)
+        {
+            queue.Leave(claim);
+        }
+
+        call.SlotGrant = wait.Grant;
+        return wait.Grant is null ? SendAway(queue, call, caller) : null;
     }
 
-    private sealed record Ticket(SlotClaim Claim, ITimer Expiry, bool IsAwaited = false);
+    /// <summary>Returns false if a call that has come ahead of its slot stops waiting for it.</summary>
+    private async ValueTask<bool> StartAsync(SlotQueue queue, IncomingCall call, object caller)
+    {
+        TaskCompletionSource started;
+        TimeSpan limit;
+        lock (queue.Gate)
+        {
+            if (queue.TryStart(call.SlotGrant!, caller, Now))
+            {
+                return true;
+            }
+
+            started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            queue.StartLater(call.SlotGrant!, started.SetResult);
+
+            // If the calls ahead turn out to be long, another server may be free sooner.
+            var canLeave = call.SlotMode is not null || call.TakesTicket;
+            limit = canLeave ? queue.Lookahead.Window : Timeout.InfiniteTimeSpan;
+        }
+
+        _warnings.OnWaiting(queue, call);
+        call.Method.Load.AddWaiting(1);
+        await HoldAsync(call, started.Task, limit).ConfigureAwait(false);
+        call.Method.Load.AddWaiting(-1);
+        return started.Task.IsCompleted;
+    }
+
+    private async ValueTask HoldAsync(IncomingCall call, Task until, TimeSpan limit)
+    {
+        _admission.AddWaiting(1);
+        Task any = Task.WhenAny(until, WhenDraining(call));
+        await any.WaitAsync(limit, _time, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _admission.AddWaiting(-1);
+    }
+
+    /// <summary>Returns the answer for a call that has waited here in vain.</summary>
+    private RpcFaultException SendAway(SlotQueue queue, IncomingCall call, object caller)
+    {
+        if (call.Deadline.HasPassed)
+        {
+            return Faults.DeadlineExceeded(call.Method.Descriptor, mayHaveExecuted: false);
+        }
+
+        call.CancellationToken.ThrowIfCancellationRequested();
+        if (call.SlotMode is not null || call.TakesTicket)
+        {
+            return IssueOrRefuse(queue, call, caller, isCounted: false);
+        }
+
+        return WhenDraining(call).IsCompleted ? Admission.CreateClosedFault(_admission.DrainReason!) : Refuse(queue);
+    }
+
+    private RpcFaultException IssueOrRefuse(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
+    {
+        _warnings.OnWaiting(queue, call);
+        var claim = CreateClaim(call, caller);
+        lock (queue.Gate)
+        {
+            // A client with single tickets may start the call elsewhere without telling, so those hold nothing yet.
+            var entersNow = isCounted && call.SlotMode is not null;
+            var hasRoom = entersNow ? queue.TryEnter(claim, isCounted) : queue.CanEnter(claim, isCounted);
+            if (hasRoom)
+            {
+                return Issue(new Ticket(queue) { Claim = claim, IsCounted = isCounted }, call, SlotTickets.None);
+            }
+        }
+
+        return Refuse(queue);
+    }
+
+    private RpcFaultException Issue(Ticket ticket, IncomingCall call, long offer)
+    {
+        var id = _tickets.Issue(ticket, TicketBook.TicketLifetime);
+        var issued = new SlotTicket(id);
+        if (call.SlotMode is not null)
+        {
+            var caller = CallerKeys.HashOf(ticket.Claim!.CallerKey);
+            issued = new SlotTicket(id, Settings.ServerId, SlotSettings.HashOf(ticket.Queue.Name), caller, offer);
+        }
+
+        return SlotTickets.CreateFault($"{Describe(ticket.Queue)} The call can wait for a slot.", issued);
+    }
+
+    private RpcFaultException Refuse(SlotQueue queue)
+    {
+        _warnings.OnRefused(queue);
+        var message = $"{Describe(queue)} The queue is full. Try again later, or start more workers.";
+        return new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { MayHaveExecuted = false };
+    }
+
+    private SlotClaim CreateClaim(IncomingCall call, object caller)
+    {
+        var span = SpanOf(call);
+        return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span };
+    }
+
+    private CallSpan SpanOf(IncomingCall call)
+    {
+        var start = _time.GetElapsedTime(0, call.ArrivedAt) - call.AgeAtArrival;
+        TimeSpan? end = call.Deadline.Exists ? _time.GetElapsedTime(0, call.Deadline.On(_time)) : null;
+        return new CallSpan(start, CallSpan.Limit(end - start));
+    }
+
+    private Task WhenDraining(IncomingCall call) => call.IsOfOwnHost ? _ownHostDrains.Task : _othersDrain.Task;
 }

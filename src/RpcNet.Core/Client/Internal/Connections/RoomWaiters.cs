@@ -1,7 +1,7 @@
 namespace RpcNet.Client.Internal;
 
-/// <summary>The calls that wait for a slot, in order. A cancelled call is removed immediately.</summary>
-internal sealed class SlotWaiters
+/// <summary>The calls that wait for room on a connection, in order. A cancelled call is removed immediately.</summary>
+internal sealed class RoomWaiters
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<TaskCompletionSource> _waiting = [];

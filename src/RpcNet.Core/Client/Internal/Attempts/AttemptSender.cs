@@ -1,0 +1,84 @@
+namespace RpcNet.Client.Internal;
+
+/// <summary>Sends the attempts of one run of the <see cref="AttemptLoop"/>, and hides their tickets from the filters.</summary>
+internal sealed class AttemptSender<T>(ClientCall call, Func<Attempt, ValueTask<T>> send)
+{
+    private FilterRun? _filters;
+
+    /// <summary>The attempt that has started the filters, without its lease.</summary>
+    private Attempt _first;
+
+    /// <summary>The filters that wait for the next attempt; usually null. They can end meanwhile, as by a timeout.</summary>
+    public Task<T>? Paused { get; private set; }
+
+    /// <summary>Fills in an attempt that is about to be sent.</summary>
+    public Attempt Begin(in Attempt attempt)
+    {
+        var begun = call.Begin(attempt);
+        return Paused is null ? begun : begun with { Received = _first.Received };
+    }
+
+    public ValueTask<T> SendAsync(Attempt attempt)
+    {
+        if (Paused is not null)
+        {
+            return ResumeAsync(attempt, Paused);
+        }
+
+        if (!call.HidesTickets(attempt))
+        {
+            return send(attempt);
+        }
+
+        _filters = new FilterRun();
+        _first = new Attempt(attempt.Endpoint, Lease: null, attempt.Received);
+        return AwaitAsync(send(attempt with { Filters = _filters }).AsTask());
+    }
+
+    /// <summary>Tells paused filters why the call has ended. What they make of that is the call's outcome.</summary>
+    public async ValueTask<RunOutcome<T>> EndAsync(Exception? reason)
+    {
+        var paused = Paused!;
+        Paused = null;
+        _filters!.End(reason);
+        try
+        {
+            return new RunOutcome<T>(await paused.ConfigureAwait(false), Fault: null, _first.Received) { Attempt = _first };
+        }
+        catch (RpcFaultException fault)
+        {
+            return new RunOutcome<T>(default!, fault, _first.Received);
+        }
+    }
+
+    private async ValueTask<T> ResumeAsync(Attempt attempt, Task<T> paused)
+    {
+        try
+        {
+            Paused = null;
+            _filters!.Resume(new FilterRun.Detour(attempt.Subchannel, call.SetupOf(attempt)));
+            return await AwaitAsync(paused).ConfigureAwait(false);
+        }
+        catch (RpcFaultException e) when (MayHaveExpired(e))
+        {
+            return await SendAsync(attempt).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Credentials from before the wait may be too old. A new run of the filters gets fresh credentials.</summary>
+    private bool MayHaveExpired(RpcFaultException fault) =>
+        fault is { MayHaveExecuted: false, Status: RpcStatusCode.Unauthenticated or RpcStatusCode.PermissionDenied } && !call.IsBound;
+
+    private async ValueTask<T> AwaitAsync(Task<T> running)
+    {
+        var ticket = _filters!.Paused;
+        if (await Task.WhenAny(ticket, running).ConfigureAwait(false) == ticket)
+        {
+            Paused = running;
+            throw await ticket.ConfigureAwait(false);
+        }
+
+        _filters.End(reason: null);
+        return await running.ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,77 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// One run of a client's filters that a ticket pauses instead of ending it. The call's next attempt continues the run,
+/// perhaps at another server, so that the filters see only the attempt's real outcome.
+/// </summary>
+/// <remarks>
+/// All members may be called concurrently. Continuations run inline, because a deadline must end the call without the
+/// thread pool.
+/// </remarks>
+internal sealed class FilterRun
+{
+    private readonly Lock _gate = new();
+    private TaskCompletionSource<RpcFaultException> _ticket = new();
+    private TaskCompletionSource? _resumed;
+    private bool _hasEnded;
+
+    /// <summary>Completes with the ticket when the run pauses.</summary>
+    public Task<RpcFaultException> Paused => _ticket.Task;
+
+    /// <summary>Null until the run has been resumed.</summary>
+    public Detour? Current { get; private set; }
+
+    /// <summary>Called below the filters. Returns false if they have to see the fault.</summary>
+    public bool TryPause(RpcFaultException fault, [NotNullWhen(true)] out Task? resumed)
+    {
+        TaskCompletionSource<RpcFaultException> ticket;
+        lock (_gate)
+        {
+            if (_hasEnded || _resumed is not null)
+            {
+                resumed = null;
+                return false;
+            }
+
+            _resumed = new TaskCompletionSource();
+            resumed = _resumed.Task;
+            ticket = _ticket;
+        }
+
+        ticket.SetResult(fault);
+        return true;
+    }
+
+    public void Resume(Detour detour)
+    {
+        TaskCompletionSource resumed;
+        lock (_gate)
+        {
+            Current = detour;
+            resumed = _resumed!;
+            _resumed = null;
+            _ticket = new TaskCompletionSource<RpcFaultException>();
+        }
+
+        resumed.SetResult();
+    }
+
+    /// <summary>Allows no further pause. If the run is paused, the filters get the exception.</summary>
+    public void End(Exception? reason)
+    {
+        TaskCompletionSource? resumed;
+        lock (_gate)
+        {
+            _hasEnded = true;
+            resumed = _resumed;
+        }
+
+        resumed?.TrySetException(reason ?? new OperationCanceledException());
+    }
+
+    /// <summary>Where the run sends the call now.</summary>
+    /// <param name="Subchannel">The server's subchannel.</param>
+    internal sealed record Detour(object Subchannel, CallSetup Setup);
+}

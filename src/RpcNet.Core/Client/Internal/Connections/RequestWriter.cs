@@ -1,0 +1,44 @@
+using RpcNet.Framing;
+using RpcNet.Queues;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>Writes the payload of a request.</summary>
+internal static class RequestWriter
+{
+    /// <summary>Above this size, sending a request in vain costs more than the round trip for asking.</summary>
+    private const int MaxUninvitedBytes = 64 * 1024;
+
+    /// <summary>Appends a call's arguments, in the form that the server reads.</summary>
+    /// <inheritdoc cref="PayloadCompression.Write"/>
+    public static (int Length, FrameFlags Flags) Write<T>(
+        ClientConnection connection, RpcMethod method, RpcMarshaller<T> marshaller, in T request,
+        in CallSetup setup, PooledBufferWriter buffer, int maxBytes)
+    {
+        if (setup.Slot is { Mode: SlotMode.Ask })
+        {
+            return default;
+        }
+
+        var fitted = connection.Parameters.Fit(method, marshaller);
+        var serializer = connection.SerializerOf(method);
+        if (setup.Arguments is not MessageSnapshot<T> snapshot)
+        {
+            return connection.Compression.Write(fitted, serializer, buffer, request, maxBytes);
+        }
+
+        return snapshot.TryAppend(fitted, serializer, connection.Compression, buffer, maxBytes, out var written)
+            ? written
+            : connection.Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
+    }
+
+    /// <exception cref="RpcFaultException">The call must ask for a slot before it sends this many bytes.</exception>
+    public static void ThrowIfUninvited(ClientConnection connection, RpcMethod method, in CallSetup setup, int bytes)
+    {
+        var isUninvited = setup.Slot is null or { OnlyAsks: false, IsInvited: false };
+        if (bytes > MaxUninvitedBytes && isUninvited && connection.Peer.Slots?.Limits(method) == true)
+        {
+            throw SlotTickets.CreateFault("The call asks for a slot before it's sent.", new SlotTicket(SlotTickets.AskFirst));
+        }
+    }
+}

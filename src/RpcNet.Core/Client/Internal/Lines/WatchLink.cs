@@ -1,0 +1,43 @@
+using System.Threading.Channels;
+using RpcNet.Balancing;
+using RpcNet.Queues;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>A link whose messages travel on one call of rpcnet.Slots/Watch.</summary>
+internal sealed class WatchLink(RpcEndpoint server, SlotTicket ticket) : SlotLink(server, ticket)
+{
+    /// <summary>Each call causes a few messages, and a silent server ends the link.</summary>
+    private readonly Channel<SlotMessage> _unsent = Channel.CreateUnbounded<SlotMessage>();
+
+    public override void Send(SlotMessage message) => _unsent.Writer.TryWrite(message);
+
+    public override void Close() => _unsent.Writer.TryComplete();
+
+    /// <summary>Passes on the server's messages until the link is closed or lost.</summary>
+    public async Task RunAsync(SubchannelPool subchannels, Action<SlotMessage> receive)
+    {
+        try
+        {
+            using var lease = subchannels.Use(Server);
+            var owner = new SubchannelInvoker(lease.Subchannel) { Yields = true };
+            var setup = new CallSetup(owner, Deadline: default, Metadata: null, Received: null)
+            {
+                Slot = new SlotRequest(SlotMode.Run, SlotTickets.None) { ServerId = Ticket.ServerId },
+            };
+            var messages = lease.Subchannel.InvokeStreaming(SlotTickets.Watch, Ticket.Id, _unsent.Reader.ReadAllAsync(), setup, default);
+            await foreach (var message in messages.ConfigureAwait(false))
+            {
+                receive(message);
+            }
+        }
+        catch (Exception e) when (e is RpcFaultException or ObjectDisposedException)
+        {
+            // The line's calls visit the server again, and learn what's wrong.
+        }
+        finally
+        {
+            Close();
+        }
+    }
+}

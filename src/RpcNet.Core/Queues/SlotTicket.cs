@@ -1,0 +1,20 @@
+namespace RpcNet.Queues;
+
+/// <summary>A server's permission to wait for one of its slots.</summary>
+/// <param name="ServerId">See <see cref="SlotSettings.ServerId"/>.</param>
+/// <param name="Queue">Names the limit. All servers use the same number for it.</param>
+/// <param name="Caller">Names the caller. All servers use the same number for it.</param>
+/// <param name="Offer">A free slot that the server keeps for the client; 0 for none.</param>
+internal sealed record SlotTicket(long Id, long ServerId = 0, long Queue = 0, long Caller = 0, long Offer = 0)
+{
+    /// <summary>Whether the ticket is good for only one call, like all tickets of RpcNet 0.4.</summary>
+    public bool IsSingle => ServerId == 0;
+
+    /// <summary>What travels beside the id.</summary>
+    public long[]? Terms => IsSingle ? null : [ServerId, Queue, Caller, Offer];
+
+    public static SlotTicket Read(RpcFaultException fault) =>
+        fault.SlotTerms is [var server, var queue, var caller, var offer, ..]
+            ? new(fault.SlotTicket, server, queue, caller, offer)
+            : new(fault.SlotTicket);
+}

@@ -1,0 +1,52 @@
+using RpcNet.Queues;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>
+/// A caller's wish for slots: one call that waits at the server, a ticket, or all calls that wait at one client.
+/// Only the <see cref="SlotQueue"/> changes the counts.
+/// </summary>
+internal sealed class SlotClaim(object callerKey, MethodLoad load) : Waiter
+{
+    public object CallerKey => callerKey;
+
+    public MethodLoad Load => load;
+
+    /// <summary>Null until somebody waits with the claim.</summary>
+    public IClaimOwner? Owner { get; set; }
+
+    /// <summary>Null while the claim isn't in the <see cref="WaitingRoom"/>.</summary>
+    public SlotCaller? Caller { get; set; }
+
+    public LinkedListNode<SlotClaim>? Node { get; set; }
+
+    /// <summary>The calls that count against MaxWaiting.</summary>
+    public int Counted { get; set; }
+
+    public int Wanted { get; set; }
+}
+
+/// <summary>Learns what a queue has decided about a claim. It must not call the queue back.</summary>
+internal interface IClaimOwner
+{
+    void OnGranted(SlotGrant grant, Outlook? outlook);
+
+    /// <summary>One counted call has lost its place to another caller.</summary>
+    void OnDisplaced();
+
+    /// <summary>The whole claim has lost its place.</summary>
+    void OnRemoved();
+}
+
+/// <summary>A caller that has claims or slots at a queue.</summary>
+internal sealed class SlotCaller(object key) : CallerShare
+{
+    public object Key => key;
+
+    /// <summary>The oldest comes first.</summary>
+    public LinkedList<SlotClaim> Claims { get; } = [];
+
+    public long Counted { get; set; }
+
+    public long Calls => Slots + Counted;
+}

@@ -1,0 +1,204 @@
+using RpcNet.Queues;
+
+namespace RpcNet.Server.Internal;
+
+/// <summary>The slots of a stated limit. It decides who gets a slot, who may wait, and who yields.</summary>
+/// <remarks>It has no task, clock or logger. Its users hold <see cref="Gate"/>.</remarks>
+/// <param name="name">What is limited, as the subject of a sentence.</param>
+internal sealed class SlotQueue(string name, int slots, int maxWaiting)
+{
+    private readonly WaitingRoom _room = new(maxWaiting);
+    private readonly WaitOrder<SlotClaim> _order = new(static claim => claim.Caller!);
+    private readonly RunHistory _history = new();
+
+    /// <summary>The calls that have arrived with a grant, but ahead of their slot.</summary>
+    private readonly LinkedList<(SlotGrant Grant, Action OnStarted)> _ready = [];
+    private int _grants;
+    private int _running;
+
+    public Lock Gate { get; } = new();
+
+    public string Name => name;
+
+    public int Slots => slots;
+
+    public int MaxWaiting => maxWaiting;
+
+    public Lookahead Lookahead { get; } = new(maxWaiting);
+
+    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Max(0, _grants - slots));
+
+    /// <summary>Returns a grant if the caller needn't wait.</summary>
+    public SlotGrant? TryGrant(object caller, TimeSpan now) =>
+        _order.Count == 0 && CanGrant(now) ? Grant(_room.GetCaller(caller), now) : null;
+
+    /// <summary>Whether <see cref="TryEnter"/> would succeed now.</summary>
+    public bool CanEnter(SlotClaim claim, bool isCounted)
+    {
+        var lacksPlace = isCounted && HasMaxCalls && _room.FindYieldingCall(claim.CallerKey) is null;
+        return !lacksPlace && (!_room.HasMaxClaims || _room.FindYieldingClaim(claim.CallerKey) is not null);
+    }
+
+    /// <summary>Gives a claim a place, if necessary that of a heavier caller. It doesn't want a slot yet.</summary>
+    /// <param name="isCounted">False if a queue has already admitted the call.</param>
+    public bool TryEnter(SlotClaim claim, bool isCounted)
+    {
+        if (!CanEnter(claim, isCounted))
+        {
+            return false;
+        }
+
+        if (isCounted && HasMaxCalls)
+        {
+            var displaced = _room.FindYieldingCall(claim.CallerKey)!;
+            RemoveOneCall(displaced);
+            displaced.Owner?.OnDisplaced();
+        }
+
+        if (_room.HasMaxClaims)
+        {
+            var removed = _room.FindYieldingClaim(claim.CallerKey)!;
+            Leave(removed);
+            removed.Owner?.OnRemoved();
+        }
+
+        _room.Add(claim);
+        _room.SetCounted(claim, isCounted ? 1 : 0);
+        return true;
+    }
+
+    /// <summary>Replaces the state of a claim that has entered. Its owner may get grants at once.</summary>
+    public void Update(SlotClaim claim, int counted, int wanted, TimeSpan since, CallSpan freshest, TimeSpan now)
+    {
+        _order.Remove(claim);
+        _room.SetCounted(claim, counted);
+        claim.Wanted = wanted;
+        claim.Since = since;
+        claim.Freshest = freshest;
+        if (wanted > 0)
+        {
+            _order.Add(claim);
+            GrantFreeSlots(now);
+        }
+    }
+
+    public void Want(SlotClaim claim, int wanted, TimeSpan now) =>
+        Update(claim, claim.Counted, wanted, claim.Since, claim.Freshest, now);
+
+    /// <summary>Gives up the claim's place, if it has one. Its grants stay.</summary>
+    public void Leave(SlotClaim claim)
+    {
+        if (claim.Caller is not null)
+        {
+            _order.Remove(claim);
+            _room.Remove(claim);
+        }
+    }
+
+    /// <summary>Starts the call that has come with a grant. Returns false if its slot isn't free yet.</summary>
+    /// <param name="caller">The call's own caller. A client may pass an offer on to another one of its callers.</param>
+    public bool TryStart(SlotGrant grant, object caller, TimeSpan now)
+    {
+        var offeredTo = grant.Caller;
+        grant.Caller = _room.GetCaller(caller);
+        _order.AddSlots(grant.Caller, 1, servedAt: now);
+        TakeSlotFrom(offeredTo);
+        if (_running == slots)
+        {
+            return false;
+        }
+
+        Start(grant, now);
+        return true;
+    }
+
+    /// <summary>Follows <see cref="TryStart"/> if that has returned false.</summary>
+    public void StartLater(SlotGrant grant, Action onStarted) => grant.Ready = _ready.AddLast((grant, onStarted));
+
+    /// <summary>Takes back a grant, used or not, and passes its slot on. Does nothing the second time.</summary>
+    public void Release(SlotGrant grant, TimeSpan now, RunEnd? end = null)
+    {
+        if (grant.IsReleased)
+        {
+            return;
+        }
+
+        grant.IsReleased = true;
+        _grants--;
+        TakeSlotFrom(grant.Caller);
+        grant.Ready?.List?.Remove(grant.Ready);
+        if (end is not null)
+        {
+            _history.Add(end.Value, now - grant.GrantedAt, now);
+        }
+
+        if (grant.StartedAt is { } startedAt)
+        {
+            _running--;
+            StartNext(now);
+
+            // A server whose calls fail at once must not attract more of them.
+            if (end is { Result: RunResult.Answered })
+            {
+                Lookahead.AddAnswer(now - startedAt, now);
+            }
+        }
+
+        GrantFreeSlots(now);
+        if (_grants < slots)
+        {
+            _history.OnIdle();
+        }
+    }
+
+    private bool CanGrant(TimeSpan now) => _grants - slots < Lookahead.CountCalls(now);
+
+    private void GrantFreeSlots(TimeSpan now)
+    {
+        while (_order.Count > 0 && CanGrant(now))
+        {
+            var next = _order.FindNext(claim => _history.FindOutlook(claim)?.IsLate(claim.Freshest, now) == true)!;
+            RemoveOneCall(next);
+            next.Owner!.OnGranted(Grant(next.Caller!, now), _history.FindOutlook(next));
+        }
+    }
+
+    private SlotGrant Grant(SlotCaller caller, TimeSpan now)
+    {
+        _grants++;
+        _order.AddSlots(caller, 1);
+        return new SlotGrant(this, caller, now);
+    }
+
+    private void RemoveOneCall(SlotClaim claim)
+    {
+        _room.SetCounted(claim, Math.Max(0, claim.Counted - 1));
+        claim.Wanted = Math.Max(0, claim.Wanted - 1);
+        if (claim.Wanted == 0)
+        {
+            _order.Remove(claim);
+        }
+    }
+
+    private void TakeSlotFrom(SlotCaller caller)
+    {
+        _order.AddSlots(caller, -1);
+        _room.ForgetIfIdle(caller);
+    }
+
+    private void Start(SlotGrant grant, TimeSpan now)
+    {
+        _running++;
+        grant.StartedAt = now;
+    }
+
+    private void StartNext(TimeSpan now)
+    {
+        if (_ready.First is { Value: var next })
+        {
+            _ready.RemoveFirst();
+            Start(next.Grant, now);
+            next.OnStarted();
+        }
+    }
+}
