@@ -3,6 +3,7 @@ using RpcNet.LoadTest.Bottlenecks;
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Coordination;
 using RpcNet.LoadTest.Outages;
+using RpcNet.LoadTest.Slots;
 using RpcNet.LoadTest.Systems;
 
 const string Help = """
@@ -42,6 +43,10 @@ const string Help = """
       --seed N                     the seed of the draws (default 1)
       --seconds S                  the length of each case (default 20)
 
+    slots [PART]                   compares [RpcConcurrencyLimit] with a SemaphoreSlim (default: both parts)
+      waiting                      time, memory and CPU of 1,000 and 10,000 calls that wait for three workers
+      rates                        calls a second of 64 and 512 callers with very short jobs
+
     server SYSTEM [--worker]       serves alone, or as one of several workers, and prints "ready {address}"; ends with its input
     client SYSTEM SCENARIO --server PORT,CERTIFICATE [--concurrency N] [--seconds S]
                                    runs one window against such a server, for instance under a profiler; repeat --server for workers
@@ -51,12 +56,18 @@ try
 {
     switch (args)
     {
-        case ["bottlenecks", "--help" or "-h"]:
+        case ["bottlenecks" or "slots", "--help" or "-h"]:
         case ["--help" or "-h" or "help"] or [] or ["compare" or "server" or "client", "--help" or "-h"] or ["compare", .., "--help" or "-h"]:
             Console.WriteLine(Help);
             return 0;
         case ["bottlenecks", .. var options]:
             return await BottlenecksCommand.RunAsync(options);
+        case ["slots", .. var options]:
+            return await SlotsCommand.RunAsync(options);
+        case [JobWorker.Command]:
+            return await JobWorker.RunAsync();
+        case [JobClient.Command, .. var ports]:
+            return await JobClient.RunAsync([.. ports.Select(int.Parse)]);
         case ["compare", .. var options]:
             var parsed = CompareOptions.Parse(options);
             return (parsed.Mtu == 0 ? null : await NetworkNamespace.TryCompareAsync(parsed.Mtu, options)) ?? await CompareCommand.RunAsync(parsed);
