@@ -1,0 +1,60 @@
+using RpcNet.Calls.Tests.Deployments;
+using RpcNet.Calls.Tests.Support;
+
+namespace RpcNet.Calls.Tests.Slots;
+
+/// <summary>A request above 64 KiB travels once, when it has a slot.</summary>
+[Tier(Tier.System)]
+public sealed class SlotTrafficTests
+{
+    private const int Running = 3;
+    private const int Waiting = 60;
+
+    [Theory]
+    [InlineData(TargetKind.Cluster, Callers.OneProcess, 0, 70, false)]
+    [InlineData(TargetKind.Address, Callers.TenantPerCall, 0, 70, true)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 0, 1024, false)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 0, 1024, true)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.ThreeProcesses, 0, 70, true)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.TenantPerCall, 0, 200, false)]
+    [TierData(Tier.Sweep, TargetKind.Cluster, Callers.OneProcess, 16, 200, false)]
+    [TierData(Tier.Sweep, TargetKind.Address, Callers.OneProcess, 0, 1024, false)]
+    [TierData(Tier.Sweep, TargetKind.Agents, Callers.OneProcess, 0, 200, false)]
+    [TierData(Tier.Sweep, TargetKind.Agents, Callers.ThreeProcesses, 16, 200, true)]
+    [TierData(Tier.Sweep, TargetKind.Names, Callers.ThreeProcesses, 0, 200, false)]
+    [TierData(Tier.Sweep, TargetKind.Director, Callers.OneProcess, 0, 200, true)]
+    public async Task LargeRequest_ThatWaits_TravelsOnce(TargetKind target, Callers callers, int keys, int kib, bool isCold)
+    {
+        var sent = new SentBytes();
+        var options = FarmOptions.For(target, Running, 1, callers) with { Keys = keys };
+        await using var farm = await Farm.StartAsync(options, sent.Watch);
+        var data = new byte[kib * 1024];
+        new Random(1).NextBytes(data);
+        var before = sent.Count;
+
+        var first = SendAsync(farm.PlanMany(Running, 2000, JobKind.Write));
+        if (!isCold)
+        {
+            await farm.AdvanceAsync(500);
+        }
+
+        var others = SendAsync(farm.PlanMany(Waiting, 600, JobKind.Write));
+        await farm.AdvanceAsync(500);
+        var early = CountRequests();
+        await farm.FinishAsync(Task.WhenAll(first, others));
+        var total = CountRequests();
+
+        Farm.Report($"{early:F1} requests sent while {Running} calls ran; {total:F1} for all {Running + Waiting} calls");
+        await farm.AssertInvariantsAsync();
+
+        // A process may send one request to learn that a worker is full. The rest is for headers and gossip.
+        var allowance = (options.Workers + 1) * options.Processes;
+        Assert.InRange(early, Running, Running + allowance);
+        Assert.InRange(total, Running + Waiting, (1.02 * (Running + Waiting)) + allowance);
+
+        double CountRequests() => (double)(sent.Count - before) / data.Length;
+
+        Task<string[]> SendAsync(List<Arrival> calls) =>
+            farm.Cluster.RunAsync(() => Task.WhenAll(calls.Select(c => farm.ClientFor(c).WriteAsync(c.Job, data).AsTask())));
+    }
+}

@@ -1,0 +1,30 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace RpcNet.Calls.Tests.Slots;
+
+/// <summary>Keeps the event ids of warnings.</summary>
+internal sealed class WarningLog : ILoggerProvider, ILogger
+{
+    public ConcurrentQueue<int> Ids { get; } = [];
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (IsEnabled(logLevel))
+        {
+            Ids.Enqueue(eventId.Id);
+        }
+    }
+
+    public void Dispose()
+    {
+    }
+}
