@@ -32,15 +32,16 @@ public sealed class SlotOrderTests
 
         var outcomes = await farm.RunAsync(calls);
 
-        // Processes take turns, so the order holds within each process.
-        var starts = calls.Join(farm.Starts, static c => c.Job, static s => s.Job, static (c, s) => (c.Process, s.At)).ToList();
-        var overtaken = starts
-            .Where((older, i) => starts.Skip(i).Any(s => s.Process == older.Process && s.At < older.At))
-            .Count();
+        // Each process has a line for each method. Between lines, two offers at once can swap neighbors.
+        var starts = calls.Join(farm.Starts, static c => c.Job, static s => s.Job, static (c, s) => (Call: c, s.At)).ToList();
+        var overtaken = starts.Count(older => starts.Exists(s => s.At < older.At && IsBehind(s.Call, older.Call)));
         Farm.Report($"{overtaken} of {starts.Count} calls started after a newer call");
         Outcome.AssertAnswered([.. outcomes.Where(static o => !o.Call.Cancels)]);
         Assert.Equal(0, overtaken);
         await farm.AssertInvariantsAsync();
+
+        static bool IsBehind(Arrival call, Arrival other) =>
+            call.Process == other.Process && call.At - other.At > (call.Job.Kind == other.Job.Kind ? 0 : 300);
     }
 
     [Theory]

@@ -3,10 +3,12 @@ using Microsoft.Extensions.Logging;
 
 namespace RpcNet.Calls.Tests.Slots;
 
-/// <summary>Keeps the event ids of warnings.</summary>
+/// <summary>Keeps the event ids and texts of warnings.</summary>
 internal sealed class WarningLog : ILoggerProvider, ILogger
 {
     public ConcurrentQueue<int> Ids { get; } = [];
+
+    public ConcurrentQueue<string> Texts { get; } = [];
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -21,6 +23,7 @@ internal sealed class WarningLog : ILoggerProvider, ILogger
         if (IsEnabled(logLevel))
         {
             Ids.Enqueue(eventId.Id);
+            Texts.Enqueue(formatter(state, exception));
         }
     }
 

@@ -99,6 +99,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     public List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method) => [];
 
+    public bool TakesAsks(RpcEndpoint server, RpcMethod method) => false;
+
     public bool HasLine(RpcEndpoint server, RpcMethod method) => false;
 
     public bool HasRoom(RpcEndpoint[] excluded) => servers.Except(excluded).Any();

@@ -29,6 +29,9 @@ internal sealed class ServerStreamCall : ServerCall
 
     public override bool HasCallerLeft => _cancellation.IsCancellationRequested || _stream.WritesClosed.IsFaulted;
 
+    /// <summary>An input can be sent only once.</summary>
+    public override bool CanWaitAtClient => base.CanWaitAtClient && (_hasAllItems || _awaitsAcceptance);
+
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
 
     // The timer counts whole milliseconds, so it can fire slightly before the deadline.
@@ -90,6 +93,7 @@ internal sealed class ServerStreamCall : ServerCall
     {
         try
         {
+            _awaitsAcceptance = false;
             WriteFrame(FrameType.Accepted, FrameFlags.None, 0, [], []);
             await _writer.FlushAsync(endStream: false, Connection.CallsEnded).ConfigureAwait(false);
         }

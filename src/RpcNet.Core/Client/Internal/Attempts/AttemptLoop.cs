@@ -299,6 +299,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
                 StepKind.WaitForResolver => Pool.Start(),
+                StepKind.WaitForRestart => _channel.ConnectionsChanged.Next,
                 StepKind.Pause => new TaskCompletionSource().Task,
                 _ => null,
             };

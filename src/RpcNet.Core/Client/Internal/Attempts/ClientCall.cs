@@ -199,9 +199,7 @@ internal class ClientCall : ICallOwner
         Scope = Options?.Scope,
         Slot = attempt.Slot,
         Filters = attempt.Filters,
-
-        // A request that comes too late for its slot stays at the server. It could be too late each time.
-        Flags = WaitsAnywhere && attempt.Slot is not { Ticket: < 0 } ? FrameFlags.TakesTicket : default,
+        Flags = WaitsAnywhere && !HasSingleOffer(attempt) ? FrameFlags.TakesTicket : default,
     };
 
     /// <summary>Makes all attempts of the call.</summary>
@@ -286,4 +284,7 @@ internal class ClientCall : ICallOwner
         Span = null;
         Received = null;
     }
+
+    /// <summary>With the flag, a server of RpcNet 0.4 would send a late request back. It could be too late each time.</summary>
+    private static bool HasSingleOffer(in Attempt attempt) => attempt.Slot is { Ticket: < 0, ServerId: 0 };
 }

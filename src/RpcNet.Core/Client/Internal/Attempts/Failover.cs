@@ -354,9 +354,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             Reopen(With(Standing.Lost, Standing.Unavailable, Standing.Tried).FindAll(s => !servers.Lacks(s, call.Method)));
         }
 
-        var pause = awaitsRestart ? FindLookInterval(now) : ShortestPause;
         var step = Connecting(now).Count > 0 ? new Step(StepKind.WaitForConnection, "a server is connecting", FindLookInterval(now))
-            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a server may come", pause)
+            : waits && awaitsRestart ? new Step(StepKind.WaitForRestart, "its servers may restart", FindLookInterval(now))
+            : waits ? new Step(StepKind.Pause, call.WaitsForReady ? "it has WaitForReady" : "a server may come", ShortestPause)
             : last is not null && (!isFull || MayHaveExecuted) ? Fail("no other server is left", last)
             : new Step(StepKind.Fail, "no server can take it") { Fault = _faults.Conclude(shortage, server: null) };
         return step with { IsOutage = isOutage && !IsRunning };

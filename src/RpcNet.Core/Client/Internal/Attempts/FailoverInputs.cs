@@ -87,8 +87,11 @@ internal interface IServerView
     /// <summary>Whether the server has said that it doesn't know the method.</summary>
     bool Lacks(RpcEndpoint server, RpcMethod method);
 
-    /// <summary>Whether calls of the method already wait for the server, and a new call can ask it for a ticket.</summary>
+    /// <summary>Whether calls of the method already wait for the server.</summary>
     bool HasLine(RpcEndpoint server, RpcMethod method);
+
+    /// <summary>See <see cref="LineServer.TakesAsks"/>.</summary>
+    bool TakesAsks(RpcEndpoint server, RpcMethod method);
 
     /// <inheritdoc cref="EndpointSelector.FindShunned"/>
     List<RpcEndpoint> FindShunned(in CallRoute route, RpcMethod method);

@@ -78,7 +78,7 @@ internal sealed class ServerPicker(
 
     public bool TakesAsks(RpcEndpoint server, RpcMethod method) => subchannels.Find(server)?.Slots?.Limits(method) == true;
 
-    public bool HasLine(RpcEndpoint server, RpcMethod method) => lines.WaitAt(server, method) && TakesAsks(server, method);
+    public bool HasLine(RpcEndpoint server, RpcMethod method) => lines.WaitAt(server, method);
 
     public bool IsSteady(RpcEndpoint server)
     {

@@ -17,6 +17,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     private int _rests;
     private int _returns;
     private bool _needsArguments;
+    private bool _hasWaited;
 
     /// <summary>Whether a queue has let the call in, or a handler has run it. A full queue then doesn't refuse it.</summary>
     private bool _isAdmitted;
@@ -39,9 +40,12 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         var ticket => ticket < 0,
     };
 
-    /// <summary>Behind other waiting calls, a call only asks. It then can't overtake them, or be lost with the server.</summary>
-    public SlotRequest CreateRequest(RpcEndpoint server) =>
-        servers.HasLine(server, call.Method) ? Ask : new SlotRequest(SlotMode.Run, Ticket);
+    /// <summary>Among waiting calls, a call only asks. It then can't overtake them, or be lost with the server.</summary>
+    public SlotRequest CreateRequest(RpcEndpoint server)
+    {
+        var expectsWait = _hasWaited || servers.HasLine(server, call.Method);
+        return expectsWait && servers.TakesAsks(server, call.Method) ? Ask : new SlotRequest(SlotMode.Run, Ticket);
+    }
 
     /// <summary>Returns a step that sends the call to the same server again, or null if the call has to wait.</summary>
     public Step? FindResend(RpcEndpoint server, SlotTicket ticket, SlotRequest? sent)
@@ -54,7 +58,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         if (ticket.Id == SlotTickets.NeedsArguments)
         {
             _needsArguments = true;
-            if (sent!.Mode == SlotMode.Ask && (Route is not null || servers.HasLine(server, call.Method)))
+            if (sent!.Mode == SlotMode.Ask && CreateRequest(server).OnlyAsks)
             {
                 return Send(Ask, "the server needs its arguments");
             }
@@ -73,6 +77,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         var side = new CallRoute(Key: null, call.Route.Canary, call.Route.IsCanary);
         _failedAt.Remove(server);
         _isAdmitted = true;
+        _hasWaited = true;
         Route ??= new LineRoute(call.Method, side, call.WaitsAnywhere ? null : server, [.. _failedAt]) { IsChosen = call.HasChosenServer };
         return Wait(new LineEntry(server, ticket, isCounted));
     }

@@ -30,6 +30,9 @@ internal enum StepKind
 
     /// <summary>Wait for a turn in the call's <see cref="SlotLine"/>.</summary>
     WaitForSlot,
+
+    /// <summary>Wait until any of the channel's connections changes, so that all waiting calls return together.</summary>
+    WaitForRestart,
     Pause,
     Fail,
 }

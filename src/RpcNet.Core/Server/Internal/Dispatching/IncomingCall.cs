@@ -53,13 +53,16 @@ internal abstract class IncomingCall
     /// <summary>Whether the caller answers; null if the door can't tell.</summary>
     public virtual PeerStatus? CallerStatus => null;
 
-    /// <summary>Whether the caller would rather get a ticket than have the call wait for a slot here.</summary>
+    /// <summary>Whether the call could take a slot of another server, so that even a client of RpcNet 0.4 takes a ticket.</summary>
     public virtual bool TakesTicket => false;
 
     public long SlotTicket { get; protected set; }
 
     /// <summary>Null unless the client keeps its waiting calls in a line, and takes offers for them.</summary>
     public SlotMode? SlotMode { get; protected set; }
+
+    /// <summary>Whether the call can be answered with a ticket.</summary>
+    public virtual bool CanWaitAtClient => TakesTicket || SlotMode is not null;
 
     /// <summary>How long the call had waited or run elsewhere before it came here.</summary>
     public TimeSpan AgeAtArrival { get; protected set; }

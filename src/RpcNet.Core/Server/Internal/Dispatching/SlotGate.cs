@@ -88,7 +88,7 @@ internal sealed class SlotGate
         {
             // A request that comes too late for its offer stays here. It could be too late each time.
             var hadOffer = call.SlotTicket < 0;
-            if (!hadOffer && (call.TakesTicket || call.SlotMode is not null))
+            if (!hadOffer && call.CanWaitAtClient)
             {
                 return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
             }
@@ -174,7 +174,7 @@ internal sealed class SlotGate
     private async ValueTask<bool> StartAsync(SlotQueue queue, IncomingCall call, object caller)
     {
         TaskCompletionSource started;
-        TimeSpan limit;
+        TimeSpan window;
         lock (queue.Gate)
         {
             if (queue.TryStart(call.SlotGrant!, caller, Now))
@@ -184,12 +184,17 @@ internal sealed class SlotGate
 
             started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             queue.StartLater(call.SlotGrant!, started.SetResult);
-
-            // If the calls ahead turn out to be long, another server may be free sooner.
-            var canLeave = call.SlotMode is not null || call.TakesTicket;
-            limit = canLeave ? queue.Lookahead.Window : Timeout.InfiniteTimeSpan;
+            window = queue.Lookahead.Window;
         }
 
+        // A call that has no other server sends its input meanwhile, so that the slot doesn't wait for it.
+        if (call is { SlotMode: not null, TakesTicket: false })
+        {
+            await call.AcceptAsync().ConfigureAwait(false);
+        }
+
+        // If the calls ahead turn out to be long, the call goes back to its client.
+        var limit = call.CanWaitAtClient ? window : Timeout.InfiniteTimeSpan;
         _warnings.OnWaiting(queue, call);
         call.Method.Load.AddWaiting(1);
         await HoldAsync(call, started.Task, limit).ConfigureAwait(false);
@@ -214,7 +219,7 @@ internal sealed class SlotGate
         }
 
         call.CancellationToken.ThrowIfCancellationRequested();
-        if (call.SlotMode is not null || call.TakesTicket)
+        if (call.CanWaitAtClient)
         {
             return IssueOrRefuse(queue, call, caller, isCounted: false);
         }

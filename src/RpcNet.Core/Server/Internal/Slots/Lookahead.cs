@@ -2,10 +2,10 @@ namespace RpcNet.Server.Internal;
 
 /// <summary>
 /// Says how many calls a server takes before their slots are free. Without that, a slot would idle for a round trip
-/// after each call. Like a window in TCP, it's the number of calls that finish within two round trips.
+/// after each call. Like a window in TCP, it's the number of calls that the slots can finish in two round trips.
 /// </summary>
 /// <remarks>Only short calls count, so that no call waits behind a long job while another server is free.</remarks>
-internal sealed class Lookahead(int maxWaiting)
+internal sealed class Lookahead(int slots, int maxWaiting)
 {
     /// <summary>Half of a connection's calls by default. The other half stays free for other methods.</summary>
     private const int MaxCalls = 512;
@@ -21,14 +21,17 @@ internal sealed class Lookahead(int maxWaiting)
     private static readonly TimeSpan LongestRoundTrip = TimeSpan.FromSeconds(1);
 
     private readonly int _maxCalls = Math.Min(MaxCalls, maxWaiting / 2);
-    private readonly Queue<TimeSpan> _ends = new();
+    private readonly Queue<(TimeSpan At, TimeSpan Duration)> _answers = new();
     private readonly Queue<TimeSpan> _roundTrips = new();
+    private TimeSpan _sumOfDurations;
 
     /// <summary>The shortest recent time from an offer until its call had arrived.</summary>
     public TimeSpan RoundTrip { get; private set; }
 
     /// <summary>The longest call that is short, and the time over which such calls are counted.</summary>
-    public TimeSpan Window => TimeSpan.FromTicks(LeadsInWindow * Math.Max(2 * RoundTrip.Ticks, ShortestLead.Ticks));
+    public TimeSpan Window => LeadsInWindow * Lead;
+
+    private TimeSpan Lead => TimeSpan.FromTicks(Math.Max(2 * RoundTrip.Ticks, ShortestLead.Ticks));
 
     public void AddRoundTrip(TimeSpan time)
     {
@@ -45,22 +48,30 @@ internal sealed class Lookahead(int maxWaiting)
     {
         if (duration < Window)
         {
-            _ends.Enqueue(now);
-        }
-
-        if (_ends.Count > _maxCalls * LeadsInWindow)
-        {
-            _ends.Dequeue();
+            _answers.Enqueue((now, duration));
+            _sumOfDurations += duration;
+            Forget(now);
         }
     }
 
     public int CountCalls(TimeSpan now)
     {
-        while (_ends.TryPeek(out var end) && now - end > Window)
+        Forget(now);
+        if (_sumOfDurations == TimeSpan.Zero)
         {
-            _ends.Dequeue();
+            return _answers.Count;
         }
 
-        return (_ends.Count + LeadsInWindow - 1) / LeadsInWindow;
+        // Each recent answer vouches for at most one call, so the lookahead ends by itself when the answers stop.
+        var finishedInLead = slots * (Lead / _sumOfDurations) * _answers.Count;
+        return (int)Math.Min(_answers.Count, Math.Ceiling(finishedInLead));
+    }
+
+    private void Forget(TimeSpan now)
+    {
+        while (_answers.TryPeek(out var oldest) && (_answers.Count > _maxCalls || now - oldest.At > Window))
+        {
+            _sumOfDurations -= _answers.Dequeue().Duration;
+        }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
 
     public int MaxWaiting => maxWaiting;
 
-    public Lookahead Lookahead { get; } = new(maxWaiting);
+    public Lookahead Lookahead { get; } = new(slots, maxWaiting);
 
     private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Max(0, _grants - slots));
 
@@ -157,10 +157,18 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
     {
         while (_order.Count > 0 && CanGrant(now))
         {
-            var next = _order.FindNext(claim => _history.FindOutlook(claim)?.IsLate(claim.Freshest, now) == true)!;
+            var next = _order.FindNext(IsLate)!;
+            if (_grants >= slots && IsLate(next))
+            {
+                // A late call has no time to wait again at the server.
+                return;
+            }
+
             RemoveOneCall(next);
             next.Owner!.OnGranted(Grant(next.Caller!, now), _history.FindOutlook(next));
         }
+
+        bool IsLate(SlotClaim claim) => _history.FindOutlook(claim)?.IsLate(claim.Freshest, now) == true;
     }
 
     private SlotGrant Grant(SlotCaller caller, TimeSpan now)

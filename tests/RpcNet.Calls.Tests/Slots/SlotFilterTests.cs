@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Calls.Tests.Deployments;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Hosting;
+
+namespace RpcNet.Calls.Tests.Slots;
+
+/// <summary>To a client's filters, the wait for a slot is part of one attempt.</summary>
+[Tier(Tier.System)]
+public sealed class SlotFilterTests : TargetTests
+{
+    private readonly ConcurrentQueue<string> _seen = [];
+
+    [Theory]
+    [InlineData(TargetKind.Address)]
+    [InlineData(TargetKind.Cluster)]
+    [TierData(Tier.Sweep, TargetKind.Agents)]
+    public async Task Filter_AroundCallsThatWait_RunsOnceAndSeesTheAnswer(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(3, SlotTests.Limit(1));
+        var client = d.Client(kind, Observe);
+        await d.BeginAsync(d.Client(kind), new Job(Milliseconds: 1000), count: 3);
+        var trailers = 0;
+        d.OnJob = static (_, _, _) =>
+        {
+            Context.Trailers.Add("done", "yes");
+            return Task.CompletedTask;
+        };
+        client = client.WithCallOptions(new() { OnTrailers = _ => Interlocked.Increment(ref trailers) });
+
+        await d.RunAsync(() => Task.WhenAll(
+            [.. JobKinds.Select(k => client.RunAsync(new Job(k, 200))), client.WriteAsync(new Job(), new byte[100_000]).AsTask()]));
+
+        Assert.Equal(Enumerable.Repeat("answer", JobKinds.Length + 1), _seen);
+        Assert.Equal(JobKinds.Length + 1, trailers);
+    }
+
+    [Fact]
+    public async Task Filter_WhenAWaitingCallEnds_SeesWhy()
+    {
+        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster, Observe);
+        await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 5000));
+        foreach (var kind in JobKinds)
+        {
+            _seen.Clear();
+            var fault = await d.FaultAsync(() => client.WithTimeout(TimeSpan.FromMilliseconds(100)).RunAsync(new Job(kind)));
+            using var left = new CancellationTokenSource(TimeSpan.FromMilliseconds(100), d.Cluster.Time);
+            await d.RunAsync(() => Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.RunAsync(new Job(kind), left.Token)));
+
+            Assert.False(fault.MayHaveExecuted);
+            Assert.Equal(["DeadlineExceeded", nameof(OperationCanceledException)], _seen);
+        }
+    }
+
+    [Fact]
+    public async Task Filter_ThatStopsWaiting_EndsTheCallAndItsWait()
+    {
+        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
+        {
+            await Task.WhenAny(next(call).AsTask(), Task.Delay(TimeSpan.FromMilliseconds(100), d.Cluster.Time));
+            call.Response = "fallback";
+        })));
+        var busy = await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 2000));
+
+        Assert.Equal("fallback", await d.RunAsync(() => client.RunAsync(new Job())));
+        Assert.False(busy.IsCompleted);
+        await d.AdvanceAsync(3);
+        Assert.Single(d.Runs);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Token_ThatExpiresDuringTheWait_IsRenewed(bool isBuiltIn)
+    {
+        var valid = "first";
+        var refusals = 0;
+        await using var d = await Deployment.StartAsync(1, worker =>
+        {
+            SlotTests.Limit(1)(worker);
+            worker.After += builder => builder.Services.Configure<RpcNetOptions>(o => o.Server.CallerKey = Authenticate);
+        });
+        var client = d.Client(TargetKind.Cluster, o => _ = isBuiltIn
+            ? o.AddBearerToken((_, _) => new(valid))
+            : o.AddFilter(new RpcInlineFilter((call, next) =>
+            {
+                call.RequestMetadata.Add("authorization", $"Bearer {valid}");
+                return next(call);
+            })));
+        await d.BeginAsync(client, new Job(Milliseconds: 2000));
+        var waiting = d.Cluster.RunAsync(() => Task.WhenAll(JobKinds.Select(k => client.RunAsync(new Job(k, 200)))));
+        await d.AdvanceAsync(0.5);
+
+        valid = "second";
+
+        await d.FinishAsync(waiting);
+        Assert.Equal(isBuiltIn ? 0 : JobKinds.Length, refusals);
+
+        string? Authenticate(RpcCallContext call)
+        {
+            if (call.RequestMetadata["authorization"] == $"Bearer {valid}")
+            {
+                return null;
+            }
+
+            Interlocked.Increment(ref refusals);
+            throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The token has expired.");
+        }
+    }
+
+    private void Observe(RpcClientOptions options) => options.AddFilter(new RpcInlineFilter(async (call, next) =>
+    {
+        try
+        {
+            await next(call);
+            if (call.Response is IAsyncEnumerable<string> items)
+            {
+                call.Response = (await items.ToListAsync()).ToAsyncEnumerable();
+            }
+
+            _seen.Enqueue("answer");
+        }
+        catch (Exception e)
+        {
+            _seen.Enqueue(e is RpcFaultException fault ? $"{fault.Status}" : e.GetType().Name);
+            throw;
+        }
+    }));
+}
