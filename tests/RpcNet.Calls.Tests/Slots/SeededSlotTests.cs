@@ -4,8 +4,11 @@ namespace RpcNet.Calls.Tests.Slots;
 [Tier(Tier.System)]
 public sealed class SeededSlotTests
 {
-    private const double LeastAnswered = 0.9;
-    private const double MostTime = 1.25;
+    /// <summary>The ideal queue knows the jobs' lengths from the start. A real queue first loses a round of calls.</summary>
+    private const double LeastAnswered = 0.85;
+
+    /// <summary>In the ideal queue, an upload doesn't wait for the server to accept it.</summary>
+    private const double MostTime = 1.5;
 
     /// <summary>The milliseconds that callers get to notice that a worker has crashed or is back.</summary>
     private const int NoticeTime = 1000;

@@ -71,6 +71,58 @@ public sealed class SlotFilterTests : TargetTests
         Assert.Single(d.Runs);
     }
 
+    [Fact]
+    public async Task Filter_ThatRetriesAfterItsOwnTimeout_RunsTheCallOnce()
+    {
+        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
+        {
+            await Task.WhenAny(next(call).AsTask(), Task.Delay(TimeSpan.FromMilliseconds(100), d.Cluster.Time));
+            await next(call);
+        })));
+        await d.BeginAsync(d.Client(TargetKind.Cluster), new Job(Milliseconds: 2000));
+
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        await d.AdvanceAsync(1);
+        Assert.Equal(2, d.Runs.Count);
+    }
+
+    [Fact]
+    public async Task Fallback_OfAHedgeThatFindsNoSlot_DoesNotBeatTheAnswer()
+    {
+        await using var d = await Deployment.StartAsync(2, SlotTests.Limit(1));
+        var client = d.Client(TargetKind.Cluster, static o => o.AddFilter(new RpcInlineFilter(static async (call, next) =>
+        {
+            await next(call).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            call.Response ??= "fallback";
+        })).Retries.HedgingDelay = TimeSpan.FromMilliseconds(100));
+        await d.BeginAsync(client, new Job(Milliseconds: 3000));
+
+        Assert.StartsWith("jobs-", await d.RunAsync(() => client.RunAsync(new Job(JobKind.Read, 1000))));
+    }
+
+    [Theory]
+    [InlineData(RpcStatusCode.Unavailable)]
+    [InlineData(RpcStatusCode.NotFound)]
+    [InlineData(RpcStatusCode.PermissionDenied)]
+    public async Task WaitingCalls_WhenAWorkerJoinsThatRefusesAll_AreAnswered(RpcStatusCode status)
+    {
+        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        var calls = await d.BeginAsync(d.Client(TargetKind.Cluster, Observe), new Job(Milliseconds: 1000), count: 5);
+        var asked = 0;
+        var broken = d.Add(Deployment.Role);
+        SlotTests.Limit(1)(broken);
+        broken.After += builder => builder.Services.Configure<RpcNetOptions>(
+            o => o.Server.CallerKey = _ => throw new RpcFaultException(status, $"Refusal {++asked}."));
+
+        await d.StartAsync(broken);
+
+        await d.FinishAsync(calls);
+        Assert.InRange(asked, 1, 10);
+        Assert.DoesNotContain("Unavailable", _seen);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

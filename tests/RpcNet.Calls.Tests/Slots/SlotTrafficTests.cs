@@ -47,10 +47,10 @@ public sealed class SlotTrafficTests
         Farm.Report($"{early:F1} requests sent while {Running} calls ran; {total:F1} for all {Running + Waiting} calls");
         await farm.AssertInvariantsAsync();
 
-        // A process may send one request to learn that a worker is full. The rest is for headers and gossip.
-        var allowance = (options.Workers + 1) * options.Processes;
-        Assert.InRange(early, Running, Running + allowance);
-        Assert.InRange(total, Running + Waiting, (1.02 * (Running + Waiting)) + allowance);
+        // Headers and gossip take less than one request.
+        const double Allowance = 0.9;
+        Assert.InRange(early, Running, Running + Allowance);
+        Assert.InRange(total, Running + Waiting, (1.02 * (Running + Waiting)) + Allowance);
 
         double CountRequests() => (double)(sent.Count - before) / data.Length;
 

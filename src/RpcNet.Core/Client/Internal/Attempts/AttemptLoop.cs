@@ -58,7 +58,7 @@ internal sealed class AttemptLoop(ClientCall call)
                     attempt = default;
                     seat ??= new SlotLines.Seat(call);
                     var turn = seat.EnterAsync(Failover.Slots.Route!, step.Entry!);
-                    await call.WaitAsync(sender.Paused is { } filters ? Task.WhenAny(turn, filters) : turn, limit: null).ConfigureAwait(false);
+                    await call.WaitAsync(sender.UnlessEnded(turn), limit: null).ConfigureAwait(false);
                     step = OnTurn(turn.IsCompleted ? await turn.ConfigureAwait(false) : null, ref attempt);
                     continue;
                 }
@@ -77,7 +77,7 @@ internal sealed class AttemptLoop(ClientCall call)
                         attempt.Dispose();
                         attempt = default;
                         attempt = step.Kind == StepKind.WaitInLine
-                            ? await call.Line!.WaitAsync(call, HasServers).ConfigureAwait(false)
+                            ? await call.Line!.WaitAsync(call, HasServers, sender.Paused).ConfigureAwait(false)
                             : Pick();
                     }
 
@@ -107,6 +107,11 @@ internal sealed class AttemptLoop(ClientCall call)
             }
 
             seat?.Leave();
+            if (step.Yields)
+            {
+                await sender.AbandonAsync().ConfigureAwait(false);
+            }
+
             return sender.Paused is null
                 ? new RunOutcome<T>(default!, step.Fault, step.Received)
                 : await sender.EndAsync(step.Fault).ConfigureAwait(false);
@@ -264,7 +269,7 @@ internal sealed class AttemptLoop(ClientCall call)
             step = Failover.OnTicket(attempt.Endpoint, ticket, attempt.Slot);
         }
 
-        if (step.Kind == StepKind.Fail)
+        if (step.Yields)
         {
             _channel.SlotLines.Drop(attempt.Endpoint, ticket.Offer == SlotTickets.None ? ticket.Id : ticket.Offer);
         }

@@ -35,6 +35,20 @@ internal sealed class AttemptSender<T>(ClientCall call, Func<Attempt, ValueTask<
         return AwaitAsync(send(attempt with { Filters = _filters }).AsTask());
     }
 
+    /// <summary>Cancels paused filters, like those of a hedge that has lost. What they make of that doesn't count.</summary>
+    public async ValueTask AbandonAsync()
+    {
+        if (Paused is Task paused)
+        {
+            Paused = null;
+            _filters!.End(reason: null);
+            await paused.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Returns a task that also completes if paused filters end the call.</summary>
+    public Task UnlessEnded(Task task) => Paused is null ? task : Task.WhenAny(task, Paused);
+
     /// <summary>Tells paused filters why the call has ended. What they make of that is the call's outcome.</summary>
     public async ValueTask<RunOutcome<T>> EndAsync(Exception? reason)
     {

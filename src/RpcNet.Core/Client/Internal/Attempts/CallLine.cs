@@ -14,7 +14,8 @@ internal sealed class CallLine
     public bool IsAheadOf(ClientCall call) => _first is { } first && first.Call != call;
 
     /// <summary>Returns an attempt; none at the deadline, or if the call has no server left to wait for.</summary>
-    public async ValueTask<Attempt> WaitAsync(ClientCall call, Func<bool> hasServers)
+    /// <param name="ended">Ends the wait early; usually null.</param>
+    public async ValueTask<Attempt> WaitAsync(ClientCall call, Func<bool> hasServers, Task? ended)
     {
         var place = new Place(call) { Since = call.Lifetime.Start, Freshest = call.Lifetime };
         var pool = call.Channel.Selector.Pool;
@@ -22,7 +23,7 @@ internal sealed class CallLine
         Change(_order.Add, place);
         try
         {
-            while (!call.Deadline.HasPassed)
+            while (!call.Deadline.HasPassed && ended is not { IsCompleted: true })
             {
                 var becameFirst = place.BecameFirst.Next;
                 var isFirst = _first == place;
@@ -39,7 +40,7 @@ internal sealed class CallLine
                     return attempt;
                 }
 
-                await call.WaitAsync(changed, limit: null).ConfigureAwait(false);
+                await call.WaitAsync(ended is null ? changed : Task.WhenAny(changed, ended), limit: null).ConfigureAwait(false);
             }
 
             return default;

@@ -181,7 +181,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             _hasTwoRuns = false;
             _visits[server] = new Visit(Standing.Busy);
             var full = new RpcFaultException(RpcStatusCode.ResourceExhausted, "All slots are in use.") { MayHaveExecuted = false };
-            return new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = full };
+            return new Step(StepKind.Fail, "a hedge doesn't wait for a slot") { Fault = full, Yields = true };
         }
 
         // When the call leaves the line, what it knew about the servers is out of date.

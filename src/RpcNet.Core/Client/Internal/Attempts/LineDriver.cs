@@ -8,7 +8,7 @@ namespace RpcNet.Client.Internal;
 /// <remarks>Its users hold the gate.</remarks>
 internal sealed class LineDriver
 {
-    /// <summary>How often a line tries again to reach servers that don't know of it.</summary>
+    /// <summary>How often a line tries again to reach servers that it can't use.</summary>
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
     private readonly ChannelContext _channel;
@@ -133,7 +133,8 @@ internal sealed class LineDriver
 
         var wanted = Route.FindWanted(snapshot);
         Connect(wanted, news);
-        return wanted.All(Line.WaitsAt) || Line.NextRestEnd < _nextRound ? Line.NextRestEnd : _nextRound;
+        var isSettled = wanted.All(s => Line.WaitsAt(s) && Line.CanUse(s));
+        return isSettled || Line.NextRestEnd < _nextRound ? Line.NextRestEnd : _nextRound;
     }
 
     private void Connect(RpcEndpoint[] wanted, List<Task> news)

@@ -64,7 +64,9 @@ internal sealed class ServerPicker(
 
         if (turn is { Kind: TurnKind.Visit, Server.TakesAsks: true })
         {
-            return new Attempt(server, lease);
+            // An ask is no selection, so it doesn't use up the trial of a server that has failed.
+            server.Enter();
+            return new Attempt(server, lease) { CountedAt = server };
         }
 
         if (selector.TrySelectOffered(server, method))

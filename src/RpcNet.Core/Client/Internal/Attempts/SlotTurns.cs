@@ -58,7 +58,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         if (ticket.Id == SlotTickets.NeedsArguments)
         {
             _needsArguments = true;
-            if (sent!.Mode == SlotMode.Ask && CreateRequest(server).OnlyAsks)
+            if (sent!.Mode == SlotMode.Ask && _hasWaited)
             {
                 return Send(Ask, "the server needs its arguments");
             }
@@ -113,7 +113,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     /// <summary>Notes a failed attempt. Returns the way back into the line, or null if the usual rules apply.</summary>
     public Step? OnFault(RpcEndpoint server, RpcFaultException fault, bool isCommitted)
     {
-        if (_turn is not null && !isCommitted && IsRefusal(fault) && ShouldReturn(_turn, server, fault))
+        if (_turn is not null && !isCommitted && IsRefusal(fault, _turn) && ShouldReturn(_turn, server, fault))
         {
             return Wait(new LineEntry(server, Rest: BackOff.Growing(SlotLine.ShortestRest, _rests++, LongestRest, random)));
         }
@@ -129,10 +129,13 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     }
 
     /// <summary>Whether a fault is about the server, and not about the call.</summary>
-    private static bool IsRefusal(RpcFaultException fault) => fault switch
+    private static bool IsRefusal(RpcFaultException fault, Turn turn) => fault switch
     {
         { MayHaveExecuted: true } or { ErrorName: not null } or { Origin: FaultOrigin.Local } => false,
         { Origin: FaultOrigin.Withheld } => true,
+
+        // Another server has already accepted the call.
+        { Origin: FaultOrigin.Server } when turn.Kind == TurnKind.Visit => true,
         _ => fault.Status is RpcStatusCode.Unavailable or RpcStatusCode.ResourceExhausted or RpcStatusCode.Unimplemented,
     };
 

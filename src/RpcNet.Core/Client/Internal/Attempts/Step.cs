@@ -54,6 +54,9 @@ internal readonly record struct Step(StepKind Kind, string Reason, TimeSpan Dura
     /// <summary>With <see cref="StepKind.WaitForSlot"/>: what the call brings into the line.</summary>
     public LineEntry? Entry { get; init; }
 
+    /// <summary>With <see cref="StepKind.Fail"/>: whether only this run ends, and leaves a hedged call to the other run.</summary>
+    public bool Yields { get; init; }
+
     /// <summary>Whether the call has found the target without a working server.</summary>
     public bool IsOutage { get; init; }
 }

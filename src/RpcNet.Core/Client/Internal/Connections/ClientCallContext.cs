@@ -125,14 +125,30 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         };
     }
 
+    /// <summary>Whether a fault belongs to the wait for a slot: it's a ticket, or a server couldn't be asked for one.</summary>
+    public bool IsPartOfWait(RpcFaultException fault)
+    {
+        var onlyAsks = (Filters?.Current?.Setup ?? _setup).Slot is { OnlyAsks: true };
+        var isRefusal = fault.Status is RpcStatusCode.Unavailable or RpcStatusCode.ResourceExhausted;
+        return fault.SlotTicket != SlotTickets.None || (onlyAsks && isRefusal);
+    }
+
     /// <summary>Waits until a call with a ticket has its next attempt. Throws the fault if the filters have to see it.</summary>
-    public async ValueTask PauseAsync(RpcFaultException ticket)
+    public ValueTask PauseAsync(RpcFaultException ticket)
     {
         if (Filters is null || !Filters.TryPause(ticket, out var resumed))
         {
             throw ticket;
         }
 
+        return ResumeAfterAsync(resumed);
+    }
+
+    /// <inheritdoc cref="FilterRun.TakeOver"/>
+    public ValueTask TakeOverPauseAsync() => Filters?.TakeOver() is { } resumed ? ResumeAfterAsync(resumed) : default;
+
+    private async ValueTask ResumeAfterAsync(Task resumed)
+    {
         await resumed.ConfigureAwait(false);
         foreach (var renew in Delegate.EnumerateInvocationList(_renew))
         {

@@ -44,6 +44,30 @@ internal sealed class FilterRun
         return true;
     }
 
+    /// <summary>
+    /// Called when a filter calls next. If it has stopped waiting for an earlier call of next that is paused, the new one
+    /// takes over the pause. Returns what to wait for, which is usually nothing.
+    /// </summary>
+    public Task? TakeOver()
+    {
+        TaskCompletionSource earlier;
+        Task resumed;
+        lock (_gate)
+        {
+            if (_resumed is null || _hasEnded)
+            {
+                return _resumed?.Task;
+            }
+
+            earlier = _resumed;
+            _resumed = new TaskCompletionSource();
+            resumed = _resumed.Task;
+        }
+
+        earlier.SetCanceled();
+        return resumed;
+    }
+
     public void Resume(Detour detour)
     {
         TaskCompletionSource resumed;

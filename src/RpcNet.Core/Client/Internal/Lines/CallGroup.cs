@@ -14,6 +14,12 @@ internal sealed class CallGroup(long id, object key)
 
     private readonly List<Demand> _demands = [];
 
+    /// <summary>The servers that one call is asking for the whole group.</summary>
+    private readonly List<RpcEndpoint> _asked = [];
+
+    /// <summary>The visitors that may have started to run.</summary>
+    private int _maybeRunning;
+
     public long Id => id;
 
     public object Key => key;
@@ -24,18 +30,39 @@ internal sealed class CallGroup(long id, object key)
     /// <summary>The number of calls, including those that visit a server.</summary>
     public int Members { get; set; }
 
-    /// <summary>The servers that one call is asking for the whole group.</summary>
-    public List<RpcEndpoint> Asked { get; } = [];
-
     /// <summary>The servers that the group leaves alone for a while.</summary>
     public List<RpcEndpoint> Resting { get; } = [];
 
     public List<SlotLink> Links => _demands.ConvertAll(static d => d.Link);
 
-    public bool HasEnoughServers => _demands.Count + Asked.Count >= (long)Members * SlotTickets.ServersPerCall;
+    public bool HasEnoughServers => _demands.Count + _asked.Count >= (long)Members * SlotTickets.ServersPerCall;
 
     public bool ShouldVisit(RpcEndpoint server) =>
-        !_demands.Exists(d => d.Link.Server == server) && !Asked.Contains(server) && !Resting.Contains(server);
+        !_demands.Exists(d => d.Link.Server == server) && !_asked.Contains(server) && !Resting.Contains(server);
+
+    public void BeginVisit(LineServer server)
+    {
+        if (server.TakesAsks)
+        {
+            _asked.Add(server.Endpoint);
+        }
+        else
+        {
+            _maybeRunning++;
+        }
+    }
+
+    public void EndVisit(LineServer server)
+    {
+        if (server.TakesAsks)
+        {
+            _asked.Remove(server.Endpoint);
+        }
+        else
+        {
+            _maybeRunning--;
+        }
+    }
 
     public void AddTicket(SlotLink link, long ticket, bool isCounted)
     {
@@ -102,7 +129,13 @@ internal sealed class CallGroup(long id, object key)
 
     private void CountEachCallOnce()
     {
-        var missing = Members - _demands.Sum(static d => d.Counted);
+        // A single ticket counts where it was issued.
+        if (_demands.Exists(static d => d is { Link.Ticket.IsSingle: true, Counted: > 0 }))
+        {
+            return;
+        }
+
+        var missing = Members - _maybeRunning - _demands.Sum(static d => d.Counted);
         for (; missing > 0 && _demands.Count > 0; missing--)
         {
             _demands.MinBy(static d => d.Counted)!.Counted++;

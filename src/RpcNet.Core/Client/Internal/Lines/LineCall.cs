@@ -16,7 +16,7 @@ internal sealed class LineCall(CallRoute route, Action<Turn> onTurn) : Waiter
     public CallGroup? Group { get; set; }
 
     /// <summary>The server that the call is asking for a ticket. It gets no offer meanwhile.</summary>
-    public RpcEndpoint? Visited { get; set; }
+    public LineServer? Visited { get; set; }
 
     /// <summary>The offer that the call is using.</summary>
     public (SlotLink Link, long Id)? Offer { get; set; }

@@ -107,6 +107,8 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
                 Update(group, now);
                 break;
             case SlotMessage.Withdraw withdraw when link.Groups.TryGetValue(withdraw.Group, out var group):
+                // A ticket that is under way may have renewed the demand.
+                link.Send(withdraw);
                 group.RemoveDemand(link);
                 Rest(group, link.Server, now + ShortestRest);
                 Update(group, now);
@@ -168,7 +170,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
     {
         if (call.Visited is { } server)
         {
-            call.Group!.Asked.Remove(server);
+            call.Group!.EndVisit(server);
             call.Visited = null;
         }
     }
@@ -243,15 +245,10 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
 
         // One call asks for the group, while the older calls stay ready for offers. At a server that takes no asks, a
         // call may start without a word, so all calls go there.
-        var call = group.Waiting.First!;
-        if (server.TakesAsks)
-        {
-            call = group.Waiting.Freshest!;
-            group.Asked.Add(server.Endpoint);
-        }
-
+        var call = server.TakesAsks ? group.Waiting.Freshest! : group.Waiting.First!;
         StopWaiting(call);
-        call.Visited = server.Endpoint;
+        group.BeginVisit(server);
+        call.Visited = server;
         call.Give(new Turn(TurnKind.Visit, server) { Servers = _servers });
         return true;
     }

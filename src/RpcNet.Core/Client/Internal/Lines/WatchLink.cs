@@ -7,10 +7,18 @@ namespace RpcNet.Client.Internal;
 /// <summary>A link whose messages travel on one call of rpcnet.Slots/Watch.</summary>
 internal sealed class WatchLink(RpcEndpoint server, SlotTicket ticket) : SlotLink(server, ticket)
 {
-    /// <summary>Each call causes a few messages, and a silent server ends the link.</summary>
-    private readonly Channel<SlotMessage> _unsent = Channel.CreateUnbounded<SlotMessage>();
+    /// <summary>Each waiting call causes a few messages. A server that leaves this many unread loses the link.</summary>
+    private const int MaxUnsent = 262_144;
 
-    public override void Send(SlotMessage message) => _unsent.Writer.TryWrite(message);
+    private readonly Channel<SlotMessage> _unsent = Channel.CreateBounded<SlotMessage>(MaxUnsent);
+
+    public override void Send(SlotMessage message)
+    {
+        if (!_unsent.Writer.TryWrite(message))
+        {
+            Close();
+        }
+    }
 
     public override void Close() => _unsent.Writer.TryComplete();
 

@@ -46,7 +46,7 @@ internal sealed partial class Subchannel
         }
 
         var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
-        if (!hasEnded && TryGetReady(setup.Slot) is { } connection)
+        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection)
         {
             try
             {
@@ -164,6 +164,7 @@ internal sealed partial class Subchannel
     {
         var call = (ClientCallContext<TRequest, TResponse>)context;
         var method = (RpcUnaryMethod<TRequest, TResponse>)call.Method;
+        await call.TakeOverPauseAsync().ConfigureAwait(false);
         while (true)
         {
             try
@@ -173,7 +174,7 @@ internal sealed partial class Subchannel
                     .ConfigureAwait(false);
                 return;
             }
-            catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+            catch (RpcFaultException e) when (call.IsPartOfWait(e))
             {
                 await call.PauseAsync(e).ConfigureAwait(false);
             }
@@ -200,7 +201,7 @@ internal sealed partial class Subchannel
                         await StreamAttempt.ClientStreamingAsync(call, method, context.TypedRequest, input).ConfigureAwait(false);
                     return;
                 }
-                catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+                catch (RpcFaultException e) when (context.IsPartOfWait(e))
                 {
                     await context.PauseAsync(e).ConfigureAwait(false);
                 }
@@ -265,7 +266,7 @@ internal sealed partial class Subchannel
             {
                 hasItem = await items.MoveNextAsync().ConfigureAwait(false);
             }
-            catch (RpcFaultException e) when (e.SlotTicket != SlotTickets.None)
+            catch (RpcFaultException e) when (context.IsPartOfWait(e))
             {
                 await context.PauseAsync(e).ConfigureAwait(false);
                 response = StreamAttempt.StreamAsync(() => OpenStreamAsync(context), method, context.TypedRequest, input);

@@ -120,7 +120,7 @@ internal sealed partial class Subchannel : ISubchannel
         await closing.ConfigureAwait(false);
     }
 
-    private ClientConnection? TryGetReady(SlotRequest? slot)
+    private ClientConnection? TryGetReady(RpcMethod method, SlotRequest? slot)
     {
         if (_connectors.Length == 1)
         {
@@ -136,7 +136,8 @@ internal sealed partial class Subchannel : ISubchannel
         _connectors[start % (uint)_connectors.Length].StartConnecting(isUrgent: false);
         for (var i = 0u; i < _connectors.Length; i++)
         {
-            if (_connectors[(start + i) % (uint)_connectors.Length].Ready is { } ready)
+            var ready = _connectors[(start + i) % (uint)_connectors.Length].Ready;
+            if (ready is not null && (slot is not { OnlyAsks: true } || ready.Peer.Slots?.Limits(method) == true))
             {
                 return ready;
             }
@@ -157,7 +158,7 @@ internal sealed partial class Subchannel : ISubchannel
             throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false);
         }
 
-        if (TryGetReady(setup.Slot) is { } ready)
+        if (TryGetReady(method, setup.Slot) is { } ready)
         {
             return ready;
         }

@@ -12,8 +12,8 @@ namespace RpcNet.Server.Internal;
 /// <remarks>All members can be called concurrently.</remarks>
 internal sealed class SlotGate
 {
-    private readonly TaskCompletionSource _othersDrain = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _ownHostDrains = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _othersDrain = new();
+    private readonly CancellationTokenSource _ownHostDrains = new();
     private readonly Admission _admission;
     private readonly CallerKeys _callers;
     private readonly TimeProvider _time;
@@ -35,15 +35,15 @@ internal sealed class SlotGate
 
     private TimeSpan Now => _tickets.Now;
 
-    public ServerMethod[] CreateMethods() => new SlotService(_tickets, WhenDraining).CreateMethods();
+    public ServerMethod[] CreateMethods() => new SlotService(_tickets, FindDrain).CreateMethods();
 
     /// <summary>Sends away the waiters whose new calls the server would refuse.</summary>
     public void OnDrainStarted()
     {
-        _othersDrain.TrySetResult();
+        _ = _othersDrain.CancelAsync();
         if (_admission.DrainsOwnHost)
         {
-            _ownHostDrains.TrySetResult();
+            _ = _ownHostDrains.CancelAsync();
         }
     }
 
@@ -205,8 +205,8 @@ internal sealed class SlotGate
     private async ValueTask HoldAsync(IncomingCall call, Task until, TimeSpan limit)
     {
         _admission.AddWaiting(1);
-        Task any = Task.WhenAny(until, WhenDraining(call));
-        await any.WaitAsync(limit, _time, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, FindDrain(call));
+        await until.WaitAsync(limit, _time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _admission.AddWaiting(-1);
     }
 
@@ -224,7 +224,7 @@ internal sealed class SlotGate
             return IssueOrRefuse(queue, call, caller, isCounted: false);
         }
 
-        return WhenDraining(call).IsCompleted ? Admission.CreateClosedFault(_admission.DrainReason!) : Refuse(queue);
+        return FindDrain(call).IsCancellationRequested ? Admission.CreateClosedFault(_admission.DrainReason!) : Refuse(queue);
     }
 
     private RpcFaultException IssueOrRefuse(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
@@ -278,5 +278,5 @@ internal sealed class SlotGate
         return new CallSpan(start, CallSpan.Limit(end - start));
     }
 
-    private Task WhenDraining(IncomingCall call) => call.IsOfOwnHost ? _ownHostDrains.Task : _othersDrain.Task;
+    private CancellationToken FindDrain(IncomingCall call) => call.IsOfOwnHost ? _ownHostDrains.Token : _othersDrain.Token;
 }

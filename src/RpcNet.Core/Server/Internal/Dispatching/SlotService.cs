@@ -4,8 +4,8 @@ using RpcNet.Queues;
 namespace RpcNet.Server.Internal;
 
 /// <summary>Serves rpcnet.Slots, through which clients wait with their tickets.</summary>
-/// <param name="whenDraining">Completes when the server takes no more calls like this one.</param>
-internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, Task> whenDraining)
+/// <param name="findDrain">Returns a token that is cancelled when the server takes no more calls like this one.</param>
+internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, CancellationToken> findDrain)
 {
     /// <summary>A client that leaves this many messages unread loses its demands.</summary>
     private const int MaxUnread = 16_384;
@@ -122,7 +122,7 @@ internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, Task> w
             }
 
             ticket.Grant = grant;
-            tickets.Issue(ticket, TicketBook.OfferLifetime(queue));
+            tickets.Issue(ticket, TicketBook.LongestOffer);
             return SlotOutcome.Granted;
         }
     }
@@ -130,9 +130,9 @@ internal sealed class SlotService(TicketBook tickets, Func<IncomingCall, Task> w
     /// <summary>Waits for a task, but only while the client can come for a slot. It asks again when it's back.</summary>
     private async Task WaitForClientAsync(Task task, IncomingCall call)
     {
-        using var waited = new CancellationTokenSource();
-        Task any = Task.WhenAny(task, whenDraining(call), call.CallerStatus?.WhenSilentAsync(waited.Token) ?? task);
-        await any.WaitAsync(call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var waited = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, findDrain(call));
+        Task any = Task.WhenAny(task, call.CallerStatus?.WhenSilentAsync(waited.Token) ?? task);
+        await any.WaitAsync(waited.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await waited.CancelAsync().ConfigureAwait(false);
     }
 }

@@ -2,7 +2,7 @@ namespace RpcNet.Server.Internal;
 
 /// <summary>
 /// Says how many calls a server takes before their slots are free. Without that, a slot would idle for a round trip
-/// after each call. Like a window in TCP, it's the number of calls that the slots can finish in two round trips.
+/// after each call. Like a window in TCP, it's the number of calls that the slots can finish in a few round trips.
 /// </summary>
 /// <remarks>Only short calls count, so that no call waits behind a long job while another server is free.</remarks>
 internal sealed class Lookahead(int slots, int maxWaiting)
@@ -10,12 +10,15 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     /// <summary>Half of a connection's calls by default. The other half stays free for other methods.</summary>
     private const int MaxCalls = 512;
 
-    /// <summary>A call that takes more leads than this loses less than 5 % to the round trip.</summary>
-    private const int LeadsInWindow = 10;
+    /// <summary>One round trip for the offer, one for a call's input, and one to spare.</summary>
+    private const int RoundTripsInLead = 3;
+
+    /// <summary>A call that takes longer loses less than 5 % to the round trip.</summary>
+    private const int RoundTripsInWindow = 20;
     private const int KeptRoundTrips = 8;
 
     /// <summary>On a fast network, waiting at the client costs more than the round trip shows.</summary>
-    private static readonly TimeSpan ShortestLead = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ShortestRoundTrip = TimeSpan.FromMilliseconds(5);
 
     /// <summary>A client that takes longer was probably paused.</summary>
     private static readonly TimeSpan LongestRoundTrip = TimeSpan.FromSeconds(1);
@@ -26,16 +29,14 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     private TimeSpan _sumOfDurations;
 
     /// <summary>The shortest recent time from an offer until its call had arrived.</summary>
-    public TimeSpan RoundTrip { get; private set; }
+    public TimeSpan RoundTrip { get; private set; } = ShortestRoundTrip;
 
     /// <summary>The longest call that is short, and the time over which such calls are counted.</summary>
-    public TimeSpan Window => LeadsInWindow * Lead;
-
-    private TimeSpan Lead => TimeSpan.FromTicks(Math.Max(2 * RoundTrip.Ticks, ShortestLead.Ticks));
+    public TimeSpan Window => RoundTripsInWindow * RoundTrip;
 
     public void AddRoundTrip(TimeSpan time)
     {
-        _roundTrips.Enqueue(time < LongestRoundTrip ? time : LongestRoundTrip);
+        _roundTrips.Enqueue(TimeSpan.FromTicks(Math.Clamp(time.Ticks, ShortestRoundTrip.Ticks, LongestRoundTrip.Ticks)));
         if (_roundTrips.Count > KeptRoundTrips)
         {
             _roundTrips.Dequeue();
@@ -63,7 +64,7 @@ internal sealed class Lookahead(int slots, int maxWaiting)
         }
 
         // Each recent answer vouches for at most one call, so the lookahead ends by itself when the answers stop.
-        var finishedInLead = slots * (Lead / _sumOfDurations) * _answers.Count;
+        var finishedInLead = slots * (RoundTripsInLead * RoundTrip / _sumOfDurations) * _answers.Count;
         return (int)Math.Min(_answers.Count, Math.Ceiling(finishedInLead));
     }
 

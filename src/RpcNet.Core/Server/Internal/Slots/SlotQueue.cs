@@ -173,8 +173,9 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
 
     private SlotGrant Grant(SlotCaller caller, TimeSpan now)
     {
+        // Even an unused grant takes the caller's turn. Otherwise one caller could keep all slots idle.
         _grants++;
-        _order.AddSlots(caller, 1);
+        _order.AddSlots(caller, 1, servedAt: now);
         return new SlotGrant(this, caller, now);
     }
 

@@ -32,9 +32,11 @@ internal sealed class TicketBook(TimeProvider time)
     /// <summary>How long a client has to begin waiting with a ticket.</summary>
     public static readonly TimeSpan TicketLifetime = TimeSpan.FromSeconds(5);
 
+    /// <summary>Clients with single tickets rely on this time.</summary>
+    public static readonly TimeSpan LongestOffer = TimeSpan.FromSeconds(1);
+
     /// <summary>Covers a garbage collection or a lost packet. A call that comes later waits at the server.</summary>
     private static readonly TimeSpan OfferGrace = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestOffer = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<long, Ticket> _tickets = new();
 
