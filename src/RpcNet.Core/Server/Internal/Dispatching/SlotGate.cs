@@ -120,9 +120,10 @@ internal sealed class SlotGate
             result = RunResult.GivenUp;
         }
 
+        TimeSpan? cancelledAt = call.CancelledAt == long.MaxValue ? null : _time.GetElapsedTime(0, call.CancelledAt);
         lock (grant.Queue.Gate)
         {
-            grant.Queue.Release(grant, Now, new RunEnd(call.Method.Load, SpanOf(call), result));
+            grant.Queue.Release(grant, Now, new RunEnd(call.Method.Load, SpanOf(call), result, cancelledAt));
         }
     }
 
@@ -154,13 +155,15 @@ internal sealed class SlotGate
     {
         var claim = CreateClaim(call, caller);
         SingleWait wait;
+        _warnings.OnWaiting(queue, call);
+        _admission.AddWaiting(1);
         lock (queue.Gate)
         {
             wait = new SingleWait(queue, claim, isCounted, Now);
         }
 
-        _warnings.OnWaiting(queue, call);
         await HoldAsync(call, wait.Ended, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        _admission.AddWaiting(-1);
         lock (queue.Gate)
         {
             queue.Leave(claim);
@@ -196,18 +199,18 @@ internal sealed class SlotGate
         // If the calls ahead turn out to be long, the call goes back to its client.
         var limit = call.CanWaitAtClient ? window : Timeout.InfiniteTimeSpan;
         _warnings.OnWaiting(queue, call);
+        _admission.AddWaiting(1);
         call.Method.Load.AddWaiting(1);
         await HoldAsync(call, started.Task, limit).ConfigureAwait(false);
         call.Method.Load.AddWaiting(-1);
+        _admission.AddWaiting(-1);
         return started.Task.IsCompleted;
     }
 
     private async ValueTask HoldAsync(IncomingCall call, Task until, TimeSpan limit)
     {
-        _admission.AddWaiting(1);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, FindDrain(call));
         await until.WaitAsync(limit, _time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _admission.AddWaiting(-1);
     }
 
     /// <summary>Returns the answer for a call that has waited here in vain.</summary>

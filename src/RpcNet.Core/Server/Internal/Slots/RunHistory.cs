@@ -5,7 +5,8 @@ namespace RpcNet.Server.Internal;
 internal enum RunResult { Answered, Failed, GivenUp }
 
 /// <summary>How a call has ended that had a slot.</summary>
-internal readonly record struct RunEnd(MethodLoad Method, CallSpan Call, RunResult Result);
+/// <param name="CancelledAt">Null unless the caller has cancelled. The handler may have gone on after that.</param>
+internal readonly record struct RunEnd(MethodLoad Method, CallSpan Call, RunResult Result, TimeSpan? CancelledAt = null);
 
 /// <summary>
 /// Knows whether a queue keeps up, and how long its calls take. The queue is behind from when a call times out in a
@@ -40,7 +41,7 @@ internal sealed class RunHistory
 
         if (end.Result == RunResult.GivenUp)
         {
-            OnGivenUp(end.Call, now);
+            OnGivenUp(end.Call, end.CancelledAt ?? now);
         }
     }
 
