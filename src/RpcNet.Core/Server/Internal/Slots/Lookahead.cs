@@ -18,7 +18,10 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     private const int KeptRoundTrips = 8;
 
     /// <summary>On a fast network, waiting at the client costs more than the round trip shows.</summary>
-    private static readonly TimeSpan ShortestRoundTrip = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ShortestRoundTrip = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>A busy process reads its connections in bursts, a few milliseconds apart.</summary>
+    private static readonly TimeSpan Jitter = TimeSpan.FromMilliseconds(4);
 
     /// <summary>A client that takes longer was probably paused.</summary>
     private static readonly TimeSpan LongestRoundTrip = TimeSpan.FromSeconds(1);
@@ -31,8 +34,8 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     /// <summary>The shortest recent time from an offer until its call had arrived.</summary>
     public TimeSpan RoundTrip { get; private set; } = ShortestRoundTrip;
 
-    /// <summary>The longest call that is short, and the time over which such calls are counted.</summary>
-    public TimeSpan Window => RoundTripsInWindow * RoundTrip;
+    /// <summary>The time over which short calls are counted, and for which a call stays ahead of its slot.</summary>
+    public TimeSpan Window => RoundTripsInWindow * (RoundTrip + Jitter);
 
     public void AddRoundTrip(TimeSpan time)
     {
@@ -47,7 +50,7 @@ internal sealed class Lookahead(int slots, int maxWaiting)
 
     public void AddAnswer(TimeSpan duration, TimeSpan now)
     {
-        if (duration < Window)
+        if (duration < RoundTripsInWindow * RoundTrip)
         {
             _answers.Enqueue((now, duration));
             _sumOfDurations += duration;
@@ -64,7 +67,8 @@ internal sealed class Lookahead(int slots, int maxWaiting)
         }
 
         // Each recent answer vouches for at most one call, so the lookahead ends by itself when the answers stop.
-        var finishedInLead = slots * (RoundTripsInLead * RoundTrip / _sumOfDurations) * _answers.Count;
+        var lead = RoundTripsInLead * (RoundTrip + Jitter);
+        var finishedInLead = slots * (lead / _sumOfDurations) * _answers.Count;
         return (int)Math.Min(_answers.Count, Math.Ceiling(finishedInLead));
     }
 
