@@ -2,7 +2,7 @@ namespace RpcNet.Queues;
 
 /// <summary>What a queue that doesn't keep up expects of a call.</summary>
 /// <param name="Longest">The longest time for which a similar call has lately held a slot.</param>
-/// <param name="Mean">The mean of those times.</param>
+/// <param name="Mean">A moving average of those times.</param>
 /// <param name="Patience">The age at which callers cancel; <see cref="CallSpan.Never"/> if they don't.</param>
 internal readonly record struct Outlook(TimeSpan Longest, TimeSpan Mean, TimeSpan Patience)
 {

@@ -52,19 +52,31 @@ public sealed class SlotGoodputTests
         TargetKind target, Callers callers, int length, int spread) =>
         MeasureAsync(FarmOptions.For(target, 2, 4, callers), new Demand(length, 2000, Spread: spread, Cancels: true));
 
-    private static async Task MeasureAsync(FarmOptions options, Demand demand)
+    [Theory]
+    [InlineData(300, 1700, false)]
+    [TierData(Tier.Sweep, 100, 1700, false)]
+    [TierData(Tier.Sweep, 100, 1700, true)]
+    [TierData(Tier.Sweep, 50, 900, false)]
+    [TierData(Tier.Sweep, 100, 1850, false)]
+    [TierData(Tier.Sweep, 1700, 100, false)]
+    [TierData(Tier.Sweep, 5000, 300, false)]
+    [TierData(Tier.Sweep, 5000, 300, true)]
+    public Task Overload_AfterTheJobsLengthHasChanged_UsesTheCapacity(int earlierLength, int length, bool cancels) =>
+        MeasureAsync(new(TargetKind.Cluster, 2, 4), new Demand(length, 2000, Cancels: cancels), earlierLength);
+
+    private static async Task MeasureAsync(FarmOptions options, Demand demand, int? earlierLength = null)
     {
         await using var farm = await Farm.StartAsync(options);
         var random = new Random(1);
-        var interval = (double)(demand.Length + options.RoundTrip) / options.TotalSlots / Load;
+        var changeAt = earlierLength is null ? 0 : 3 * demand.Patience;
 
         // The measurement leaves out the beginning, when the queue is still short and any order succeeds.
-        var from = 2 * demand.Patience;
+        var from = changeAt + (2 * demand.Patience);
         var until = from + Math.Max(2 * demand.Patience, 20 * demand.Length);
         List<Arrival> calls = [];
-        for (var at = 0.0; at < until; at += interval)
+        for (var at = 0.0; at < until; at += (double)(MeanLength(at) + options.RoundTrip) / options.TotalSlots / Load)
         {
-            var length = demand.Length + random.Next(-demand.Spread, demand.Spread + 1);
+            var length = MeanLength(at) + random.Next(-demand.Spread, demand.Spread + 1);
             calls.Add(farm.Plan(at, length, demand.Kind) with { Patience = demand.Patience, Cancels = demand.Cancels });
         }
 
@@ -74,6 +86,8 @@ public sealed class SlotGoodputTests
         Farm.Report($"{share:P0} of the capacity; {answered.Count} of {calls.Count} calls answered");
         await farm.AssertInvariantsAsync();
         Assert.True(share >= 0.9, $"Answered calls used {share:P0} of the capacity.");
+
+        int MeanLength(double at) => at < changeAt ? earlierLength!.Value : demand.Length;
 
         // In a shared queue, a job holds its slot for its length and one round trip.
         double MeasuredSlotTime(Outcome outcome)

@@ -48,6 +48,18 @@ public sealed class SlotRestartTests
     public Task WaitingCalls_WhenAllWorkersRestart_RunAfterwards(TargetKind target, int keys, bool isKilled) =>
         CheckAsync(new(target, 2, 1) { Keys = keys }, farm => RestartAllAsync(farm, isKilled));
 
+    [Fact]
+    public async Task ShortUploads_WhenTheOnlyWorkerStopsAndReturns_AllRun()
+    {
+        await using var farm = await Farm.StartAsync(new(TargetKind.Address, 1, 1));
+        var calls = farm.SendAsync(farm.PlanMany(100, 10, JobKind.Upload));
+        await farm.AdvanceAsync(100);
+
+        await RestartAllAsync(farm, isKilled: false);
+
+        Outcome.AssertAnswered(await farm.FinishAsync(calls));
+    }
+
     private static async Task RestartAllAsync(Farm farm, bool isKilled)
     {
         foreach (var worker in farm.Workers)

@@ -94,7 +94,14 @@ public sealed class SlotRouteTests
     [InlineData(TargetKind.Cluster, true)]
     public async Task WaitingCalls_WhoseWorkerOrChannelEndsForGood_FailAsNotRun(TargetKind kind, bool isDisposed)
     {
-        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        // In Development, PauseTimeout has no limit.
+        await using var d = new Deployment();
+        d.Front.Before = static builder => builder.Environment.EnvironmentName = "Development";
+        var worker = d.Add(Deployment.Role);
+        SlotTests.Limit(1)(worker);
+        await d.StartAsync(d.Front);
+        await d.StartAsync(worker);
+        await d.AdvanceAsync(1);
         var client = d.Client(kind).WithTimeout(Timeout.InfiniteTimeSpan);
         await d.BeginAsync(client, new Job(Milliseconds: 2000));
         var waiting = await d.BeginAsync(client, new Job(), count: 2);

@@ -4,6 +4,7 @@ using RpcNet.Balancing;
 using RpcNet.Diagnostics;
 using RpcNet.Queues;
 using RpcNet.Threading;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Client.Internal;
 
@@ -25,7 +26,10 @@ internal sealed class ChannelContext
         MayHaveFilters = Connections is not { Filters.Count: 0 };
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
-        RestartTimeout = CallSpan.Limit(options.PauseTimeout == Timeout.InfiniteTimeSpan ? null : options.PauseTimeout);
+
+        // An endless pause is meant for breakpoints. A server that has stopped may never return.
+        var isEndless = options.PauseTimeout == Timeout.InfiniteTimeSpan;
+        RestartTimeout = CallSpan.Limit(isEndless ? PauseTolerance.DefaultTimeout : options.PauseTimeout);
         SlotLines = new SlotLines(this, subchannels);
         Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage, SlotLines);
         Telemetry = new ClientTelemetry(options.Target.Name, options.Target.EndPoint, options.Host, Time, logger);

@@ -193,7 +193,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         return Slots.Enter(server, ticket, sent);
     }
 
-    /// <summary>Follows <see cref="StepKind.WaitForSlot"/>. The turn is null at the deadline.</summary>
+    /// <summary>Follows <see cref="StepKind.WaitForSlot"/>. The turn is null if the call has ended meanwhile.</summary>
     /// <param name="hasAttempt">Whether the picker has let the call go to the turn's server.</param>
     public Step OnTurn(Turn? turn, bool hasAttempt, CallTime now)
     {

@@ -141,7 +141,8 @@ internal sealed class LineDriver
     {
         var missing = Array.FindAll(wanted, s => !_subchannels.IsConnected(s));
         var connected = wanted.Length - missing.Length;
-        foreach (var server in missing.OrderBy(static s => s.Load).Take((Line.Count * SlotTickets.ServersPerCall) + _rounds - connected))
+        var needed = (Line.Count * SlotTickets.ServersPerCall) + _rounds;
+        foreach (var server in missing.OrderBy(static s => s.Load).Take(needed - connected))
         {
             using var lease = _subchannels.TryUse(server);
             if (lease?.Subchannel.StartConnecting(isUrgent: false) is { Ended.IsCompleted: false } pending)

@@ -2,7 +2,7 @@ using RpcNet.Balancing;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Says which servers a waiting call can use. Calls that can use the same servers share a <see cref="SlotLine"/>.</summary>
+/// <summary>Says which servers a waiting call can use. Calls with the same route share a <see cref="SlotLine"/>.</summary>
 /// <param name="Side">The call's route without its key.</param>
 /// <param name="Only">The server of the call's key, or the server that the caller has chosen; usually null.</param>
 /// <param name="Barred">The servers whose handler has failed the call.</param>

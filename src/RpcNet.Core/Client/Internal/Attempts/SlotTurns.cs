@@ -25,7 +25,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     /// <summary>The call's line; null while it's in none and has no turn.</summary>
     public LineRoute? Route { get; private set; }
 
-    /// <summary>Until a call knows that it can wait, a failing server is better than none.</summary>
+    /// <summary>Outside of its line, a call avoids failing servers only if it can wait for MaxCallsPerServer.</summary>
     public List<RpcEndpoint> Shunned => call.WaitsWhenFull ? servers.FindShunned(call.Route, call.Method) : [];
 
     private long Ticket => _isAdmitted ? SlotTickets.Admitted : SlotTickets.None;
@@ -78,7 +78,8 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         _failedAt.Remove(server);
         _isAdmitted = true;
         _hasWaited = true;
-        Route ??= new LineRoute(call.Method, side, call.WaitsAnywhere ? null : server, [.. _failedAt]) { IsChosen = call.HasChosenServer };
+        var only = call.WaitsAnywhere ? null : server;
+        Route ??= new LineRoute(call.Method, side, only, [.. _failedAt]) { IsChosen = call.HasChosenServer };
         return Wait(new LineEntry(server, ticket, isCounted));
     }
 

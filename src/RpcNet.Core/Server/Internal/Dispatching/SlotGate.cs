@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
 using RpcNet.Queues;
@@ -23,7 +22,7 @@ internal sealed class SlotGate
     public SlotGate(IEnumerable<ServerMethod> limited, Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
     {
         var hashes = limited.Take(SlotSettings.MaxMethods).Select(static m => SlotSettings.HashOf(m.Descriptor.FullName));
-        Settings = new SlotSettings(BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue, [.. hashes]);
+        Settings = new SlotSettings(Ticket.CreateId(), [.. hashes]);
         _admission = admission;
         _callers = callers;
         _time = time;
@@ -162,7 +161,8 @@ internal sealed class SlotGate
             wait = new SingleWait(queue, claim, isCounted, Now);
         }
 
-        await HoldAsync(call, wait.Ended, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, FindDrain(call));
+        await wait.Ended.WaitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _admission.AddWaiting(-1);
         lock (queue.Gate)
         {
@@ -196,21 +196,15 @@ internal sealed class SlotGate
             await call.AcceptAsync().ConfigureAwait(false);
         }
 
-        // If the calls ahead turn out to be long, the call goes back to its client.
+        // If the calls ahead turn out to be long, the call goes back to its client. A drain lets it run.
         var limit = call.CanWaitAtClient ? window : Timeout.InfiniteTimeSpan;
         _warnings.OnWaiting(queue, call);
         _admission.AddWaiting(1);
         call.Method.Load.AddWaiting(1);
-        await HoldAsync(call, started.Task, limit).ConfigureAwait(false);
+        await started.Task.WaitAsync(limit, _time, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         call.Method.Load.AddWaiting(-1);
         _admission.AddWaiting(-1);
         return started.Task.IsCompleted;
-    }
-
-    private async ValueTask HoldAsync(IncomingCall call, Task until, TimeSpan limit)
-    {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, FindDrain(call));
-        await until.WaitAsync(limit, _time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Returns the answer for a call that has waited here in vain.</summary>

@@ -17,6 +17,9 @@ internal sealed class RunHistory
     /// <summary>About 3 % of the calls take longer than the longest of this many.</summary>
     private const int KeptRuns = 32;
 
+    /// <summary>The mean is a moving average with the weight that TCP gives to a round trip (RFC 6298).</summary>
+    private const int RunsInMean = 8;
+
     /// <summary>A call whose timeout is longer by this factor is probably another kind of work.</summary>
     private const int SimilarTimeout = 2;
 
@@ -27,21 +30,16 @@ internal sealed class RunHistory
 
     public void Add(in RunEnd end, TimeSpan duration, TimeSpan now)
     {
-        // A call that was cut off shows only that calls can take this long.
-        var isTelling = end.Result != RunResult.GivenUp || duration > Estimate(end.Method, end.Call.Timeout).Longest;
-        if (isTelling)
-        {
-            _runs.Enqueue((end.Method, end.Call.Timeout, duration));
-        }
-
-        if (_runs.Count > KeptRuns)
-        {
-            _runs.Dequeue();
-        }
-
         if (end.Result == RunResult.GivenUp)
         {
             OnGivenUp(end.Call, end.CancelledAt ?? now);
+            duration = GuessWholeDuration(end, duration);
+        }
+
+        _runs.Enqueue((end.Method, end.Call.Timeout, duration));
+        if (_runs.Count > KeptRuns)
+        {
+            _runs.Dequeue();
         }
     }
 
@@ -55,10 +53,19 @@ internal sealed class RunHistory
     /// <summary>Returns null while the queue keeps up.</summary>
     public Outlook? FindOutlook(SlotClaim claim) => _isBehind ? Estimate(claim.Load, claim.Freshest.Timeout) : null;
 
+    /// <summary>
+    /// A call that was cut off would have taken longer. Doubling, as in a backoff, finds the new length in a few rounds.
+    /// </summary>
+    private TimeSpan GuessWholeDuration(in RunEnd end, TimeSpan duration)
+    {
+        var doubled = Math.Min(2 * duration.Ticks, (duration + end.Call.Timeout).Ticks / 2);
+        return TimeSpan.FromTicks(Math.Max(doubled, Estimate(end.Method, end.Call.Timeout).Mean.Ticks));
+    }
+
     private Outlook Estimate(MethodLoad method, TimeSpan timeout)
     {
         long longest = 0;
-        long sum = 0;
+        long mean = 0;
         var count = 0;
         foreach (var run in _runs)
         {
@@ -66,12 +73,12 @@ internal sealed class RunHistory
             if (isSimilar && run.Duration < timeout)
             {
                 longest = Math.Max(longest, run.Duration.Ticks);
-                sum += run.Duration.Ticks;
                 count++;
+                mean += (run.Duration.Ticks - mean) / Math.Min(count, RunsInMean);
             }
         }
 
-        return new Outlook(TimeSpan.FromTicks(longest), TimeSpan.FromTicks(sum / Math.Max(1, count)), _patience);
+        return new Outlook(TimeSpan.FromTicks(longest), TimeSpan.FromTicks(mean), _patience);
     }
 
     private void OnGivenUp(CallSpan call, TimeSpan now)

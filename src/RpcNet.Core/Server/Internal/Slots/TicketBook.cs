@@ -6,8 +6,7 @@ namespace RpcNet.Server.Internal;
 /// <summary>A claim or a grant that a client can name. Its users hold the gate of its queue.</summary>
 internal sealed class Ticket(SlotQueue queue)
 {
-    /// <summary>It can't be guessed, and is negative, so that it's none of the reserved values.</summary>
-    public long Id { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue;
+    public long Id { get; } = CreateId();
 
     public SlotQueue Queue => queue;
 
@@ -22,7 +21,10 @@ internal sealed class Ticket(SlotQueue queue)
     public ITimer? Expiry { get; set; }
 
     /// <summary>Called when the ticket has been used or dropped.</summary>
-    public Action<Ticket>? OnTaken { get; set; }
+    public Action<Ticket>? OnTaken { get; init; }
+
+    /// <summary>An id can't be guessed. It's negative, so that it's none of the reserved values.</summary>
+    public static long CreateId() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue;
 }
 
 /// <summary>The tickets and offers that a server has handed out.</summary>
