@@ -43,7 +43,8 @@ public sealed class SlotRouteTests
         var channel = d.Channel(TargetKind.Cluster);
         await d.BeginAsync(channel.CreateClient<IJobs>(), new Job(Milliseconds: 1000), count: 5);
 
-        await d.RunAsync(() => channel.CallAllAsync<IJobs, string>(static (jobs, token) => jobs.WriteAsync(new(Id: 1), [], token)).AsTask());
+        await d.RunAsync(() => channel.CallAllAsync<IJobs, string>(
+            static (jobs, token) => jobs.WriteAsync(new(Id: 1), [], token)).AsTask());
 
         Assert.Equal(d.Workers.Select(static w => w.Name), d.Runs.Where(static r => r.Job.Id == 1).Select(static r => r.Worker).Order());
     }

@@ -61,7 +61,12 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     public Failover CreateFailover()
     {
         var method = new RpcUnaryMethod<RpcEmpty, RpcEmpty>("tests", "Run", RpcMarshaller.Empty, RpcMarshaller.Empty, IsIdempotent);
-        var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady) { Route = Route, WaitsAnywhere = true, RestartTimeout = TimeSpan.FromSeconds(10) };
+        var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady)
+        {
+            Route = Route,
+            WaitsAnywhere = true,
+            RestartTimeout = TimeSpan.FromSeconds(10),
+        };
         return new Failover(traits, this, new RandomSource(1));
     }
 
@@ -112,7 +117,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     private Step WaitInLine(Failover failover, LineRoute line, out ScriptedServer? server)
     {
         server = null;
-        Turn? turn = null;
+        LineTurn? turn = null;
         while (turn is null && Now.Remaining > TimeSpan.Zero)
         {
             Time += 250;
@@ -121,7 +126,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
             server = (ScriptedServer?)offering.Endpoint;
             if (server is not null || reachable.Length == 0)
             {
-                turn = new Turn(server is null ? TurnKind.Stranded : TurnKind.Offer, offering, Offer: -1) { Servers = reachable };
+                turn = new LineTurn(server is null ? TurnKind.Stranded : TurnKind.Offer, offering, Offer: -1) { Servers = reachable };
             }
         }
 

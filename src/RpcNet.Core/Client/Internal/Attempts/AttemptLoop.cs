@@ -277,7 +277,7 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    private Step OnTurn(Turn? turn, ref Attempt attempt)
+    private Step OnTurn(LineTurn? turn, ref Attempt attempt)
     {
         if (turn is { Kind: TurnKind.Offer or TurnKind.Visit } && Failover.Slots.MayUse(turn))
         {

@@ -176,7 +176,7 @@ internal class ClientCall : ICallOwner
         : Line?.IsAheadOf(this) == true && excluded.IsEmpty && EndpointSelector.IsLoad(Method) ? default
         : Channel.Picker.Pick(Method, route ?? _route, excluded);
 
-    public Attempt Pick(Turn turn) =>
+    public Attempt Pick(LineTurn turn) =>
         _invoker!.OnlyServer is { } only ? Channel.Picker.Pick(Method, only) : Channel.Picker.Pick(Method, turn);
 
     /// <summary>Fills in an attempt that is about to be sent.</summary>

@@ -195,7 +195,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>Follows <see cref="StepKind.WaitForSlot"/>. The turn is null if the call has ended meanwhile.</summary>
     /// <param name="hasAttempt">Whether the picker has let the call go to the turn's server.</param>
-    public Step OnTurn(Turn? turn, bool hasAttempt, CallTime now)
+    public Step OnTurn(LineTurn? turn, bool hasAttempt, CallTime now)
     {
         if (turn is null || now.Remaining <= TimeSpan.Zero)
         {

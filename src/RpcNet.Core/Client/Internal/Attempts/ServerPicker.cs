@@ -54,7 +54,7 @@ internal sealed class ServerPicker(
     }
 
     /// <summary>Returns an attempt for a call's turn; none if the server is gone or has reached MaxCallsPerServer.</summary>
-    public Attempt Pick(RpcMethod method, Turn turn)
+    public Attempt Pick(RpcMethod method, LineTurn turn)
     {
         var server = turn.Server.Endpoint;
         if (subchannels.TryUse(server) is not { } lease)

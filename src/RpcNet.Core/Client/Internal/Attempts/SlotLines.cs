@@ -52,7 +52,7 @@ internal sealed class SlotLines(ChannelContext channel, SubchannelPool subchanne
         private readonly SlotLines _lines;
         private readonly LineCall _call;
         private LineDriver? _driver;
-        private TaskCompletionSource<Turn>? _turn;
+        private TaskCompletionSource<LineTurn>? _turn;
 
         public Seat(ClientCall call)
         {
@@ -61,7 +61,7 @@ internal sealed class SlotLines(ChannelContext channel, SubchannelPool subchanne
         }
 
         /// <summary>Waits for the call's next turn. A call that returns from a turn stays in its line.</summary>
-        public Task<Turn> EnterAsync(LineRoute route, LineEntry entry)
+        public Task<LineTurn> EnterAsync(LineRoute route, LineEntry entry)
         {
             lock (_lines._gate)
             {
@@ -71,7 +71,7 @@ internal sealed class SlotLines(ChannelContext channel, SubchannelPool subchanne
                     _driver.AddSeat();
                 }
 
-                _turn = new TaskCompletionSource<Turn>(TaskCreationOptions.RunContinuationsAsynchronously);
+                _turn = new TaskCompletionSource<LineTurn>(TaskCreationOptions.RunContinuationsAsynchronously);
                 _driver.Enter(_call, entry);
                 return _turn.Task;
             }

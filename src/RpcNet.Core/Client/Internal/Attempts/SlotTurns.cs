@@ -13,7 +13,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
 
     private readonly List<RpcEndpoint> _refusedBy = [];
     private readonly List<RpcEndpoint> _failedAt = [];
-    private Turn? _turn;
+    private LineTurn? _turn;
     private int _rests;
     private int _returns;
     private bool _needsArguments;
@@ -84,11 +84,11 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     }
 
     /// <summary>Whether the call may use its turn. A server may have begun to fail since the line has looked.</summary>
-    public bool MayUse(Turn turn) =>
+    public bool MayUse(LineTurn turn) =>
         !Route!.FindShunned(servers).Contains(turn.Server.Endpoint) || Route.FindReachable(servers).Contains(turn.Server.Endpoint);
 
     /// <param name="hasAttempt">Whether the picker has let the call go to the turn's server.</param>
-    public Step OnTurn(Turn turn, bool hasAttempt)
+    public Step OnTurn(LineTurn turn, bool hasAttempt)
     {
         if (turn.Kind is TurnKind.Refused or TurnKind.Stranded)
         {
@@ -130,7 +130,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
     }
 
     /// <summary>Whether a fault is about the server, and not about the call.</summary>
-    private static bool IsRefusal(RpcFaultException fault, Turn turn) => fault switch
+    private static bool IsRefusal(RpcFaultException fault, LineTurn turn) => fault switch
     {
         { MayHaveExecuted: true } or { ErrorName: not null } or { Origin: FaultOrigin.Local } => false,
         { Origin: FaultOrigin.Withheld } => true,
@@ -146,7 +146,7 @@ internal sealed class SlotTurns(CallTraits call, IServerView servers, RandomSour
         Send(new SlotRequest(SlotMode.Run, offer) { IsInvited = true, ServerId = serverId }, "it has a slot there");
 
     /// <summary>A call that all servers refuse must not wait until its deadline.</summary>
-    private bool ShouldReturn(Turn turn, RpcEndpoint server, RpcFaultException fault)
+    private bool ShouldReturn(LineTurn turn, RpcEndpoint server, RpcFaultException fault)
     {
         if (fault.Origin is FaultOrigin.Connecting or FaultOrigin.Connection or FaultOrigin.Backpressure)
         {

@@ -5,7 +5,7 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>A call in a <see cref="SlotLine"/>. Only the line changes it.</summary>
 /// <param name="onTurn">Tells the call what to do next. It must not call the line back.</param>
-internal sealed class LineCall(CallRoute route, Action<Turn> onTurn) : Waiter
+internal sealed class LineCall(CallRoute route, Action<LineTurn> onTurn) : Waiter
 {
     public CallRoute Route => route;
 
@@ -21,7 +21,7 @@ internal sealed class LineCall(CallRoute route, Action<Turn> onTurn) : Waiter
     /// <summary>The offer that the call is using.</summary>
     public (SlotLink Link, long Id)? Offer { get; set; }
 
-    public void Give(Turn turn) => onTurn(turn);
+    public void Give(LineTurn turn) => onTurn(turn);
 }
 
 internal enum TurnKind
@@ -40,7 +40,7 @@ internal enum TurnKind
 }
 
 /// <summary>Why a call stops waiting in its line.</summary>
-internal sealed record Turn(TurnKind Kind, LineServer Server = default, long Offer = SlotTickets.None)
+internal sealed record LineTurn(TurnKind Kind, LineServer Server = default, long Offer = SlotTickets.None)
 {
     /// <summary>The <see cref="SlotSettings.ServerId"/> that has made the offer.</summary>
     public long ServerId { get; init; }

@@ -101,7 +101,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
                 if (group.Waiting.Freshest is { } newest)
                 {
                     Remove(newest);
-                    newest.Give(new Turn(TurnKind.Refused));
+                    newest.Give(new LineTurn(TurnKind.Refused));
                 }
 
                 Update(group, now);
@@ -153,7 +153,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
         {
             groups.Add(call.Group!);
             Remove(call);
-            call.Give(new Turn(TurnKind.Stranded));
+            call.Give(new LineTurn(TurnKind.Stranded));
         }
 
         foreach (var group in groups)
@@ -188,7 +188,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
             call.Offer = (link, offer.Id);
             link.OffersInUse++;
             var server = new LineServer(link.Server, TakesAsks: !link.Ticket.IsSingle);
-            call.Give(new Turn(TurnKind.Offer, server, offer.Id) { ServerId = link.Ticket.ServerId, Servers = _servers });
+            call.Give(new LineTurn(TurnKind.Offer, server, offer.Id) { ServerId = link.Ticket.ServerId, Servers = _servers });
             Update(group, now);
         }
 
@@ -249,7 +249,7 @@ internal sealed class SlotLine(Func<RpcEndpoint, SlotTicket, SlotLink> openLink)
         StopWaiting(call);
         group.BeginVisit(server);
         call.Visited = server;
-        call.Give(new Turn(TurnKind.Visit, server) { Servers = _servers });
+        call.Give(new LineTurn(TurnKind.Visit, server) { Servers = _servers });
         return true;
     }
 

@@ -22,7 +22,7 @@ internal sealed class SlotGate
     public SlotGate(IEnumerable<ServerMethod> limited, Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
     {
         var hashes = limited.Take(SlotSettings.MaxMethods).Select(static m => SlotSettings.HashOf(m.Descriptor.FullName));
-        Settings = new SlotSettings(Ticket.CreateId(), [.. hashes]);
+        Settings = new SlotSettings(IssuedTicket.CreateId(), [.. hashes]);
         _admission = admission;
         _callers = callers;
         _time = time;
@@ -66,8 +66,8 @@ internal sealed class SlotGate
         {
             if (queue.TryGrant(caller, Now) is { } grant)
             {
-                var offer = _tickets.Issue(new Ticket(queue) { Grant = grant }, TicketBook.OfferLifetime(queue));
-                return Issue(new Ticket(queue) { Claim = CreateClaim(call, caller) }, call, offer);
+                var offer = _tickets.Issue(new IssuedTicket(queue) { Grant = grant }, TicketBook.OfferLifetime(queue));
+                return Issue(new IssuedTicket(queue) { Claim = CreateClaim(call, caller) }, call, offer);
             }
         }
 
@@ -129,7 +129,7 @@ internal sealed class SlotGate
     private static string Describe(SlotQueue queue) => $"{queue.Name} is busy (slots: {queue.Slots}, queue: {queue.MaxWaiting}).";
 
     /// <summary>Returns the grant of the call's offer, or else that of a free slot.</summary>
-    private SlotGrant? FindGrant(SlotQueue queue, Ticket? offer, object caller)
+    private SlotGrant? FindGrant(SlotQueue queue, IssuedTicket? offer, object caller)
     {
         SlotGrant? grant;
         lock (queue.Gate)
@@ -235,14 +235,14 @@ internal sealed class SlotGate
             var hasRoom = entersNow ? queue.TryEnter(claim, isCounted) : queue.CanEnter(claim, isCounted);
             if (hasRoom)
             {
-                return Issue(new Ticket(queue) { Claim = claim, IsCounted = isCounted }, call, SlotTickets.None);
+                return Issue(new IssuedTicket(queue) { Claim = claim, IsCounted = isCounted }, call, SlotTickets.None);
             }
         }
 
         return Refuse(queue);
     }
 
-    private RpcFaultException Issue(Ticket ticket, IncomingCall call, long offer)
+    private RpcFaultException Issue(IssuedTicket ticket, IncomingCall call, long offer)
     {
         var id = _tickets.Issue(ticket, TicketBook.TicketLifetime);
         var issued = new SlotTicket(id);

@@ -7,10 +7,10 @@ namespace RpcNet.Server.Internal;
 internal sealed class ClientDemands(SlotQueue queue, TicketBook tickets, Action<SlotMessage> send)
 {
     private readonly Dictionary<long, Demand> _demands = [];
-    private readonly HashSet<Ticket> _offers = [];
+    private readonly HashSet<IssuedTicket> _offers = [];
 
     /// <summary>The offers that have expired. The client gets no others until it has answered these.</summary>
-    private readonly HashSet<Ticket> _lapsed = [];
+    private readonly HashSet<IssuedTicket> _lapsed = [];
     private bool _isClosed;
 
     public void Receive(SlotMessage message)
@@ -62,7 +62,7 @@ internal sealed class ClientDemands(SlotQueue queue, TicketBook tickets, Action<
     }
 
     /// <summary>A group's first ticket becomes its claim. After that, its calls are only a number.</summary>
-    private void Join(long group, Ticket ticket)
+    private void Join(long group, IssuedTicket ticket)
     {
         var claim = ticket.Claim!;
         if (ticket.IsCounted && claim.Counted == 0)
@@ -81,7 +81,7 @@ internal sealed class ClientDemands(SlotQueue queue, TicketBook tickets, Action<
 
     private void Offer(long group, SlotGrant grant, Outlook? outlook)
     {
-        var offer = new Ticket(queue) { Grant = grant, OnTaken = OnAnswered };
+        var offer = new IssuedTicket(queue) { Grant = grant, OnTaken = OnAnswered };
         _offers.Add(offer);
         tickets.Issue(offer, TicketBook.OfferLifetime(queue), OnLapsed);
         send(new SlotMessage.Offer(group, offer.Id, outlook));
@@ -95,7 +95,7 @@ internal sealed class ClientDemands(SlotQueue queue, TicketBook tickets, Action<
         send(new SlotMessage.Withdraw(group));
     }
 
-    private void OnLapsed(Ticket offer)
+    private void OnLapsed(IssuedTicket offer)
     {
         if (_lapsed.Count == 0)
         {
@@ -109,7 +109,7 @@ internal sealed class ClientDemands(SlotQueue queue, TicketBook tickets, Action<
         queue.Release(offer.Grant!, tickets.Now);
     }
 
-    private void OnAnswered(Ticket offer)
+    private void OnAnswered(IssuedTicket offer)
     {
         _offers.Remove(offer);
         if (_lapsed.Remove(offer) && _lapsed.Count == 0)

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace RpcNet.Server.Internal;
 
 /// <summary>A claim or a grant that a client can name. Its users hold the gate of its queue.</summary>
-internal sealed class Ticket(SlotQueue queue)
+internal sealed class IssuedTicket(SlotQueue queue)
 {
     public long Id { get; } = CreateId();
 
@@ -21,7 +21,7 @@ internal sealed class Ticket(SlotQueue queue)
     public ITimer? Expiry { get; set; }
 
     /// <summary>Called when the ticket has been used or dropped.</summary>
-    public Action<Ticket>? OnTaken { get; init; }
+    public Action<IssuedTicket>? OnTaken { get; init; }
 
     /// <summary>An id can't be guessed. It's negative, so that it's none of the reserved values.</summary>
     public static long CreateId() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) | long.MinValue;
@@ -40,7 +40,7 @@ internal sealed class TicketBook(TimeProvider time)
     /// <summary>Covers a garbage collection or a lost packet. A call that comes later waits at the server.</summary>
     private static readonly TimeSpan OfferGrace = TimeSpan.FromMilliseconds(250);
 
-    private readonly ConcurrentDictionary<long, Ticket> _tickets = new();
+    private readonly ConcurrentDictionary<long, IssuedTicket> _tickets = new();
 
     public TimeSpan Now => time.GetElapsedTime(0);
 
@@ -48,11 +48,11 @@ internal sealed class TicketBook(TimeProvider time)
     public static TimeSpan OfferLifetime(SlotQueue queue) =>
         TimeSpan.FromTicks(Math.Min((OfferGrace + (2 * queue.Lookahead.RoundTrip)).Ticks, LongestOffer.Ticks));
 
-    public Ticket? Find(long id) => _tickets.GetValueOrDefault(id);
+    public IssuedTicket? Find(long id) => _tickets.GetValueOrDefault(id);
 
     /// <summary>Adds a ticket, or gives it a new lifetime.</summary>
     /// <param name="onExpired">Called with the gate. With null, the ticket is dropped.</param>
-    public long Issue(Ticket ticket, TimeSpan lifetime, Action<Ticket>? onExpired = null)
+    public long Issue(IssuedTicket ticket, TimeSpan lifetime, Action<IssuedTicket>? onExpired = null)
     {
         _tickets[ticket.Id] = ticket;
         ticket.Expiry?.Dispose();
@@ -67,7 +67,7 @@ internal sealed class TicketBook(TimeProvider time)
     }
 
     /// <summary>Passes the ticket's claim or grant to the caller. Returns false if the ticket is no longer valid.</summary>
-    public bool TryTake(Ticket ticket)
+    public bool TryTake(IssuedTicket ticket)
     {
         if (!_tickets.TryRemove(ticket.Id, out _))
         {
@@ -79,7 +79,7 @@ internal sealed class TicketBook(TimeProvider time)
         return true;
     }
 
-    public void Drop(Ticket ticket)
+    public void Drop(IssuedTicket ticket)
     {
         if (!TryTake(ticket))
         {
@@ -107,7 +107,7 @@ internal sealed class TicketBook(TimeProvider time)
         }
     }
 
-    private void Expire(Ticket ticket, Action<Ticket> action)
+    private void Expire(IssuedTicket ticket, Action<IssuedTicket> action)
     {
         lock (ticket.Queue.Gate)
         {
