@@ -141,14 +141,6 @@ internal sealed class Farm : IAsyncDisposable
         return await task;
     }
 
-    /// <summary>Connects the processes to the workers with a short burst, and then resets the time.</summary>
-    public async Task WarmUpAsync(JobKind? kind = null, int length = 20)
-    {
-        await RunAsync(PlanMany(2 * Options.Workers * Options.Processes, length, kind));
-        await AdvanceAsync(500);
-        Reset();
-    }
-
     public Task AdvanceAsync(double milliseconds) => Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(milliseconds));
 
     public Task AdvanceToAsync(double time) => AdvanceAsync(Math.Max(0, time - Now));

@@ -23,7 +23,8 @@ public sealed class SeededSlotTests
         await using var farm = await Farm.StartAsync(scenario.Options);
         var routes = new Routes(farm);
         await routes.FindOwnersAsync(scenario.Length);
-        await farm.WarmUpAsync(length: scenario.Length);
+        await farm.AdvanceAsync(500);
+        farm.Reset();
         var calls = scenario.DrawCalls(farm);
 
         var sent = farm.SendAsync(calls);

@@ -27,7 +27,6 @@ public sealed class SlotBurstTests
     {
         var options = FarmOptions.For(target, 12, 1, callers) with { RoundTrip = 40, Keys = keys, Seed = seed };
         await using var farm = await Farm.StartAsync(options);
-        await farm.WarmUpAsync(kind, Length);
 
         var outcomes = await farm.RunAsync(farm.PlanMany(300, Length, kind));
 

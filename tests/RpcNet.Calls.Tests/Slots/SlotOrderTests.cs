@@ -22,7 +22,6 @@ public sealed class SlotOrderTests
         TargetKind target, Callers callers, JobKind? kind, int keys, bool cancelsSome)
     {
         await using var farm = await Farm.StartAsync(FarmOptions.For(target, 2, 1, callers) with { Keys = keys });
-        await farm.WarmUpAsync(kind, length: 300);
         var calls = farm.PlanMany(40, 300, kind, interval: 50).ConvertAll(static c => c with { Patience = 30_000 });
         int[] cancelled = cancelsSome ? [10, 11, 12, 25] : [];
         foreach (var i in cancelled)
