@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
+using RpcNet.Calls.Tests.Stalls;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
 using RpcNet.Server;
@@ -153,19 +154,42 @@ public sealed class BlockedPoolTests : IAsyncDisposable
 
         await call;
 
-        Assert.InRange(ProcessStalls.UndatedRecoveredAt, releasedAt, time.GetTimestamp());
+        Assert.InRange(StallMonitor.For(time).UndatedRecoveredAt, releasedAt, time.GetTimestamp());
     }
 
     [Fact]
     public async Task PoolDelay_ThePoolIsBlocked_GrowsUntilItIsFree()
     {
-        var delay = new PoolDelay(TimeProvider.System);
+        var stalls = StallMonitor.For(TimeProvider.System);
         using (var pool = new BlockedPool())
         {
-            Assert.True(pool.WaitFor(() => delay.Measure() > TimeSpan.FromMilliseconds(200)));
+            Assert.True(pool.WaitFor(() => stalls.MeasurePoolDelay() > TimeSpan.FromMilliseconds(200)));
         }
 
-        await Eventually.True(() => delay.Measure() < TimeSpan.FromMilliseconds(50));
+        await Eventually.True(() => stalls.MeasurePoolDelay() < TimeSpan.FromMilliseconds(50));
+    }
+
+    [Theory]
+    [InlineData(0.05, false)]
+    [InlineData(0.2, true)]
+    public async Task IsPoolLate_AfterASlowProbe_LastsWhileOtherWorkMayStillWait(double delay, bool isLate)
+    {
+        var clock = new ManualClock(TimeSpan.TicksPerSecond);
+        var stalls = StallMonitor.For(clock);
+        using (new BlockedPool())
+        {
+            stalls.ProbePool();
+            clock.Advance(delay);
+            Assert.Equal(isLate, stalls.IsPoolLate);
+        }
+
+        await Eventually.True(() => !stalls.IsProbing);
+        stalls.ProbePool();
+        await Eventually.True(() => !stalls.IsProbing);
+        Assert.Equal(isLate, stalls.IsPoolLate);
+
+        clock.Advance(seconds: 1);
+        Assert.False(stalls.IsPoolLate);
     }
 
     /// <summary>This engine receives on a thread of its own, so responses arrive and then wait for the pool.</summary>

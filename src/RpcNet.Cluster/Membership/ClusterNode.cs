@@ -8,6 +8,7 @@ using RpcNet.Cluster.Swim;
 using RpcNet.Diagnostics;
 using RpcNet.Input;
 using RpcNet.Lifetime;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster;
@@ -82,11 +83,12 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         _hub = new EventHub(EventBufferSize, _time);
 
         // Engines that complete on the thread pool would gain nothing from a thread for gossip.
-        var hasThread = transport.CompletesOnCallersContext && _time == TimeProvider.System;
+        var hasThread = transport.CompletesOnCallersContext && _time.IsRealTime();
         _loop = new MembershipLoop(hasThread ? $"gossip {_id}" : null, _time, Fail);
         var connections = GossipConnectionSettings.Create(options.Profile);
         _connections = new GossipConnections(
-            transport, connectOptions, connections, _time, _logger, _loop.Run, (connection, token) => _receiver!.ReadAsync(connection, token), ReportLoss)
+            transport, connectOptions, connections, StallMonitor.For(_time), _logger, _loop.Run,
+            (connection, token) => _receiver!.ReadAsync(connection, token), ReportLoss)
         {
             BelongsToAnother = (address, id) => MemberQueries.IsAnothers(Members, address, id),
         };

@@ -1,3 +1,5 @@
+using RpcNet.Threading;
+
 namespace RpcNet;
 
 /// <summary>The time at which a call ends, on the client or the server. The default value is no deadline.</summary>
@@ -33,7 +35,7 @@ internal readonly struct CallDeadline
 
     private static DeadlineMonitor Watch<TState>(TimeProvider time, long end, Action<TState> onPassed, TState state)
     {
-        var monitor = new DeadlineMonitor(time, now =>
+        var monitor = new DeadlineMonitor(StallMonitor.For(time), now =>
         {
             if (now < end)
             {

@@ -16,15 +16,13 @@ internal sealed class DeadlineMonitor : IDisposable
     private bool _disposed;
 
     /// <summary>Creates the monitor.</summary>
-    /// <param name="time">The clock. Deadlines are its timestamps.</param>
+    /// <param name="stalls">Deadlines are timestamps of its clock.</param>
     /// <param name="expire">Ends the calls whose deadline has passed at the given timestamp, and returns the next deadline.</param>
-    public DeadlineMonitor(TimeProvider time, Func<long, long> expire)
+    public DeadlineMonitor(StallMonitor stalls, Func<long, long> expire)
     {
-        _time = time;
+        _time = stalls.Time;
         _expire = expire;
-
-        // Ending a call runs the application's code, which the system clock's timer must not do.
-        _timer = new LivenessTimer(time, time == TimeProvider.System ? () => UrgentWork.Queue(Tick, _time) : Tick);
+        _timer = stalls.CreateUrgentTimer(Tick);
     }
 
     public void Arm(long deadline)

@@ -1,12 +1,15 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Framing;
 
-/// <summary>The system's steady clock as it travels: milliseconds since any start, modulo 2³².</summary>
-internal static class WireClock
+/// <summary>A process's steady clock as it travels: milliseconds since any start, modulo 2³².</summary>
+internal readonly struct WireClock(StallMonitor stalls)
 {
-    public static readonly long Millisecond = TimeProvider.System.TimestampFrequency / 1000;
+    // Every request is converted, and multiplying is faster than dividing.
+    private readonly double _millisecondsPerUnit = 1000.0 / stalls.Time.TimestampFrequency;
 
-    public static uint Read(long timestamp) => (uint)(timestamp / Millisecond);
+    /// <summary>Null for an application's own clock, which may stand still while the peer's runs.</summary>
+    public uint? Now => stalls.IsEnabled ? Read(stalls.Time.GetTimestamp()) : null;
 
-    /// <summary>Null for any other clock, which may stand still while the peer's runs.</summary>
-    public static uint? Read(TimeProvider time) => time == TimeProvider.System ? Read(time.GetTimestamp()) : null;
+    public uint Read(long timestamp) => (uint)double.ConvertToIntegerNative<long>(timestamp * _millisecondsPerUnit);
 }

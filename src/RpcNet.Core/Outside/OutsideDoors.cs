@@ -4,9 +4,9 @@ using RpcNet.Threading;
 namespace RpcNet;
 
 /// <summary>A host's gateways and HTTP endpoints. The host drains and closes them together with its servers.</summary>
-internal sealed class OutsideDoors(TimeProvider time)
+internal sealed class OutsideDoors(StallMonitor stalls)
 {
-    private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, time);
+    private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, stalls.Time);
     private readonly ConcurrentQueue<IAsyncDisposable> _channels = new();
 
     /// <summary>Cancelled when the drain is over. The web server would wait for streams until the whole stop times out.</summary>
@@ -16,18 +16,19 @@ internal sealed class OutsideDoors(TimeProvider time)
     /// <exception cref="OperationCanceledException">The request was aborted while it waited.</exception>
     public async ValueTask CatchUpAsync(CancellationToken aborted)
     {
-        if (time != TimeProvider.System)
+        if (!stalls.IsEnabled)
         {
             return;
         }
 
-        var now = time.GetTimestamp();
-        ProcessStalls.Watch(now);
-        ProcessStalls.NoteRun(now, now);
-        var wait = time.GetElapsedTime(now, ProcessStalls.UndatedRecoveredAt);
+        var now = stalls.Time.GetTimestamp();
+        stalls.Watch(now);
+        stalls.NoteRun(now, now);
+        var wait = stalls.Time.GetElapsedTime(now, stalls.UndatedRecoveredAt);
         if (wait > TimeSpan.Zero)
         {
-            await Task.Delay(wait, time, aborted).ConfigureAwait(false);
+            var caughtUp = stalls.TryCatchUpAtOnce()?.WaitAsync(aborted) ?? Task.Delay(wait, stalls.Time, aborted);
+            await caughtUp.ConfigureAwait(false);
 
             // A timer overtakes the pool's queue, where the web server may have put the cancellation.
             await Task.Yield();

@@ -8,7 +8,6 @@ using RpcNet.Framing;
 using RpcNet.Lifetime;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
-using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
@@ -63,7 +62,6 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
         var unfiltered = new FilterPipelines([]);
-        var poolDelay = new PoolDelay(Dispatcher.Time);
         var lastTrial = new StrongBox<double>(double.NegativeInfinity);
         foreach (var method in services.Methods)
         {
@@ -71,7 +69,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
             var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.Slots: null };
-            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastTrial, poolDelay) : null;
+            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastTrial) : null;
         }
 
         if (services.Methods.Where(static m => m.FindSlots is not null).ToList() is { Count: > 0 } limited)

@@ -38,11 +38,11 @@ internal sealed class DispatchQueue(TimeProvider? clock = null) : IThreadPoolWor
     public Turn GetAwaiter() => new(this);
 
     /// <summary>Makes the waiting items run soon, even if the pool is blocked.</summary>
-    public void Hurry(TimeProvider time)
+    public void Hurry(StallMonitor stalls)
     {
         for (var left = _items.Count; left > 0 && _items.TryDequeue(out var item); left--)
         {
-            UrgentWork.Queue(item.Execute, time);
+            stalls.QueueUrgent(item.Execute);
         }
     }
 

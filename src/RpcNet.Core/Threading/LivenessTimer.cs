@@ -26,7 +26,7 @@ internal sealed class LivenessTimer : IDisposable
     public LivenessTimer(TimeProvider time, Action callback)
     {
         _callback = callback;
-        if (time != TimeProvider.System)
+        if (!time.IsRealTime())
         {
             _ofOtherClock = time.CreateTimer(static action => ((Action)action!)(), callback, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }

@@ -18,6 +18,7 @@ using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Singletons;
 using RpcNet.Lifetime;
 using RpcNet.Server;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Lifecycle;
@@ -31,7 +32,7 @@ internal static class LifecycleRegistration
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton<LocalHost>();
-        services.AddSingleton<OutsideDoors>();
+        services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetRequiredService<TimeProvider>())));
         services.AddSingleton(static provider => new OutsideMemory(
             provider.GetRequiredService<RpcNetSettings>().Options.Server.MaxArrivingBytes,
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,

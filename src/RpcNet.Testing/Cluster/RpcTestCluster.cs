@@ -46,6 +46,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         _pump = new Pump(_options.StartTime ?? TimeProvider.System.GetUtcNow(), _options.Patience);
         Time = _pump.CreateClock();
         Network = new InMemoryNetwork(_options.Seed, Time) { Tracker = _pump.Tracker, Conditions = _options.Links };
+        _pump.MessagesTakeTime = Network.DelaysEveryLink;
         Join();
     }
 

@@ -184,6 +184,14 @@ public sealed partial class InMemoryNetwork
     internal InMemoryTransport CreateTransport(string host, IPAddress address, TimeProvider time) =>
         Add(new InMemoryTransport(this, host, address, time));
 
+    internal bool DelaysEveryLink()
+    {
+        lock (_gate)
+        {
+            return !Conditions.IsDirect && !_links.Values.Any(static link => link.IsDirect);
+        }
+    }
+
     /// <summary>An unused address.</summary>
     internal IPAddress NextAddress()
     {

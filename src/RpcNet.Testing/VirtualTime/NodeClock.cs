@@ -1,7 +1,10 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Testing.VirtualTime;
 
 /// <summary>The cluster's time as one node sees it. Its timers don't fire while the node is paused or after it was killed.</summary>
-internal sealed class NodeClock(Pump pump) : TimeProvider
+/// <remarks>The node's <see cref="StallMonitor"/> finds a pause as it does in a real process: its probe and its calls are late.</remarks>
+internal sealed class NodeClock(Pump pump) : TimeProvider, ISimulatedProcess
 {
     private readonly Lock _gate = new();
     private readonly List<VirtualTimer> _late = [];
@@ -43,6 +46,19 @@ internal sealed class NodeClock(Pump pump) : TimeProvider
         var timer = new VirtualTimer(this, callback, state);
         timer.Change(dueTime, period);
         return timer;
+    }
+
+    public Task? TryCatchUpAtOnce()
+    {
+        if (pump.MessagesTakeTime())
+        {
+            return null;
+        }
+
+        // A timer fires only when nothing is in flight.
+        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = CreateTimer(_ => idle.SetResult(), state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        return idle.Task;
     }
 
     public void Pause()

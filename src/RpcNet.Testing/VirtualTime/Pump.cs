@@ -30,6 +30,9 @@ internal sealed class Pump : IDisposable
 
     public WorkTracker Tracker => _tracker;
 
+    /// <summary>Whether every message needs the clock to advance. If not, a test may await a call while the clock stands still.</summary>
+    public Func<bool> MessagesTakeTime { get; set; } = static () => false;
+
     /// <summary>Creates the clock of one node.</summary>
     public NodeClock CreateClock() => new(this);
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using RpcNet.Cluster.Membership;
 using RpcNet.Cluster.Tests.Client;
 using RpcNet.Cluster.Tests.Registry;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Tests.Membership;
@@ -246,7 +247,7 @@ public class GossipConnectionsTests
         _transport,
         static peer => new TransportConnectOptions { EndPoint = peer, ApplicationProtocols = [ClusterProtocol.Alpn], Tls = new TlsClientOptions { ValidateServer = static _ => null } },
         new GossipConnectionSettings(),
-        _time,
+        StallMonitor.For(_time),
         _log,
         Task.Run,
         read,

@@ -1,3 +1,5 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Cluster.Leases;
 
 /// <summary>A lease that this process has taken, with its deadline on the monotonic clock. Once that has passed, nothing extends it.</summary>
@@ -35,7 +37,7 @@ internal sealed class HeldLease : ClusterLease
     public HeldLease(string name, long fencingNumber, ClockReading sent, TimeSpan validity, TimeProvider time, Action<Exception> callbackFailed)
     {
         (Name, FencingNumber, _confirmed, _validity, _time, _callbackFailed) = (name, fencingNumber, sent, validity, time, callbackFailed);
-        if (time == TimeProvider.System)
+        if (time.IsRealTime())
         {
             // A timer would wait for the thread pool, and a starved pool is one reason why a lease isn't renewed.
             new Thread(WaitForDeadline) { IsBackground = true, Name = $"lease {name}" }.Start();

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Membership;
@@ -13,9 +14,6 @@ internal sealed class GossipConnections
     private readonly ITransport _transport;
     private readonly Func<EndPoint, TransportConnectOptions> _connectOptions;
     private static readonly TimeSpan ShortestIdleClose = TimeSpan.FromSeconds(3);
-
-    /// <summary>Half of the shortest time in which a probe must be answered.</summary>
-    private static readonly TimeSpan LongestPoolDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly TimeProvider _time;
     private readonly long _epoch;
@@ -33,7 +31,7 @@ internal sealed class GossipConnections
         ITransport transport,
         Func<EndPoint, TransportConnectOptions> connectOptions,
         GossipConnectionSettings options,
-        TimeProvider time,
+        StallMonitor stalls,
         ILogger logger,
         Func<Func<Task>, Task> run,
         Func<ITransportConnection, CancellationToken, Task> read,
@@ -41,9 +39,9 @@ internal sealed class GossipConnections
     {
         _transport = transport;
         _connectOptions = connectOptions;
-        _time = time;
-        _epoch = time.GetTimestamp();
-        Pool = new PoolWatch(time, LongestPoolDelay);
+        _time = stalls.Time;
+        _epoch = _time.GetTimestamp();
+        Stalls = stalls;
         Options = options;
         Logger = logger;
         Run = run;
@@ -69,8 +67,8 @@ internal sealed class GossipConnections
 
     public Action<IPEndPoint> ReportLoss { get; }
 
-    /// <summary>Asked whenever a message leaves by TCP.</summary>
-    public PoolWatch Pool { get; }
+    /// <summary>Probes the thread pool whenever a message leaves by TCP.</summary>
+    public StallMonitor Stalls { get; }
 
     public TimeProvider Time => _time;
 

@@ -45,7 +45,7 @@ internal sealed class GossipPeer
     public TimeSpan LastUsed { get; private set; }
 
     /// <summary>Whether silence says nothing about the peer, because this process's thread pool is too busy.</summary>
-    public bool IsHeldUp => _dialer.IsHeldUp || (_needsPool && _owner.Pool.IsLate);
+    public bool IsHeldUp => _dialer.IsHeldUp || (_needsPool && _owner.Stalls.IsPoolLate);
 
     /// <summary>See <see cref="GossipDialer.Failure"/>.</summary>
     public string? Failure => _dialer.Failure;
@@ -232,7 +232,7 @@ internal sealed class GossipPeer
             LastUsed = _owner.Now;
             if (_needsPool)
             {
-                _owner.Pool.Ask();
+                _owner.Stalls.ProbePool();
             }
 
             if (_closed || (_connection is null && !_pumping && !_dialer.IsReady))

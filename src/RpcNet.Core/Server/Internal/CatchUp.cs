@@ -4,9 +4,9 @@ namespace RpcNet.Server.Internal;
 
 /// <summary>Holds a connection's calls back, in order, while it reads the cancellations that may be behind them.</summary>
 /// <remarks>Calls share this class without a lock; a race only starts a second timer.</remarks>
-internal sealed class CatchUp(DispatchQueue queue)
+internal sealed class CatchUp(DispatchQueue queue, StallMonitor stalls)
 {
-    private static readonly TimeProvider Time = TimeProvider.System;
+    /// <summary>About the shortest wait that a call can get.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(2);
 
     private volatile Task _hold = Task.CompletedTask;
@@ -19,10 +19,10 @@ internal sealed class CatchUp(DispatchQueue queue)
             // Synchronous continuations keep the calls in order.
             var ended = new TaskCompletionSource();
             _hold = ended.Task;
-            Task.Delay(Step, Time, CancellationToken.None).ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() =>
+            Task.Delay(Step, stalls.Time, CancellationToken.None).ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() =>
             {
-                var now = Time.GetTimestamp();
-                ProcessStalls.NoteRun(now, now);
+                var now = stalls.Time.GetTimestamp();
+                stalls.NoteRun(now, now);
                 ended.SetResult();
 
                 // The calls have waited for a thread once already.

@@ -146,7 +146,7 @@ internal sealed partial class ServerConnection
         MaxMetadataBytes = Math.Min(settings.MaxMetadataBytes, ushort.MaxValue);
         Compression = PayloadCompression.Negotiate(Server.Options.Compression, settings, Logger);
         ResponseStreams.Allowed = WireLimits.MaxResponseStreams(settings.MaxCallsPerConnection);
-        ClientClock = Time == TimeProvider.System ? new(settings.Clock, Time, new(Dispatch)) : null;
+        ClientClock = Stalls.IsEnabled ? new ClientClock(settings.Clock, Stalls, Dispatch) : null;
         _pauses!.Apply(settings.Pauses);
         _peerSettings.TrySetResult(settings);
     }

@@ -35,7 +35,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Time = time;
         Logger = logger;
         Dispatch = new DispatchQueue(time);
-        Deadlines = new DeadlineMonitor(time, Expire);
+        Deadlines = new DeadlineMonitor(Stalls, Expire);
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
         Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
         ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
@@ -52,6 +52,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     public TimeProvider Time { get; }
 
+    public StallMonitor Stalls => Server.Dispatcher.Stalls;
+
     public ILogger Logger { get; }
 
     public DeadlineMonitor Deadlines { get; }
@@ -59,7 +61,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     /// <summary>Runs the calls.</summary>
     public DispatchQueue Dispatch { get; }
 
-    /// <summary>Null unless the server has the system's clock.</summary>
+    /// <summary>Null unless <see cref="StallMonitor.IsEnabled"/>.</summary>
     public ClientClock? ClientClock { get; private set; }
 
     public ConnectionCalls Calls { get; }
@@ -208,7 +210,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 SendsAccepted = true,
                 ReadsArgumentForms = true,
                 ReadsForwarded = true,
-                Clock = WireClock.Read(Time),
+                Clock = new WireClock(Stalls).Now,
                 Pauses = _pauses!.Settings,
                 Member = Member,
                 AcceptsUsers = Server.Options.AcceptsUsers,

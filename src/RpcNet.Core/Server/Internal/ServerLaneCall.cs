@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Numerics;
 using RpcNet.Framing;
-using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
@@ -88,7 +87,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     public void QueueCancel()
     {
         NoteCancellation(Connection.Time);
-        UrgentWork.Queue(Cancel, Connection.Time);
+        Connection.Stalls.QueueUrgent(Cancel);
     }
 
     public override void RequestCancel() => _lane.Cancel(_callId);

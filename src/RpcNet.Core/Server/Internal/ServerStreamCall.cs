@@ -81,7 +81,7 @@ internal sealed class ServerStreamCall : ServerCall
 
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
         await connection.Dispatch;
-        call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * WireClock.Millisecond);
+        call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * connection.Stalls.Millisecond);
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
         call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
         await call.RunAsync().ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
+using RpcNet.Threading;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -405,7 +406,7 @@ internal sealed unsafe partial class EndpointLoop
     /// <summary>The system's timestamps are nanoseconds on Linux. Another clock can have any origin, and may stand still.</summary>
     private ulong ReadClock() => (ulong)Math.Max(
         TimeProvider.System.GetTimestamp(),
-        _timeProvider == TimeProvider.System ? 0 : _beganInRealTime + (long)_timeProvider.GetElapsedTime(_began).TotalNanoseconds);
+        _timeProvider.IsRealTime() ? 0 : _beganInRealTime + (long)_timeProvider.GetElapsedTime(_began).TotalNanoseconds);
 
     private static int Check(int result) => result >= 0
         ? result

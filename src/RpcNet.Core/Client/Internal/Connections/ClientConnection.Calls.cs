@@ -474,7 +474,7 @@ internal sealed partial class ClientConnection
         }
 
         // This includes the calls that were answered in time, but have had no thread since.
-        Dispatch.Hurry(_time);
+        Dispatch.Hurry(_stalls);
         OnCallEnded();
         return next;
     }

@@ -17,6 +17,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly RpcChannelOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly StallMonitor _stalls;
     private readonly DeadlineMonitor _deadlines;
     private readonly LaneChoice _laneChoice;
 
@@ -50,7 +51,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _options = options;
         _time = time;
         _logger = logger;
-        _deadlines = new DeadlineMonitor(time, Expire);
+        _stalls = StallMonitor.For(time);
+        _deadlines = new DeadlineMonitor(_stalls, Expire);
         Silence = new Silence(time, MoveCalls);
         _laneChoice = new LaneChoice(transport as IMeasuredPath, time);
         Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
@@ -309,11 +311,11 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             Member = MemberHashes.Of(_options.Host?.ClusterName, nodeId: null),
             MemberId = _options.Host?.MemberId,
             Pauses = Pauses.Settings,
-            Clock = WireClock.Read(_time),
+            Clock = new WireClock(_stalls).Now,
         };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        Extension = new RequestExtension(_peer, _options, _time);
+        Extension = new RequestExtension(_peer, _options, _stalls);
         Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;
         await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
         _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));

@@ -2,13 +2,16 @@ using System.Diagnostics;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Queues;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>Writes what travels besides the payload of a request, as far as the connection's server can read it.</summary>
-internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions options, TimeProvider time)
+internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions options, StallMonitor stalls)
 {
     private readonly int _maxBytes = Math.Min(peer.MaxMetadataBytes, ushort.MaxValue);
+    private readonly bool _sendsTime = peer.Clock is not null && stalls.IsEnabled;
+    private readonly WireClock _clock = new(stalls);
 
     /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
     public void Write(
@@ -44,12 +47,12 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             Codec = serializer.CodecId == 1 ? null : serializer.CodecId,
             Method = isInLane ? null : method.FullName,
         };
-        if ((timeout is not null || !joinsBatch) && peer.Clock is not null && time == TimeProvider.System)
+        if (_sendsTime && (timeout is not null || !joinsBatch))
         {
             // A deadline saves reading the clock again. Without one, the time of the batch's first request will do.
             extension.Sent = timeout is { } left && setup.Deadline.Exists
-                ? WireClock.Read(setup.Deadline.On(time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond)
-                : WireClock.Read(time);
+                ? _clock.Read(setup.Deadline.On(stalls.Time)) - (uint)(left.Ticks / TimeSpan.TicksPerMillisecond)
+                : _clock.Now;
         }
 
         var activity = Activity.Current;

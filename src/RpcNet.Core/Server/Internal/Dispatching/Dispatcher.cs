@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Queues;
+using RpcNet.Threading;
 
 namespace RpcNet.Server.Internal;
 
@@ -24,6 +25,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     public SlotGate? Slots { get; set; }
 
     public TimeProvider Time => time;
+
+    public StallMonitor Stalls { get; } = StallMonitor.For(time);
 
     public ILogger Logger => logger;
 

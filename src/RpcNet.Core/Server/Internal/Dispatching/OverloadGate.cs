@@ -13,7 +13,6 @@ internal sealed partial class OverloadGate
     private readonly ServerMethod _method;
     private readonly Dispatcher _dispatcher;
     private readonly OverloadController _controller;
-    private readonly PoolDelay _poolDelay;
     private readonly LogLimiter _log;
     private readonly double _secondsPerTick;
     private DispatchQueue? _turns;
@@ -22,11 +21,10 @@ internal sealed partial class OverloadGate
     private volatile bool _isWatchful;
 
     /// <param name="lastTrial">See <see cref="OverloadController"/>.</param>
-    public OverloadGate(ServerMethod method, Dispatcher dispatcher, StrongBox<double> lastTrial, PoolDelay poolDelay)
+    public OverloadGate(ServerMethod method, Dispatcher dispatcher, StrongBox<double> lastTrial)
     {
         _method = method;
         _dispatcher = dispatcher;
-        _poolDelay = poolDelay;
         var mayProbe = method.Descriptor.Kind == RpcMethodKind.Unary;
         _controller = new OverloadController(mayProbe, () => Volatile.Read(ref _ungated), lastTrial);
         _log = LogLimiter.ForCalls(dispatcher.Time);
@@ -108,7 +106,7 @@ internal sealed partial class OverloadGate
             GaveUp = hasGivenUp ? Math.Min(Math.Min(AgeOf(call, call.CancelledAt), latency), timeout) : null,
             IsAnswered = !hasGivenUp && fault is null,
             Queued = AgeOf(call, gotThreadAt),
-        }.WithPoolDelay(_poolDelay.Measure().TotalSeconds);
+        }.WithPoolDelay(_dispatcher.Stalls.MeasurePoolDelay().TotalSeconds);
         lock (_gate)
         {
             _controller.OnEnded(Now, call.OverloadEntry, end);
@@ -149,7 +147,7 @@ internal sealed partial class OverloadGate
         if (_timer is null)
         {
             _turns ??= new DispatchQueue(_dispatcher.Time);
-            _timer = new LivenessTimer(_dispatcher.Time, () => UrgentWork.Queue(Tick, _dispatcher.Time));
+            _timer = new LivenessTimer(_dispatcher.Time, () => _dispatcher.Stalls.QueueUrgent(Tick));
             _timer.Set(TimeSpan.FromSeconds(cause.Patience / 16));
         }
     }
