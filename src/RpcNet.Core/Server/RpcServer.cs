@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
@@ -62,14 +61,13 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
         var unfiltered = new FilterPipelines([]);
-        var lastTrial = new StrongBox<double>(double.NegativeInfinity);
         foreach (var method in services.Methods)
         {
             var guard = options.CreateGuard?.Invoke(method)
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
             var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.Slots: null };
-            method.Overload = isControlled ? new OverloadGate(method, Dispatcher, lastTrial) : null;
+            method.Overload = isControlled ? new OverloadGate(method, Dispatcher) : null;
         }
 
         if (services.Methods.Where(static m => m.FindSlots is not null).ToList() is { Count: > 0 } limited)

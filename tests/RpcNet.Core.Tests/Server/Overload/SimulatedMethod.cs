@@ -1,40 +1,42 @@
+using RpcNet.Queues;
 using RpcNet.Server.Internal;
 
 namespace RpcNet.Core.Tests.Server.Overload;
 
 /// <summary>A handler behind a controller.</summary>
-internal sealed class SimulatedMethod
+internal sealed class SimulatedMethod : IOverloadObserver
 {
     private readonly Simulation _world;
     private readonly Action<SimulatedCall> _handler;
-    private readonly OverloadController _controller;
-    private int _inFlight;
-    private int _ungated;
+    private readonly MethodLoad _load = new();
+    private readonly OverloadController? _controller;
     private bool _isTicking;
 
-    public SimulatedMethod(Simulation world, Action<SimulatedCall> handler)
+    public SimulatedMethod(Simulation world, Action<SimulatedCall> handler, bool isStream = false, bool isControlled = true)
     {
         _world = world;
         _handler = handler;
-        _controller = new OverloadController(mayProbe: true, () => _ungated, world.LastTrial);
+        if (isControlled && world.Rules is { } rules)
+        {
+            _controller = new OverloadController(_load, isStream, this, rules);
+        }
     }
-
-    public bool IsControlled { get; init; } = true;
 
     public Func<double> PoolDelay { get; init; } = () => 0;
 
+    private TimeSpan Now => TimeSpan.FromSeconds(_world.Now);
+
     public void Receive(SimulatedCall call, double patience, bool cancels)
     {
-        var crowd = ++_inFlight;
-        var timeout = cancels ? double.PositiveInfinity : patience;
-        var entry = _controller.Cause is null
-            ? null
-            : new OverloadEntry(call.Caller, timeout, starts => _world.After(0, () => Continue(call, starts)));
-        call.OnEnded += () => Report(entry, new CallEnd(_world.Now - call.ArrivedAt, crowd, timeout)
+        _load.AddInFlight(1);
+        var span = new CallSpan(Now, cancels ? CallSpan.Never : TimeSpan.FromSeconds(patience));
+        var answersBefore = _load.Answers;
+        OverloadEntry? entry = null;
+        call.OnEnded += () =>
         {
-            GaveUp = call.Outcome == Outcome.GaveUp ? patience : null,
-            IsAnswered = call.Outcome == Outcome.Answered,
-        });
+            var waited = TimeSpan.FromSeconds(Math.Min((Now - span.Start).TotalSeconds, patience));
+            Report(entry, new CallEnd(OutcomeOf(call, overrun: Now - span.Start - waited), waited, span.Timeout, answersBefore) { PoolDelay = TimeSpan.FromSeconds(PoolDelay()) });
+        };
         _world.After(patience, () =>
         {
             call.Tell(Outcome.GaveUp);
@@ -43,16 +45,33 @@ internal sealed class SimulatedMethod
                 call.End();
             }
         });
-        if (entry is null)
+        if (_controller is null or { State: OverloadState.Off })
         {
-            _ungated++;
             _handler(call);
+            return;
         }
-        else
+
+        call.WasHeld = true;
+        entry = new OverloadEntry(call.Caller, span, starts =>
         {
-            _controller.OnArrived(_world.Now, entry);
-        }
+            call.WasHeld = !starts || Now > span.Start;
+            _world.After(0, () => Continue(call, starts));
+        });
+        _controller.Enter(entry, Now);
     }
+
+    public void OnTrial(OverloadEvidence evidence, int limit) => _world.Log.Add((_world.Now, (evidence, limit)));
+
+    public void OnChanged(LimitChange change) => _world.Log.Add((_world.Now, change));
+
+    public void OnUnhelped(OverloadEvidence evidence, OverloadRules objections) => _world.Warnings.Add(evidence);
+
+    private static CallOutcome OutcomeOf(SimulatedCall call, TimeSpan overrun) => call.Outcome switch
+    {
+        Outcome.GaveUp => overrun > OverloadController.ShortestCall ? CallOutcome.FinishedLate : CallOutcome.GivenUp,
+        Outcome.Refused => CallOutcome.Refused,
+        _ => CallOutcome.Answered,
+    };
 
     private void Continue(SimulatedCall call, bool starts)
     {
@@ -68,24 +87,20 @@ internal sealed class SimulatedMethod
 
     private void Report(OverloadEntry? entry, CallEnd end)
     {
-        _inFlight--;
-        _ungated -= entry is null ? 1 : 0;
-        if (_world.IsControlled && IsControlled)
-        {
-            _controller.OnEnded(_world.Now, entry, end.WithPoolDelay(PoolDelay()));
-            KeepTicking();
-        }
+        _controller?.Leave(entry, end, Now);
+        _load.AddInFlight(-1);
+        KeepTicking();
     }
 
     private void KeepTicking()
     {
-        if (!_isTicking && _controller.Cause is { } cause)
+        if (!_isTicking && _controller?.TickInterval is { } interval)
         {
             _isTicking = true;
-            _world.After(cause.Patience / 16, () =>
+            _world.After(interval.TotalSeconds, () =>
             {
                 _isTicking = false;
-                _controller.Advance(_world.Now);
+                _controller.Advance(Now);
                 KeepTicking();
             });
         }

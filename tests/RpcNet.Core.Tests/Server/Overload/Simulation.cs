@@ -1,9 +1,10 @@
-using System.Runtime.CompilerServices;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Core.Tests.Server.Overload;
 
 /// <summary>Runs callers, handlers and controllers as events in time. A seed gives the same calls with and without control.</summary>
-internal sealed class Simulation(int seed, bool isControlled)
+/// <param name="rules">Null for no control.</param>
+internal sealed class Simulation(int seed, OverloadRules? rules)
 {
     private readonly PriorityQueue<Action, (double, long)> _events = new();
     private long _order;
@@ -14,9 +15,16 @@ internal sealed class Simulation(int seed, bool isControlled)
 
     public List<SimulatedCall> Calls { get; } = [];
 
-    public bool IsControlled => isControlled;
+    public OverloadRules? Rules => rules;
 
-    public StrongBox<double> LastTrial { get; } = new(double.NegativeInfinity);
+    public List<(double Time, object Change)> Log { get; } = [];
+
+    public List<OverloadEvidence> Warnings { get; } = [];
+
+    public int Count(Outcome outcome) => Calls.Count(c => c.Outcome == outcome);
+
+    /// <summary>Draws each order of magnitude equally often.</summary>
+    public double Scale(double least, double most) => Math.Exp(Between(Math.Log(least), Math.Log(most)));
 
     public double Between(double least, double most) => least + (Random.NextDouble() * (most - least));
 
@@ -24,18 +32,29 @@ internal sealed class Simulation(int seed, bool isControlled)
 
     public void After(double delay, Action action) => _events.Enqueue(action, (Now + delay, _order++));
 
-    /// <summary>A Poisson process.</summary>
-    public void Repeat(double rate, double from, double until, Action action)
+    /// <summary>A Poisson process, unless it's regular.</summary>
+    public void Repeat(double rate, double from, double until, Action action, bool isRegular = false)
     {
-        for (var time = from; (time -= Math.Log(1 - Random.NextDouble()) / rate) < until;)
+        var random = new Random(Random.Next());
+        ScheduleAfter(from);
+
+        void ScheduleAfter(double time)
         {
-            After(time, action);
+            time += (isRegular ? 1 : -Math.Log(1 - random.NextDouble())) / rate;
+            if (time < until)
+            {
+                After(time - Now, () =>
+                {
+                    action();
+                    ScheduleAfter(time);
+                });
+            }
         }
     }
 
     public SimulatedCall Call(SimulatedMethod method, double patience, bool cancels = false, string caller = "main", Action? then = null)
     {
-        var call = new SimulatedCall(Now, caller, Random.NextDouble()) { OnOutcome = then };
+        var call = new SimulatedCall(Now, caller, Random.NextDouble()) { Choice = Random.NextDouble(), OnOutcome = then };
         Calls.Add(call);
         method.Receive(call, patience, cancels);
         return call;
@@ -72,6 +91,12 @@ internal sealed class SimulatedCall(double arrivedAt, string caller, double size
     public string Caller => caller;
 
     public double Size => size;
+
+    /// <summary>Between 0 and 1, for handlers that treat some calls differently.</summary>
+    public double Choice { get; init; }
+
+    /// <summary>Whether overload control has refused or delayed the call.</summary>
+    public bool WasHeld { get; set; }
 
     public Outcome Outcome { get; private set; }
 

@@ -3,19 +3,29 @@ namespace RpcNet.Core.Tests.Server.Overload;
 /// <summary>Draws a server and its callers from a seed. All durations are multiples of the callers' patience.</summary>
 internal sealed class Workloads
 {
+    /// <summary>Overload control must help with these.</summary>
     public static readonly string[] Overloaded =
     [
-        "pool", "processor", "mild", "rising", "mixed methods", "chain", "closed loop", "after a stall", "stall within",
-        "slower", "faster", "waves", "patient caller", "impatient caller", "long work", "mixed deadlines", "threads",
+        "pool", "processor", "threads", "pool with hits", "processor with hits", "chain", "creeping", "stall within",
+        "faster", "impatient caller",
     ];
 
+    /// <summary>Overloads that can look like a slow dependency. Overload control helps with most of their seeds.</summary>
+    public static readonly string[] Ambiguous =
+    [
+        "mild", "rising", "mixed methods", "closed loop", "after a stall", "slower", "waves", "patient caller", "long work",
+        "mixed deadlines", "capacity falls",
+    ];
+
+    /// <summary>Callers give up for the whole run, or not at all, and a limit wouldn't help.</summary>
     public static readonly string[] Healthy =
     [
-        "busy", "bursts", "one large burst", "long polls", "broadcast polls", "queue polls", "uneven queue polls", "outage",
-        "slow dependency", "slowing dependency", "long tail", "impatient", "cache hits", "polls that come and go",
-        "busy threads",
+        "busy", "bursts", "one large burst", "long polls", "broadcast polls", "queue polls", "uneven queue polls",
+        "polls that come and go", "polls that look overloaded", "slow dependency", "slowing dependency", "long tail",
+        "impatient", "cache hits", "warming cache", "memoryless work", "busy threads", "long streams",
     ];
 
+    private readonly int _length;
     private readonly bool _cancels;
     private readonly int _size;
     private readonly double _work;
@@ -23,10 +33,11 @@ internal sealed class Workloads
     private readonly Notices _notices;
     private readonly double _load;
 
-    public Workloads(string name, int seed, bool isControlled = true)
+    public Workloads(string name, Simulation world)
     {
-        World = new Simulation(seed, isControlled);
-        Patience = World.OneOf(0.5, 2, 10);
+        World = world;
+        _length = Healthy.Contains(name) ? 400 : 60;
+        Patience = name == "long streams" ? 120 : World.OneOf(0.5, 2, 10);
         _cancels = World.OneOf(false, true) && name != "patient caller";
         _size = World.OneOf(2, 4, 8);
         _work = Patience / (name == "long work" ? World.OneOf(3, 5) : World.OneOf(10, 20));
@@ -34,7 +45,7 @@ internal sealed class Workloads
         _spread = World.OneOf(0, 0.5);
         _notices = World.OneOf(Notices.Always, Notices.WhileWaiting, Notices.Never);
         _load = World.Between(2, 5);
-        if (Overloaded.Contains(name))
+        if (!Healthy.Contains(name))
         {
             Overload(name);
         }
@@ -52,13 +63,14 @@ internal sealed class Workloads
 
     public double Capacity => _size / _work;
 
-    public double End => 60 * Patience;
-
-    public int Count(Outcome outcome) => World.Calls.Count(c => c.Outcome == outcome);
+    public double End => _length * Patience;
 
     /// <summary>Answers in time as a share of the capacity, in the last third of the run.</summary>
     public double Goodput =>
         World.Calls.Count(c => c.Outcome == Outcome.Answered && c.ArrivedAt > End * 2 / 3 && c.ArrivedAt < End) / (Capacity * End / 3);
+
+    /// <summary>When the last call arrived that was refused; 0 if there's none.</summary>
+    public double LastRefusal => World.Calls.FindLast(static c => c.Outcome == Outcome.Refused)?.ArrivedAt / Patience ?? 0;
 
     public override string ToString() =>
         $"patience {Patience}, cancels {_cancels}, pool {_size}, work {_work}±{_spread}, notices {_notices}, load {_load:0.0}";
@@ -68,6 +80,9 @@ internal sealed class Workloads
 
     private SimulatedMethod Method(Action<SimulatedCall> handler) => new(World, handler);
 
+    private SimulatedMethod Cached(SimulatedPool pool, Func<double> hits) =>
+        Method(c => (c.Choice < hits() ? _ => c.End() : (Action<SimulatedCall>)pool.Handle)(c));
+
     /// <summary>A method whose latency doesn't depend on its load.</summary>
     private SimulatedMethod Elastic(Func<double, double, double> latency) => Method(c =>
     {
@@ -76,8 +91,8 @@ internal sealed class Workloads
     });
 
     private void Offer(
-        SimulatedMethod method, double load, double from = 0, double until = 60, string caller = "main", double patience = 1) =>
-        World.Repeat(load * Capacity, from * Patience, until * Patience, () => World.Call(method, patience * Patience, _cancels, caller));
+        SimulatedMethod method, double load, double from = 0, double? until = null, string caller = "main", double patience = 1) =>
+        World.Repeat(load * Capacity, from * Patience, until * Patience ?? End, () => World.Call(method, patience * Patience, _cancels, caller));
 
     private void Loops(SimulatedMethod method, double callers)
     {
@@ -92,7 +107,8 @@ internal sealed class Workloads
     {
         var pool = name switch
         {
-            "processor" => Pool(turns: 5),
+            "processor" or "processor with hits" => Pool(turns: 5),
+            "capacity falls" => Pool(factor: () => World.Now < End / 6 ? 0.2 : 1),
             "slower" => Pool(factor: () => World.Now < End / 3 ? 0.55 : 1),
             "faster" => Pool(factor: () => World.Now < End / 3 ? 2 : 1),
             _ => Pool(),
@@ -100,6 +116,19 @@ internal sealed class Workloads
         var method = Method(pool.Handle);
         switch (name)
         {
+            case "pool with hits" or "processor with hits":
+                Offer(Cached(pool, () => 0.2), 3);
+                return;
+            case "processor" or "capacity falls":
+                Offer(method, 3);
+                return;
+            case "creeping":
+                for (var start = 0; start < 30; start++)
+                {
+                    Offer(method, 0.1, start);
+                }
+
+                return;
             case "mild":
                 Offer(method, 1.3);
                 return;
@@ -108,7 +137,7 @@ internal sealed class Workloads
                 Offer(method, _load, from: 20);
                 return;
             case "mixed methods":
-                var methods = World.OneOf(2, 3, 6);
+                var methods = World.OneOf(2, 3);
                 for (var i = 0; i < methods; i++)
                 {
                     Offer(Method(pool.Handle), _load / methods);
@@ -165,8 +194,7 @@ internal sealed class Workloads
             var inner = new SimulatedCall(World.Now, outer.Caller, 1 + (_spread * ((2 * outer.Size) - 1)));
             inner.OnEnded = () => Queue(() => outer.End(inner.Outcome));
             method.Receive(inner, Patience, _cancels);
-        }))
-        { IsControlled = false };
+        }), isControlled: false);
 
         void Queue(Action work)
         {
@@ -241,9 +269,13 @@ internal sealed class Workloads
                 }
 
                 break;
-            case "outage":
-                var over = World.Between(6, 20);
-                Offer(Elastic((time, _) => 0.05 + (time > 5 ? Math.Max(0, over - time) : 0)), 1);
+            case "polls that look overloaded":
+                Loops(Method(waiting.Enqueue), 150);
+                World.Repeat(50 / Patience, 0, 1.2 * Patience, () => Answer(waiting, 1));
+                World.Repeat(50 / Patience, 3 * Patience, End, () => Answer(waiting, 1));
+                break;
+            case "long streams":
+                Offer(new SimulatedMethod(World, pool.Handle, isStream: true), _load, until: 5);
                 break;
             case "slow dependency":
                 Offer(Elastic((time, size) => time is < 5 or > 50 ? 0.05 : slow + (spread * (size - 0.5))), 1);
@@ -260,7 +292,13 @@ internal sealed class Workloads
                 Offer(method, 0.1);
                 break;
             case "cache hits":
-                Offer(Method(c => (c.Size < 0.3 ? _ => c.End() : (Action<SimulatedCall>)pool.Handle)(c)), _load);
+                Offer(Cached(pool, () => 0.1 + (spread / 2)), _load);
+                break;
+            case "warming cache":
+                Offer(Cached(pool, () => Math.Min(0.6, World.Now / Patience / 30)), 5);
+                break;
+            case "memoryless work":
+                Offer(Method(new SimulatedPool(World, _size, Notices.Always, c => -_work * Math.Log(1 - c.Size)).Handle), _load);
                 break;
         }
     }

@@ -140,7 +140,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     {
         var method = call.Method;
         var now = time.GetTimestamp();
-        var isCounted = false;
+        var hasAwaited = false;
         RpcFaultException? fault = null;
         try
         {
@@ -179,12 +179,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     await call.AcceptAsync().ConfigureAwait(false);
                     call.Progress = CallProgress.Filtering;
                     var running = method.Pipeline(call.Context!);
-                    isCounted = !running.IsCompleted && call.OverloadEntry is null;
-                    if (isCounted)
-                    {
-                        method.Overload?.CountUngated();
-                    }
-
+                    hasAwaited = !running.IsCompleted;
                     await running.ConfigureAwait(false);
                 }
             }
@@ -210,8 +205,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             }
         }
 
+        method.Overload?.Leave(call, hasAwaited ? time.GetTimestamp() : now, fault);
         fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
-        method.Overload?.Leave(call, now, isCounted, fault);
         if (fault is { SlotTicket: SlotTickets.None } && call.Progress.IsRefusal(fault, method.Descriptor))
         {
             CountRefusal(method, call, fault);

@@ -37,8 +37,8 @@ internal abstract class IncomingCall
     /// <summary>A timestamp; <see cref="long.MaxValue"/> until the call is cancelled.</summary>
     public long CancelledAt { get; private set; } = long.MaxValue;
 
-    /// <summary>The method's calls in flight when this one arrived, including itself.</summary>
-    public int Crowd { get; private set; }
+    /// <summary><see cref="MethodLoad.Answers"/> when the call arrived.</summary>
+    public long AnswersBefore { get; private set; }
 
     public OverloadEntry? OverloadEntry { get; set; }
 
@@ -181,7 +181,7 @@ internal abstract class IncomingCall
     protected void NoteArrival(TimeProvider time)
     {
         ArrivedAt = time.GetTimestamp();
-        Crowd = Method.Load.InFlight;
+        AnswersBefore = Method.Load.Answers;
     }
 
     protected void NoteCancellation(TimeProvider time) => CancelledAt = Math.Min(CancelledAt, time.GetTimestamp());

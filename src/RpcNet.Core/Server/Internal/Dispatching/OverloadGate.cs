@@ -1,59 +1,53 @@
-using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Logging;
-using RpcNet.Diagnostics;
+using RpcNet.Queues;
 using RpcNet.Threading;
 
 namespace RpcNet.Server.Internal;
 
 /// <summary>Runs a method's <see cref="OverloadController"/>: it has the lock, the clock and the waiting tasks.</summary>
-/// <remarks>All members can be called concurrently. While the method is well, a quick call takes no lock.</remarks>
-internal sealed partial class OverloadGate
+/// <remarks>All members can be called concurrently. While there's no limit, a quick call takes no lock.</remarks>
+internal sealed class OverloadGate
 {
     private readonly Lock _gate = new();
     private readonly ServerMethod _method;
     private readonly Dispatcher _dispatcher;
+    private readonly TimeProvider _time;
+    private readonly OverloadLog _log;
     private readonly OverloadController _controller;
-    private readonly LogLimiter _log;
-    private readonly double _secondsPerTick;
+
+    /// <summary>The time of day at timestamp 0, so that servers agree on the round times of <see cref="TrialSchedule"/>.</summary>
+    private readonly TimeSpan _epoch;
     private DispatchQueue? _turns;
     private LivenessTimer? _timer;
-    private int _ungated;
-    private volatile bool _isWatchful;
 
-    /// <param name="lastTrial">See <see cref="OverloadController"/>.</param>
-    public OverloadGate(ServerMethod method, Dispatcher dispatcher, StrongBox<double> lastTrial)
+    public OverloadGate(ServerMethod method, Dispatcher dispatcher)
     {
         _method = method;
         _dispatcher = dispatcher;
-        var mayProbe = method.Descriptor.Kind == RpcMethodKind.Unary;
-        _controller = new OverloadController(mayProbe, () => Volatile.Read(ref _ungated), lastTrial);
-        _log = LogLimiter.ForCalls(dispatcher.Time);
-        _secondsPerTick = 1.0 / dispatcher.Time.TimestampFrequency;
+        _time = dispatcher.Time;
+        _epoch = _time.GetUtcNow() - DateTimeOffset.UnixEpoch - _time.GetElapsedTime(0);
+        _log = new OverloadLog(method.Descriptor.FullName, _time, dispatcher.Logger);
+        var isStream = method.Descriptor.Kind != RpcMethodKind.Unary;
+        _controller = new OverloadController(method.Load, isStream, _log, OverloadRules.All);
     }
 
     /// <summary>Whether calls must pass <see cref="EnterAsync"/>.</summary>
     public bool IsActive => Volatile.Read(ref _timer) is not null;
 
-    private double Now => _dispatcher.Time.GetTimestamp() * _secondsPerTick;
+    private TimeSpan Now => _epoch + _time.GetElapsedTime(0);
 
     /// <summary>Waits until the call may start or its caller has left, or returns why the call is refused.</summary>
     public async ValueTask<RpcFaultException?> EnterAsync(IncomingCall call)
     {
         var decided = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        call.OverloadEntry = new OverloadEntry(_dispatcher.Callers.Of(call.Context!), TimeoutOf(call), decided.SetResult);
+        var span = new CallSpan(_epoch + _time.GetElapsedTime(0, call.ArrivedAt), TimeoutOf(call));
+        call.OverloadEntry = new OverloadEntry(_dispatcher.Callers.Of(call.Context!), span, decided.SetResult);
         lock (_gate)
         {
-            _controller.OnArrived(Now, call.OverloadEntry);
+            _controller.Enter(call.OverloadEntry, Now);
             Publish();
         }
 
-        if (!decided.Task.IsCompleted)
-        {
-            _method.Load.AddWaiting(1);
-            await ((Task)decided.Task).WaitAsync(call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _method.Load.AddWaiting(-1);
-        }
-
+        await ((Task)decided.Task).WaitAsync(call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!decided.Task.IsCompleted)
         {
             return null;
@@ -66,58 +60,59 @@ internal sealed partial class OverloadGate
             return null;
         }
 
-        var name = _method.Descriptor.FullName;
-        if (_log.ShouldLog(out var suppressed))
-        {
-            LogRefused(_dispatcher.Logger, name, suppressed + 1);
-        }
-
-        return new(RpcStatusCode.ResourceExhausted, $"{name} is overloaded, so the call didn't run. Try again later.")
-        {
-            MayHaveExecuted = false,
-        };
+        _log.OnRefused();
+        var message = $"{_method.Descriptor.FullName} is overloaded, so the call didn't run. Try again later.";
+        return new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { MayHaveExecuted = false };
     }
 
-    /// <summary>Counts a call that has started without <see cref="EnterAsync"/>, and hasn't ended at once.</summary>
-    public void CountUngated() => Interlocked.Increment(ref _ungated);
-
-    /// <param name="gotThreadAt">When the dispatcher began with the call.</param>
-    /// <param name="isCounted">Whether <see cref="CountUngated"/> was called for it.</param>
-    public void Leave(IncomingCall call, long gotThreadAt, bool isCounted, RpcFaultException? fault)
+    /// <summary>Takes the end of every call.</summary>
+    /// <param name="endedAt">For a handler that has awaited nothing, its start will do. That saves reading the clock.</param>
+    /// <param name="fault">Null if the handler has returned a result, even too late.</param>
+    public void Leave(IncomingCall call, long endedAt, RpcFaultException? fault)
     {
-        if (isCounted)
+        var isQuickAnswer = fault is null && !call.HasCallerLeft && AgeOf(call, endedAt) < OverloadController.ShortestCall;
+        if (isQuickAnswer && call.OverloadEntry is null)
         {
-            Interlocked.Decrement(ref _ungated);
-        }
-
-        var knownEnd = isCounted ? _dispatcher.Time.GetTimestamp() : gotThreadAt;
-        if (!_isWatchful && call.OverloadEntry is null && AgeOf(call, knownEnd) < AnswerHistory.Shortest)
-        {
+            _method.Load.CountAnswer();
             return;
         }
 
-        var latency = AgeOf(call, _dispatcher.Time.GetTimestamp());
-        var timeout = TimeoutOf(call);
-
-        // In a chain of services, the deadline can pass at the next server first.
-        var hasGivenUp = call.HasCallerLeft || latency >= (fault?.Status == RpcStatusCode.DeadlineExceeded ? 0.9 : 1) * timeout;
-        var end = new CallEnd(latency, call.Crowd, timeout)
-        {
-            GaveUp = hasGivenUp ? Math.Min(Math.Min(AgeOf(call, call.CancelledAt), latency), timeout) : null,
-            IsAnswered = !hasGivenUp && fault is null,
-            Queued = AgeOf(call, gotThreadAt),
-        }.WithPoolDelay(_dispatcher.Stalls.MeasurePoolDelay().TotalSeconds);
+        var end = Describe(call, fault);
         lock (_gate)
         {
-            _controller.OnEnded(Now, call.OverloadEntry, end);
+            _controller.Leave(call.OverloadEntry, end, Now);
             Publish();
         }
     }
 
-    private double AgeOf(IncomingCall call, long timestamp) =>
-        timestamp == long.MaxValue ? double.PositiveInfinity : (timestamp - call.ArrivedAt) * _secondsPerTick;
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    private double TimeoutOf(IncomingCall call) => AgeOf(call, call.Deadline.On(_dispatcher.Time));
+    private CallEnd Describe(IncomingCall call, RpcFaultException? fault)
+    {
+        var age = AgeOf(call, _time.GetTimestamp());
+        var timeout = TimeoutOf(call);
+        var waited = Min(age, Min(timeout, AgeOf(call, call.CancelledAt)));
+
+        // In a chain of services, the deadline can pass at the next server first.
+        var isNearDeadline = fault?.Status == RpcStatusCode.DeadlineExceeded && age >= timeout * (1 - Outlook.Margin);
+        var outcome = CallOutcome.Answered;
+        if (call.HasCallerLeft || age >= timeout || isNearDeadline)
+        {
+            var hasRunOn = fault is null && age - waited > OverloadController.ShortestCall;
+            outcome = hasRunOn ? CallOutcome.FinishedLate : CallOutcome.GivenUp;
+        }
+        else if (fault is not null && call.Progress.IsRefusal(fault, _method.Descriptor))
+        {
+            outcome = CallOutcome.Refused;
+        }
+
+        return new CallEnd(outcome, waited, timeout, call.AnswersBefore) { PoolDelay = _dispatcher.Stalls.MeasurePoolDelay() };
+    }
+
+    private TimeSpan AgeOf(IncomingCall call, long timestamp) =>
+        timestamp == long.MaxValue ? CallSpan.Never : _time.GetElapsedTime(call.ArrivedAt, timestamp);
+
+    private TimeSpan TimeoutOf(IncomingCall call) => CallSpan.Limit(AgeOf(call, call.Deadline.On(_time)));
 
     private void Tick()
     {
@@ -125,34 +120,28 @@ internal sealed partial class OverloadGate
         {
             _controller.Advance(Now);
             Publish();
-            _timer?.Set(TimeSpan.FromSeconds(_controller.Cause!.Patience / 16));
+            _timer?.Set(_controller.TickInterval!.Value);
         }
     }
 
     private void Publish()
     {
-        _isWatchful = _controller.IsWatchful;
-        if (_method.Load.IsOverloaded != _controller.IsOverloaded)
+        var isOverloaded = _controller.State == OverloadState.Shedding;
+        if (_method.Load.IsOverloaded != isOverloaded)
         {
-            _method.Load.IsOverloaded = _controller.IsOverloaded;
+            _method.Load.IsOverloaded = isOverloaded;
         }
 
-        if (_controller.Cause is not { } cause)
+        if (_controller.TickInterval is not { } interval)
         {
             _timer?.Dispose();
             _timer = null;
-            return;
         }
-
-        if (_timer is null)
+        else if (_timer is null)
         {
-            _turns ??= new DispatchQueue(_dispatcher.Time);
-            _timer = new LivenessTimer(_dispatcher.Time, () => _dispatcher.Stalls.QueueUrgent(Tick));
-            _timer.Set(TimeSpan.FromSeconds(cause.Patience / 16));
+            _turns ??= new DispatchQueue(_time);
+            _timer = _dispatcher.Stalls.CreateUrgentTimer(Tick);
+            _timer.Set(interval);
         }
     }
-
-    [LoggerMessage(1130, LogLevel.Warning,
-        "{Method} is overloaded, and refuses the calls that it can't answer in time ({Count} since the last message)")]
-    private static partial void LogRefused(ILogger logger, string method, long count);
 }

@@ -1,37 +1,91 @@
 namespace RpcNet.Server.Internal;
 
-/// <summary>Remembers a method's latest answer of each latency, in fixed memory. Times are seconds.</summary>
+/// <summary>Remembers how a method has answered, in fixed memory. Rates are answers per second.</summary>
 internal sealed class AnswerHistory
 {
-    /// <summary>Quicker answers aren't told apart.</summary>
-    public const double Shortest = 0.005;
+    /// <summary>In latencies: the last moments before a collapse, and much more than a hiccup.</summary>
+    private const double ShortMemory = 0.25;
+    private const double LongMemory = 32;
 
-    private const int BucketsPerDoubling = 4;
+    /// <summary>If fewer calls overlap, the averages reach further back.</summary>
+    private const int MinOverlap = 64;
 
-    private readonly Answer[] _latest = new Answer[20 * BucketsPerDoubling];
+    /// <summary>The first answers are the quickest, and come in bursts. Records count after this many calls and latencies.</summary>
+    private const int SettlingCalls = 16;
+    private const int SettlingLatencies = 3;
 
-    public Answer Last { get; private set; }
+    private MovingRatio _capacity;
+    private MovingRatio _rate;
+    private MovingRatio _latency;
+    private MovingRatio _timeout;
+    private (TimeSpan At, long Answers)? _last;
+    private double _peakRate;
+    private long _calls;
 
-    public void Add(double now, in CallEnd end)
+    /// <summary>
+    /// The rate when the method was last well. As BBR does for a path, each call counts the answers between its own
+    /// arrival and its end. While calls queue up, that's the method's capacity. Otherwise it's about its load.
+    /// </summary>
+    public double Capacity => _capacity.Value;
+
+    /// <summary>The highest rate that the method has lately kept up for a while.</summary>
+    public double UsualRate => Math.Max(_peakRate, _rate.Value);
+
+    /// <summary>A call weighs as much as its latency, so cheap calls hardly count.</summary>
+    public TimeSpan UsualLatency => TimeSpan.FromSeconds(_latency.Value);
+
+    /// <summary>The harmonic mean, which a few calls without a deadline hardly move.</summary>
+    public TimeSpan UsualTimeout => TimeSpan.FromSeconds(_timeout.Value);
+
+    /// <summary>The lowest <see cref="UsualLatency"/> so far; null until that's known.</summary>
+    public TimeSpan? BestLatency { get; private set; }
+
+    /// <summary>A limit has shown that the method can be quick.</summary>
+    public void OnLimitHelped() => BestLatency = TimeSpan.Zero;
+
+    /// <param name="answers"><see cref="MethodLoad.Answers"/>, including this call.</param>
+    public void Add(in CallEnd end, long answers, bool isWell, TimeSpan now)
     {
-        Last = new Answer(Last.Number + 1, now, end.Crowd);
-        _latest[BucketOf(end.Latency)] = Last;
-    }
-
-    /// <summary>Returns the latest answer that was quicker than a latency. Its number is 0 if there's none.</summary>
-    public Answer LastBelow(double latency)
-    {
-        Answer last = default;
-        foreach (var answer in _latest.AsSpan(0, BucketOf(latency)))
+        var seconds = end.Waited.TotalSeconds;
+        var overlap = answers - end.AnswersBefore;
+        var callsPerLatency = Math.Max(MinOverlap, overlap);
+        if (isWell)
         {
-            last = answer.Number > last.Number ? answer : last;
+            _capacity.Add(overlap, seconds, kept: 1 - (1 / (ShortMemory * callsPerLatency)));
         }
 
-        return last;
+        var kept = 1 - (1 / (LongMemory * callsPerLatency));
+        _latency.Add(seconds * seconds, seconds, kept);
+        _timeout.Add(1, 1 / end.Timeout.TotalSeconds, kept);
+        if (_last is { } last)
+        {
+            _rate.Add(answers - last.Answers, (now - last.At).TotalSeconds, kept);
+        }
+
+        _last = (now, answers);
+        _calls++;
+        if (_calls > Math.Max(SettlingCalls, SettlingLatencies * _rate.Value * _latency.Value))
+        {
+            _peakRate = Math.Max(_rate.Value, _peakRate * kept);
+            if (BestLatency is null || UsualLatency < BestLatency)
+            {
+                BestLatency = UsualLatency;
+            }
+        }
     }
 
-    private int BucketOf(double latency) =>
-        (int)Math.Clamp(Math.Log2(latency / Shortest) * BucketsPerDoubling, 0, _latest.Length - 1);
+    /// <summary>The ratio of two sums in which older terms fade.</summary>
+    private struct MovingRatio
+    {
+        private double _numerator;
+        private double _denominator;
 
-    internal readonly record struct Answer(long Number, double Time, int Crowd);
+        public readonly double Value => _denominator > 0 ? _numerator / _denominator : 0;
+
+        public void Add(double numerator, double denominator, double kept)
+        {
+            _numerator = (kept * _numerator) + numerator;
+            _denominator = (kept * _denominator) + denominator;
+        }
+    }
 }

@@ -1,38 +1,45 @@
 namespace RpcNet.Server.Internal;
 
-/// <summary>How a call has ended, for overload control. Times are seconds since the call arrived.</summary>
-/// <param name="Latency">When the server was done with the call.</param>
-/// <param name="Crowd">The method's calls in flight when it arrived, including itself.</param>
-/// <param name="Timeout">Its deadline; infinite for none.</param>
-internal readonly record struct CallEnd(double Latency, int Crowd, double Timeout)
+internal enum CallOutcome
 {
-    /// <summary>When the caller gave up, by a deadline or in any other way; null if it waited to the end.</summary>
-    public double? GaveUp { get; init; }
+    /// <summary>The caller got the handler's result or error.</summary>
+    Answered,
 
-    /// <summary>Whether <see cref="GaveUp"/> is only concluded from how long work waits for a thread.</summary>
-    public bool IsGuess { get; init; }
+    /// <summary>The caller left, by a deadline, a cancellation or a closed connection.</summary>
+    GivenUp,
 
-    /// <summary>How long the call waited for threads, outside of its handler.</summary>
-    public double Queued { get; init; }
+    /// <summary>The caller left, but the handler still finished its work.</summary>
+    FinishedLate,
 
-    /// <summary>Whether the caller got a result. An error says nothing about how long the work takes.</summary>
-    public bool IsAnswered { get; init; }
+    /// <summary>The call didn't run, so it says nothing about the method.</summary>
+    Refused,
+}
 
-    /// <summary>
-    /// Adds what the server can't see: the request has waited for a thread before it was read, and the response will
-    /// before it's sent.
-    /// </summary>
-    public CallEnd WithPoolDelay(double delay)
+/// <summary>How a call has ended, for overload control.</summary>
+/// <param name="Waited">The time from its arrival until it was answered or given up.</param>
+/// <param name="Timeout">The time from its arrival until its deadline.</param>
+/// <param name="AnswersBefore"><see cref="MethodLoad.Answers"/> at its arrival.</param>
+internal readonly record struct CallEnd(CallOutcome Outcome, TimeSpan Waited, TimeSpan Timeout, long AnswersBefore)
+{
+    /// <summary>A call needs a thread to be read, and another to be answered.</summary>
+    private const int UnseenThreadWaits = 2;
+
+    /// <summary>How long work was waiting for the thread pool when the call ended.</summary>
+    public TimeSpan PoolDelay { get; init; }
+
+    /// <summary>Adds the waits for threads that the server can't see. A delay that exceeds the latency is out of date.</summary>
+    public TimeSpan AddThreadWaits(TimeSpan latency) =>
+        latency + (UnseenThreadWaits * TimeSpan.FromTicks(Math.Min(PoolDelay.Ticks, latency.Ticks)));
+
+    /// <summary>Returns the end as the caller sees it: an answer can miss the deadline while it waits for a thread.</summary>
+    public CallEnd AtCaller()
     {
-        var unseen = 2 * Math.Min(delay, Latency);
-        var isLate = unseen > 0 && (GaveUp ?? Latency) + unseen >= Timeout;
-        return this with
+        var waited = AddThreadWaits(Waited);
+        if (Outcome == CallOutcome.Answered && waited >= Timeout)
         {
-            Latency = Latency + unseen,
-            Queued = Queued + unseen,
-            GaveUp = isLate ? Timeout : GaveUp,
-            IsGuess = isLate && GaveUp is null,
-            IsAnswered = IsAnswered && !isLate,
-        };
+            return this with { Outcome = CallOutcome.FinishedLate, Waited = Timeout };
+        }
+
+        return this;
     }
 }

@@ -1,104 +1,114 @@
 namespace RpcNet.Server.Internal;
 
-/// <summary>Watches how a method's calls end, and says when a limit is worth a try. Times are seconds.</summary>
-/// <param name="mayProbe">False for streams, whose callers often leave because they have what they need.</param>
-internal sealed class OverloadDetector(bool mayProbe)
+/// <summary>Watches how a method's calls end, and says whether a limit is worth a trial.</summary>
+internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadRules rules)
 {
-    public const int Probes = 4;
+    /// <summary>A trial may put at most this share of the calls at risk: of the cheap calls, and of the others.</summary>
+    private const double AnsweredShare = 0.25;
 
-    private AnswerHistory? _history;
-    private double _restUntil = double.NegativeInfinity;
-    private double _lastAttempt = double.NegativeInfinity;
-    private int _attempts;
-    private int _answeredProbes;
+    /// <summary>A limit can't be relied on to answer more than this share of the capacity.</summary>
+    private const double CollapsedShare = 0.8;
 
-    /// <summary>Until then, a deep slump counts as the one that a limit was tried for.</summary>
-    private double _relapseUntil = double.NegativeInfinity;
+    /// <summary>The estimate of the capacity can be too low by this factor.</summary>
+    private const double CapacityError = 1.1;
 
-    /// <summary>Until then, some answers count as quick although other callers give up, as with long polls.</summary>
-    private double _mixedUntil = double.NegativeInfinity;
+    /// <summary>Some calls fail even on a good day, so the usual load can exceed the usual answers by this factor.</summary>
+    private const double SurgeFactor = 1.15;
 
-    /// <summary>A crowd whose giving up has wasted nothing, and until when that is believed.</summary>
-    private (double Crowd, double Until) _harmless;
+    /// <summary>In patiences. Most calls must be quick under a limit, so the mean must be a little quicker than that.</summary>
+    private const double LongestWork = 0.9 * MeasuredLimit.QuickLatency;
 
-    public Slump? Slump { get; private set; }
+    /// <summary>Chance moves a count by this many standard deviations in less than 1 % of the cases.</summary>
+    private const double Deviations = 2.5;
 
-    public void OnEnded(double now, in CallEnd end, bool isProbe)
+    /// <summary>A trial can delay a stream for about its length. Nobody expects to wait longer for a first item.</summary>
+    private static readonly TimeSpan LongStream = TimeSpan.FromSeconds(30);
+
+    private readonly AnswerHistory _history = new();
+    private FailureWindow? _window;
+
+    /// <summary>Arrivals per second at which callers gave up without the answers falling, as with long polls.</summary>
+    private double _toleratedLoad;
+
+    /// <summary>Forgets the failures so far.</summary>
+    public void Restart(TimeSpan now) => _window = new FailureWindow(load, now, isFirst: false);
+
+    public void OnLimitHelped() => _history.OnLimitHelped();
+
+    public void OnAnswered(in CallEnd end, TimeSpan now)
     {
-        _history ??= new AnswerHistory();
-        if (Slump is not null && Slump.EndsWith(now, end))
+        _window?.OnAnswered(end);
+        CloseWindowIfWell();
+        if (_window is not { MostFail: true })
         {
-            _mixedUntil = end.IsAnswered ? now + (8 * Slump.Patience) : _mixedUntil;
-            Slump = null;
-        }
-
-        if (end.IsAnswered)
-        {
-            _history.Add(now, end);
-            _answeredProbes += isProbe && end.Latency <= Slump?.Patience ? 1 : 0;
-        }
-        else if (end.GaveUp is not null)
-        {
-            Slump ??= Begin(new Slump(now, end, _history));
-        }
-
-        Slump?.Add(now, end);
-        if (Slump is not null && Slump.KeepsPace(now))
-        {
-            _harmless = (Slump.Crowd, now + (30 * Slump.Patience));
+            _history.Add(end, load.Answers, isWell: _window is null, now);
         }
     }
 
-    /// <param name="lastTrial">See <see cref="OverloadController"/>.</param>
-    public bool SuspectsOverload(double now, double lastTrial)
+    /// <summary>Returns the evidence and the rules that speak against a trial, or null if it's too early to tell.</summary>
+    public (OverloadEvidence Evidence, OverloadRules Objections)? OnGivenUp(in CallEnd end, TimeSpan now)
     {
-        if (Slump is null || IsHarmless(now, Slump))
+        CloseWindowIfWell();
+        _window ??= new FailureWindow(load, now, isFirst: true);
+        _window.OnGivenUp(end);
+        if (_window.Summarize(_history, now) is not { } evidence)
         {
-            return false;
+            return null;
         }
 
-        if (now < _mixedUntil)
+        var objections = FindObjections(evidence) & rules;
+        if (evidence.IsFull)
         {
-            return now >= _restUntil && Slump.GiveUps >= 48 && Slump.ShowsWaste(now);
+            Restart(now);
+            if (objections.HasFlag(OverloadRules.AnswersHoldUp))
+            {
+                _toleratedLoad = evidence.Arrivals;
+            }
         }
 
-        var hasRelapsed = now < _relapseUntil && Slump.IsDeep(now);
-        var hasEvidence = (Slump.GiveUps >= 8 && Slump.ShowsWaste(now)) || hasRelapsed;
-        var hasPassedProbe = _answeredProbes >= Probes - 1 && Slump.IsDeep(now);
-        var joins = lastTrial > Math.Max(_lastAttempt, now - Slump.Patience) && (Slump.IsSudden(now) || hasEvidence);
-        return (hasEvidence && now >= _restUntil) || hasPassedProbe || joins;
+        return (evidence, objections);
     }
 
-    /// <summary>Whether only an experiment can tell a full queue from a method that has nothing to answer.</summary>
-    public bool NeedsProbe(double now) =>
-        mayProbe && now >= Math.Max(_mixedUntil, _restUntil) && Slump?.IsDeep(now) == true && !IsHarmless(now, Slump);
-
-    /// <summary>Stays quiet after an experiment, for twice as long each time.</summary>
-    /// <param name="hasHelped">Whether the experiment was a limit that helped for a while.</param>
-    public void Rest(double now, double patience, bool hasHelped = false)
+    private OverloadRules FindObjections(OverloadEvidence e)
     {
-        _answeredProbes = 0;
-        _attempts = hasHelped ? 0 : Math.Min(_attempts + 1, 6);
-        _relapseUntil = hasHelped ? now + (30 * patience) : _relapseUntil;
-        _lastAttempt = now;
-        _restUntil = now + (patience * (1 << _attempts));
-    }
+        var objections = OverloadRules.None;
+        var isSurge = Exceeds((SurgeFactor * _history.UsualRate) - e.CheapAnswers);
+        var isLongLived = e.Patience > LongStream || _history.UsualLatency > LongStream;
+        Object(OverloadRules.LongStreams, isStream && isLongLived);
+        Object(OverloadRules.WithinCapacity, !Exceeds(e.Capacity));
+        Object(OverloadRules.ToleratedLoad, !Exceeds(_toleratedLoad));
+        Object(OverloadRules.AnswersHoldUp, e.Answers >= (CollapsedShare * e.Capacity) - Chance(e.Capacity));
+        Object(OverloadRules.MuchToLose, e.Answers >= AnsweredShare * e.Arrivals);
+        Object(OverloadRules.MuchToLose, e.CheapAnswers >= AnsweredShare * e.AllArrivals);
+        Object(OverloadRules.SlowWork, _history.BestLatency > e.Patience * LongestWork);
 
-    /// <summary>Forgets the slump, because a limit changes how calls end.</summary>
-    public void Reset() => Slump = null;
+        // Calls that share a processor finish few while they pile up, so only the first trial can show their capacity.
+        Object(OverloadRules.LittleToGain, !(isSurge && e.IsFirst) && e.Capacity < 2 * e.AllAnswers);
 
-    private bool IsHarmless(double now, Slump slump) => now < _harmless.Until && slump.Crowd < 1.2 * _harmless.Crowd;
+        // At the usual load, a dependency is the likely cause. It gets time to recover, and isn't worth a long drain.
+        Object(OverloadRules.UsualLoad, !isSurge && (!e.IsFull || e.RunsAbandonedCalls));
+        return objections;
 
-    private Slump Begin(Slump slump)
-    {
-        _answeredProbes = 0;
-        if (slump.Capacity > 0 && slump.Since >= _mixedUntil && slump.Since - _lastAttempt > 4 * slump.Patience)
+        void Object(OverloadRules rule, bool applies)
         {
-            // The method has been well since, so earlier experiments say nothing about this queue.
-            _attempts = 0;
-            _restUntil = slump.Since;
+            if (applies)
+            {
+                objections |= rule;
+            }
         }
 
-        return slump;
+        bool Exceeds(double rate) => e.Arrivals > (CapacityError * rate) + Chance(rate + e.CheapAnswers);
+
+        // The standard deviation of a count is its square root.
+        double Chance(double rate) => Deviations * Math.Sqrt(Math.Max(0, rate) / e.Length.TotalSeconds);
+    }
+
+    private void CloseWindowIfWell()
+    {
+        if (_window is { IsWell: true })
+        {
+            _window = null;
+            _toleratedLoad = 0;
+        }
     }
 }

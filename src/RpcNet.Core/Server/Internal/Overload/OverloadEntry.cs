@@ -1,24 +1,33 @@
+using RpcNet.Queues;
+
 namespace RpcNet.Server.Internal;
 
-/// <summary>A call that arrives while an <see cref="OverloadController"/> acts. Times are seconds.</summary>
-/// <param name="timeout">Infinite for none.</param>
-/// <param name="onDecided">Told once whether the call starts or is refused. It must not call the controller.</param>
-internal sealed class OverloadEntry(object caller, double timeout, Action<bool> onDecided)
+/// <summary>A call that arrives while its method has a measured limit.</summary>
+/// <param name="onDecided">Told at most once whether the call starts or is refused. It must not call the controller.</param>
+internal sealed class OverloadEntry(object caller, CallSpan span, Action<bool> onDecided)
 {
+    private TimeSpan? _latency;
+
     public object Caller => caller;
 
-    public double Timeout => timeout;
+    public CallSpan Span => span;
 
     public Action<bool> OnDecided => onDecided;
 
-    /// <summary>Null unless the call waits.</summary>
-    public LinkedListNode<OverloadEntry>? Place { get; set; }
+    /// <summary>Null unless the call has got a slot.</summary>
+    public TimeSpan? StartedAt { get; set; }
 
-    public double? StartedAt { get; set; }
+    public bool IsAnswered { get; private set; }
 
-    /// <summary>The running calls when it started, including itself.</summary>
-    public int Crowd { get; set; }
+    /// <summary>The latency so far of a call that has got a slot, without its wait for the slot.</summary>
+    public TimeSpan GetLatency(TimeSpan now) => _latency ?? now - StartedAt!.Value;
 
-    /// <summary>Whether it was one of the first calls after a gap.</summary>
-    public bool IsProbe { get; set; }
+    public void End(in CallEnd end, TimeSpan now)
+    {
+        IsAnswered = end.Outcome == CallOutcome.Answered;
+        if (now - StartedAt is { } run)
+        {
+            _latency = end.AddThreadWaits(run);
+        }
+    }
 }

@@ -7,12 +7,16 @@ internal sealed class MethodLoad
     private int _inFlight;
     private int _waiting;
     private long _refused;
+    private long _answers;
 
     /// <summary>Raised for each call that finds no room, and when overload begins. Handlers must be quick.</summary>
     public event Action? Full;
 
     /// <summary>The calls that were refused with ResourceExhausted since the server started.</summary>
     public long Refused => Volatile.Read(ref _refused);
+
+    /// <summary>The calls that were answered in time. Only overload control counts them.</summary>
+    public long Answers => Volatile.Read(ref _answers);
 
     /// <summary>The calls that the server has taken and not answered yet.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
@@ -45,6 +49,8 @@ internal sealed class MethodLoad
             Full?.Invoke();
         }
     }
+
+    public void CountAnswer() => Interlocked.Increment(ref _answers);
 
     public int AddInFlight(int calls) => Interlocked.Add(ref _inFlight, calls);
 

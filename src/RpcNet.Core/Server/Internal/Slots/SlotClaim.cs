@@ -26,7 +26,7 @@ internal sealed class SlotClaim(object callerKey, MethodLoad load) : Waiter
     public int Wanted { get; set; }
 }
 
-/// <summary>Learns what a queue has decided about a claim. It must not call the queue back.</summary>
+/// <summary>Learns what a queue has decided about a claim. It must not call the queue back, except to leave it.</summary>
 internal interface IClaimOwner
 {
     void OnGranted(SlotGrant grant, Outlook? outlook);
@@ -49,4 +49,7 @@ internal sealed class SlotCaller(object key) : CallerShare
     public long Counted { get; set; }
 
     public long Calls => Slots + Counted;
+
+    /// <summary>The caller's place in the <see cref="WaitingRoom"/>; null without a counted claim. The number breaks ties.</summary>
+    public (long Calls, long Number)? Weight { get; set; }
 }

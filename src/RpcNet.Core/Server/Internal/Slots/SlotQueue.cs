@@ -2,7 +2,7 @@ using RpcNet.Queues;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>The slots of a stated limit. It decides who gets a slot, who may wait, and who yields.</summary>
+/// <summary>The slots of a stated or measured limit. It decides who gets a slot, who may wait, and who yields.</summary>
 /// <remarks>It has no task, clock or logger. Its users hold <see cref="Gate"/>.</remarks>
 /// <param name="name">What is limited, as the subject of a sentence.</param>
 internal sealed class SlotQueue(string name, int slots, int maxWaiting)
@@ -15,18 +15,29 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
     private readonly LinkedList<(SlotGrant Grant, Action OnStarted)> _ready = [];
     private int _grants;
     private int _running;
+    private Outlook? _outlook;
 
     public Lock Gate { get; } = new();
 
     public string Name => name;
 
-    public int Slots => slots;
+    public int Slots { get; private set; } = slots;
 
-    public int MaxWaiting => maxWaiting;
+    public int MaxWaiting => _room.MaxWaiting;
 
     public Lookahead Lookahead { get; } = new(slots, maxWaiting);
 
-    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Max(0, _grants - slots));
+    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Max(0, _grants - Slots));
+
+    /// <summary>Changes a measured limit. Calls keep the slots and places that they have.</summary>
+    /// <param name="outlook">Says which calls are late; null for none.</param>
+    public void Resize(int slots, int maxWaiting, Outlook? outlook, TimeSpan now)
+    {
+        Slots = slots;
+        _room.MaxWaiting = maxWaiting;
+        _outlook = outlook;
+        GrantFreeSlots(now);
+    }
 
     /// <summary>Returns a grant if the caller needn't wait.</summary>
     public SlotGrant? TryGrant(object caller, TimeSpan now) =>
@@ -101,9 +112,9 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
     {
         var offeredTo = grant.Caller;
         grant.Caller = _room.GetCaller(caller);
-        _order.AddSlots(grant.Caller, 1, servedAt: now);
+        GiveSlotTo(grant.Caller, now);
         TakeSlotFrom(offeredTo);
-        if (_running == slots)
+        if (_running == Slots)
         {
             return false;
         }
@@ -145,20 +156,20 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         }
 
         GrantFreeSlots(now);
-        if (_grants < slots)
+        if (_grants < Slots)
         {
             _history.OnIdle();
         }
     }
 
-    private bool CanGrant(TimeSpan now) => _grants - slots < Lookahead.CountCalls(now);
+    private bool CanGrant(TimeSpan now) => _grants - Slots < Lookahead.CountCalls(now);
 
     private void GrantFreeSlots(TimeSpan now)
     {
         while (_order.Count > 0 && CanGrant(now))
         {
             var next = _order.FindNext(IsLate)!;
-            if (_grants >= slots && IsLate(next))
+            if (_grants >= Slots && IsLate(next))
             {
                 // A late call has no time to wait again at the server.
                 return;
@@ -168,14 +179,14 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
             next.Owner!.OnGranted(Grant(next.Caller!, now), _history.FindOutlook(next));
         }
 
-        bool IsLate(SlotClaim claim) => _history.FindOutlook(claim)?.IsLate(claim.Freshest, now) == true;
+        bool IsLate(SlotClaim claim) => (_outlook ?? _history.FindOutlook(claim))?.IsLate(claim.Freshest, now) == true;
     }
 
     private SlotGrant Grant(SlotCaller caller, TimeSpan now)
     {
         // Even an unused grant takes the caller's turn. Otherwise one caller could keep all slots idle.
         _grants++;
-        _order.AddSlots(caller, 1, servedAt: now);
+        GiveSlotTo(caller, now);
         return new SlotGrant(this, caller, now);
     }
 
@@ -189,9 +200,16 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         }
     }
 
+    private void GiveSlotTo(SlotCaller caller, TimeSpan now)
+    {
+        _order.AddSlots(caller, 1, servedAt: now);
+        _room.Weigh(caller);
+    }
+
     private void TakeSlotFrom(SlotCaller caller)
     {
         _order.AddSlots(caller, -1);
+        _room.Weigh(caller);
         _room.ForgetIfIdle(caller);
     }
 

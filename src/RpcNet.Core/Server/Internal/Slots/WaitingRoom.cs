@@ -4,16 +4,23 @@ namespace RpcNet.Server.Internal;
 internal sealed class WaitingRoom(int maxWaiting)
 {
     private readonly Dictionary<object, SlotCaller> _callers = [];
+
+    /// <summary>The callers with a counted claim. Under overload, each new call looks for the heaviest.</summary>
+    private readonly SortedSet<SlotCaller> _byWeight =
+        new(Comparer<SlotCaller>.Create(static (a, b) => Nullable.Compare(a.Weight, b.Weight)));
     private long _counted;
+    private long _weighings;
     private int _claims;
 
+    public int MaxWaiting { get; set; } = maxWaiting;
+
     /// <summary>Besides its own waiting calls, a server has claims of calls that count at other servers.</summary>
-    private long MaxClaims => (long)maxWaiting * (SlotTickets.ServersPerCall + 1);
+    private long MaxClaims => (long)MaxWaiting * (SlotTickets.ServersPerCall + 1);
 
     public bool HasMaxClaims => _claims >= MaxClaims;
 
     /// <param name="ahead">The calls that wait outside of the room.</param>
-    public bool HasMaxCalls(int ahead) => _counted + ahead >= maxWaiting;
+    public bool HasMaxCalls(int ahead) => _counted + ahead >= MaxWaiting;
 
     public SlotCaller GetCaller(object key)
     {
@@ -58,12 +65,29 @@ internal sealed class WaitingRoom(int maxWaiting)
         claim.Caller!.Counted += change;
         claim.Load.AddWaiting(change);
         _counted += change;
+        Weigh(claim.Caller);
+    }
+
+    /// <summary>Must follow each change of the caller's slots.</summary>
+    public void Weigh(SlotCaller caller)
+    {
+        if (caller.Weight is not null)
+        {
+            _byWeight.Remove(caller);
+            caller.Weight = null;
+        }
+
+        if (caller.Counted > 0)
+        {
+            caller.Weight = (caller.Calls, ++_weighings);
+            _byWeight.Add(caller);
+        }
     }
 
     /// <summary>Returns the newest counted claim of the caller with the most calls, if that caller has to yield.</summary>
     public SlotClaim? FindYieldingCall(object newcomer)
     {
-        var node = FindHeavier(newcomer, static c => c.Calls, static c => c.Counted > 0)?.Claims.Last;
+        var node = FindYielding(_byWeight.Max, newcomer, static c => c.Calls)?.Claims.Last;
         while (node is { Value.Counted: 0 })
         {
             node = node.Previous;
@@ -73,13 +97,16 @@ internal sealed class WaitingRoom(int maxWaiting)
     }
 
     /// <summary>Returns the newest claim of the caller with the most claims, if that caller has to yield.</summary>
-    public SlotClaim? FindYieldingClaim(object newcomer) =>
-        FindHeavier(newcomer, static c => c.Claims.Count, static _ => true)?.Claims.Last?.Value;
+    public SlotClaim? FindYieldingClaim(object newcomer)
+    {
+        var heaviest = _callers.Values.MaxBy(static c => c.Claims.Count);
+        return FindYielding(heaviest, newcomer, static c => c.Claims.Count)?.Claims.Last?.Value;
+    }
 
     /// <summary>Nobody yields if the two callers would only swap ranks.</summary>
-    private SlotCaller? FindHeavier(object newcomer, Func<SlotCaller, long> weigh, Func<SlotCaller, bool> canYield)
+    private SlotCaller? FindYielding(SlotCaller? heaviest, object newcomer, Func<SlotCaller, long> weigh)
     {
         var own = _callers.TryGetValue(newcomer, out var caller) ? weigh(caller) : 0;
-        return _callers.Values.Where(c => weigh(c) > own + 1 && canYield(c)).MaxBy(weigh);
+        return heaviest is not null && weigh(heaviest) > own + 1 ? heaviest : null;
     }
 }
