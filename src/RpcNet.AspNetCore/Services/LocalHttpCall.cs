@@ -41,7 +41,11 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 
     public override async Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller)
     {
-        exchange.Response.OnBeginning = () => exchange.Response.AddHeaders(context.ResponseMetadataOrNull);
+        exchange.Response.OnBeginning = () =>
+        {
+            HasSentItem = true;
+            exchange.Response.AddHeaders(context.ResponseMetadataOrNull);
+        };
         await exchange.Response.WriteItemsAsync(UntilExpired(items), marshaller, CancellationToken).ConfigureAwait(false);
     }
 

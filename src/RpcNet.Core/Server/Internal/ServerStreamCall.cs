@@ -275,6 +275,7 @@ internal sealed class ServerStreamCall : ServerCall
     private void BeginItems(ServerCallContext context)
     {
         Progress = CallProgress.Working;
+        HasSentItem = true;
         if (context.ResponseExtension.Metadata is { Count: > 0 })
         {
             WriteHeaders();

@@ -64,7 +64,7 @@ internal sealed class SimulatedMethod : IOverloadObserver
 
     public void OnChanged(LimitChange change) => _world.Log.Add((_world.Now, change));
 
-    public void OnUnhelped(OverloadEvidence evidence, OverloadRules objections) => _world.Warnings.Add(evidence);
+    public void OnNoTrial(OverloadEvidence evidence, OverloadRules objections) => _world.Warnings.Add(objections);
 
     private static CallOutcome OutcomeOf(SimulatedCall call, TimeSpan overrun) => call.Outcome switch
     {

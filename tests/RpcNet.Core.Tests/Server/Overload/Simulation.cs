@@ -19,7 +19,7 @@ internal sealed class Simulation(int seed, OverloadRules? rules)
 
     public List<(double Time, object Change)> Log { get; } = [];
 
-    public List<OverloadEvidence> Warnings { get; } = [];
+    public List<OverloadRules> Warnings { get; } = [];
 
     public int Count(Outcome outcome) => Calls.Count(c => c.Outcome == outcome);
 

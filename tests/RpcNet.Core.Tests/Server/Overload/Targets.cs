@@ -24,6 +24,10 @@ internal static class Targets
             "long streams" => "holds streams",
             "queue polls" or "long polls" or "broadcast polls" when run.LastRefusal > 0 => "refuses polls",
             "polls that look overloaded" when run.LastRefusal > 110 => "keeps refusing polls",
+            "nearly quick" => run.LastRefusal > 30 ? "keeps refusing calls" : null,
+
+            // Only a trial can show that the hits outnumber the capacity, and it holds them for up to ten timeouts.
+            "more hits than capacity" => Compare(run.World, without.World, least: 0.95),
             _ when run.World.Calls.Any(static c => c is { Caller: "spared", WasHeld: true }) => "holds calls that would succeed",
             _ => Compare(run.World, without.World),
         };
@@ -58,9 +62,9 @@ internal static class Targets
     /// <summary>A run in which no call was held is the run without control.</summary>
     private static bool HasActed(Simulation world) => world.Calls.Any(static c => c.WasHeld);
 
-    private static string? Compare(Simulation with, Simulation without)
+    private static string? Compare(Simulation with, Simulation without, double least = 0.99)
     {
         var share = (double)with.Count(Outcome.Answered) / without.Count(Outcome.Answered);
-        return share < 0.99 ? $"gives {share:P1} of the answers" : null;
+        return share < least ? $"gives {share:P1} of the answers" : null;
     }
 }

@@ -7,7 +7,7 @@ internal sealed class Workloads
     public static readonly string[] Overloaded =
     [
         "pool", "processor", "threads", "pool with hits", "processor with hits", "chain", "creeping", "stall within",
-        "faster", "impatient caller",
+        "faster", "impatient caller", "lasting",
     ];
 
     /// <summary>Overloads that can look like a slow dependency. Overload control helps with most of their seeds.</summary>
@@ -23,6 +23,7 @@ internal sealed class Workloads
         "busy", "bursts", "one large burst", "long polls", "broadcast polls", "queue polls", "uneven queue polls",
         "polls that come and go", "polls that look overloaded", "slow dependency", "slowing dependency", "long tail",
         "impatient", "cache hits", "warming cache", "memoryless work", "busy threads", "long streams",
+        "nearly quick", "more hits than capacity",
     ];
 
     private readonly int _length;
@@ -36,7 +37,7 @@ internal sealed class Workloads
     public Workloads(string name, Simulation world)
     {
         World = world;
-        _length = Healthy.Contains(name) ? 400 : 60;
+        _length = Healthy.Contains(name) || name == "lasting" ? 400 : 60;
         Patience = name == "long streams" ? 120 : World.OneOf(0.5, 2, 10);
         _cancels = World.OneOf(false, true) && name != "patient caller";
         _size = World.OneOf(2, 4, 8);
@@ -116,7 +117,7 @@ internal sealed class Workloads
         var method = Method(pool.Handle);
         switch (name)
         {
-            case "pool with hits" or "processor with hits":
+            case "lasting" or "pool with hits" or "processor with hits":
                 Offer(Cached(pool, () => 0.2), 3);
                 return;
             case "processor" or "capacity falls":
@@ -149,7 +150,7 @@ internal sealed class Workloads
                 World.Repeat(_load * Capacity, 0, End, () => World.Call(method, World.Between(0.5, 1.5) * Patience, _cancels));
                 return;
             case "threads":
-                Offer(OnThreads(), _load);
+                Offer(OnThreads(), 3);
                 return;
             case "chain":
                 Offer(Method(outer => Forward(outer, method)), _load);
@@ -188,7 +189,11 @@ internal sealed class Workloads
     {
         var threads = new SimulatedPool(World, _size, Notices.Never, c => c.Size * _work);
         var delay = 0.0;
-        var method = new SimulatedMethod(World, threads.Handle) { PoolDelay = () => overestimate * delay };
+        var queuedAt = new Queue<double>();
+        var method = new SimulatedMethod(World, threads.Handle)
+        {
+            PoolDelay = () => overestimate * Math.Max(delay, World.Now - queuedAt.FirstOrDefault(World.Now)),
+        };
         return new SimulatedMethod(World, outer => Queue(() =>
         {
             var inner = new SimulatedCall(World.Now, outer.Caller, 1 + (_spread * ((2 * outer.Size) - 1)));
@@ -199,7 +204,8 @@ internal sealed class Workloads
         void Queue(Action work)
         {
             var item = new SimulatedCall(World.Now, "I/O", size: 0);
-            item.OnEnded = () => delay = World.Now - item.ArrivedAt;
+            queuedAt.Enqueue(World.Now);
+            item.OnEnded = () => delay = World.Now - queuedAt.Dequeue();
             item.OnEnded += work;
             threads.Handle(item);
         }
@@ -272,7 +278,7 @@ internal sealed class Workloads
             case "polls that look overloaded":
                 Loops(Method(waiting.Enqueue), 150);
                 World.Repeat(50 / Patience, 0, 1.2 * Patience, () => Answer(waiting, 1));
-                World.Repeat(50 / Patience, 3 * Patience, End, () => Answer(waiting, 1));
+                World.Repeat(50 / Patience, 2.4 * Patience, End, () => Answer(waiting, 1));
                 break;
             case "long streams":
                 Offer(new SimulatedMethod(World, pool.Handle, isStream: true), _load, until: 5);
@@ -282,6 +288,10 @@ internal sealed class Workloads
                 break;
             case "slowing dependency":
                 Offer(Elastic((time, size) => Math.Min(time / 5, 1) * (slow + (spread * (size - 0.5)))), 1);
+                break;
+            case "nearly quick":
+                // An overloaded pool is replaced by a dependency whose calls are quick or slow by chance.
+                Offer(Method(c => (World.Now < 10 * Patience ? pool.Handle : (Action<SimulatedCall>)NearlyQuick)(c)), 2.5);
                 break;
             case "long tail":
                 Offer(Elastic((_, size) => 0.3 * spread / size), 1);
@@ -294,6 +304,9 @@ internal sealed class Workloads
             case "cache hits":
                 Offer(Cached(pool, () => 0.1 + (spread / 2)), _load);
                 break;
+            case "more hits than capacity":
+                Offer(Cached(pool, () => 0.2), 8);
+                break;
             case "warming cache":
                 Offer(Cached(pool, () => Math.Min(0.6, World.Now / Patience / 30)), 5);
                 break;
@@ -301,6 +314,8 @@ internal sealed class Workloads
                 Offer(Method(new SimulatedPool(World, _size, Notices.Always, c => -_work * Math.Log(1 - c.Size)).Handle), _load);
                 break;
         }
+
+        void NearlyQuick(SimulatedCall call) => World.After(Patience * (0.5 + (spread * (call.Size - 0.75) / 2)), () => call.End());
     }
 
     private static void Answer(Queue<SimulatedCall> waiting, int calls)

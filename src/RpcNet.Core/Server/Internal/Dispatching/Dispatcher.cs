@@ -140,7 +140,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     {
         var method = call.Method;
         var now = time.GetTimestamp();
-        var hasAwaited = false;
+        var isArriving = false;
         RpcFaultException? fault = null;
         try
         {
@@ -158,6 +158,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                 fault = AbandonedFault(call, now);
                 if (fault is null)
                 {
+                    isArriving = true;
                     var context = CreateContext(call);
                     if (method.Guard is { } guard)
                     {
@@ -165,6 +166,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     }
 
                     await call.ReceiveRequestAsync().ConfigureAwait(false);
+                    isArriving = false;
                     fault = await EnterLimitAsync(call).ConfigureAwait(false);
                     if (isStale && fault is null)
                     {
@@ -178,9 +180,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                 {
                     await call.AcceptAsync().ConfigureAwait(false);
                     call.Progress = CallProgress.Filtering;
-                    var running = method.Pipeline(call.Context!);
-                    hasAwaited = !running.IsCompleted;
-                    await running.ConfigureAwait(false);
+                    await method.Pipeline(call.Context!).ConfigureAwait(false);
                 }
             }
             finally
@@ -205,7 +205,12 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             }
         }
 
-        method.Overload?.Leave(call, hasAwaited ? time.GetTimestamp() : now, fault);
+        // A call that ends while it's being authorized or received says nothing about the method.
+        if (!isArriving)
+        {
+            method.Overload?.Leave(call, fault);
+        }
+
         fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
         if (fault is { SlotTicket: SlotTickets.None } && call.Progress.IsRefusal(fault, method.Descriptor))
         {

@@ -40,6 +40,9 @@ internal abstract class IncomingCall
     /// <summary><see cref="MethodLoad.Answers"/> when the call arrived.</summary>
     public long AnswersBefore { get; private set; }
 
+    /// <summary>Whether the handler has streamed a message.</summary>
+    public bool HasSentItem { get; protected set; }
+
     public OverloadEntry? OverloadEntry { get; set; }
 
     public abstract IPEndPoint RemoteEndPoint { get; }
@@ -201,6 +204,7 @@ internal abstract class IncomingCall
         ForwardedUser = null;
         _service = null;
         Expiration = null;
+        HasSentItem = false;
         OverloadEntry = null;
         SlotMode = null;
         AgeAtArrival = default;

@@ -4,7 +4,7 @@ using RpcNet.Threading;
 namespace RpcNet.Server.Internal;
 
 /// <summary>Runs a method's <see cref="OverloadController"/>: it has the lock, the clock and the waiting tasks.</summary>
-/// <remarks>All members can be called concurrently. While there's no limit, a quick call takes no lock.</remarks>
+/// <remarks>All members can be called concurrently. While there's no limit, a call of a few milliseconds takes no lock.</remarks>
 internal sealed class OverloadGate
 {
     private readonly Lock _gate = new();
@@ -14,7 +14,7 @@ internal sealed class OverloadGate
     private readonly OverloadLog _log;
     private readonly OverloadController _controller;
 
-    /// <summary>The time of day at timestamp 0, so that servers agree on the round times of <see cref="TrialSchedule"/>.</summary>
+    /// <summary>The time since 1970 at timestamp 0, so that servers raise their limits together.</summary>
     private readonly TimeSpan _epoch;
     private DispatchQueue? _turns;
     private LivenessTimer? _timer;
@@ -65,19 +65,22 @@ internal sealed class OverloadGate
         return new RpcFaultException(RpcStatusCode.ResourceExhausted, message) { MayHaveExecuted = false };
     }
 
-    /// <summary>Takes the end of every call.</summary>
-    /// <param name="endedAt">For a handler that has awaited nothing, its start will do. That saves reading the clock.</param>
+    /// <summary>Takes the end of a call, whether or not it has passed <see cref="EnterAsync"/>.</summary>
     /// <param name="fault">Null if the handler has returned a result, even too late.</param>
-    public void Leave(IncomingCall call, long endedAt, RpcFaultException? fault)
+    public void Leave(IncomingCall call, RpcFaultException? fault)
     {
-        var isQuickAnswer = fault is null && !call.HasCallerLeft && AgeOf(call, endedAt) < OverloadController.ShortestCall;
-        if (isQuickAnswer && call.OverloadEntry is null)
+        var age = _time.GetElapsedTime(call.ArrivedAt);
+        if (age < OverloadController.ShortestCall && call.OverloadEntry is null)
         {
-            _method.Load.CountAnswer();
+            if (!call.HasCallerLeft && !IsRefusal(call, fault))
+            {
+                _method.Load.CountAnswer();
+            }
+
             return;
         }
 
-        var end = Describe(call, fault);
+        var end = Describe(call, age, fault);
         lock (_gate)
         {
             _controller.Leave(call.OverloadEntry, end, Now);
@@ -87,21 +90,27 @@ internal sealed class OverloadGate
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    private CallEnd Describe(IncomingCall call, RpcFaultException? fault)
+    private bool IsRefusal(IncomingCall call, RpcFaultException? fault) =>
+        fault is not null && call.Progress.IsRefusal(fault, _method.Descriptor);
+
+    private CallEnd Describe(IncomingCall call, TimeSpan age, RpcFaultException? fault)
     {
-        var age = AgeOf(call, _time.GetTimestamp());
         var timeout = TimeoutOf(call);
         var waited = Min(age, Min(timeout, AgeOf(call, call.CancelledAt)));
 
-        // In a chain of services, the deadline can pass at the next server first.
-        var isNearDeadline = fault?.Status == RpcStatusCode.DeadlineExceeded && age >= timeout * (1 - Outlook.Margin);
+        // The deadline passes at the client first, and in a chain of services perhaps at the next server.
+        var wasCutOff = call.HasCallerLeft || fault?.Status == RpcStatusCode.DeadlineExceeded;
+        var hasTimedOut = waited >= (wasCutOff ? timeout * (1 - Outlook.Margin) : timeout);
+
+        // A caller often ends a stream because it has what it needs.
+        var hasLeftEmptyHanded = call.HasCallerLeft && !call.HasSentItem;
         var outcome = CallOutcome.Answered;
-        if (call.HasCallerLeft || age >= timeout || isNearDeadline)
+        if (hasTimedOut || hasLeftEmptyHanded)
         {
             var hasRunOn = fault is null && age - waited > OverloadController.ShortestCall;
             outcome = hasRunOn ? CallOutcome.FinishedLate : CallOutcome.GivenUp;
         }
-        else if (fault is not null && call.Progress.IsRefusal(fault, _method.Descriptor))
+        else if (IsRefusal(call, fault))
         {
             outcome = CallOutcome.Refused;
         }

@@ -39,13 +39,18 @@ internal sealed partial class OverloadLog(string method, TimeProvider time, ILog
         }
     }
 
-    public void OnUnhelped(OverloadEvidence evidence, OverloadRules objections)
+    public void OnNoTrial(OverloadEvidence evidence, OverloadRules objections)
     {
         if (_advice.ShouldLog(out _))
         {
-            var limit = evidence.Capacity > 0 ? $"{MeasuredLimit.Fit(evidence, MeasuredLimit.QuickLatency)}" : "its size";
+            var limit = "[RpcConcurrencyLimit] with the size of that resource";
+            if (evidence.Capacity > 0)
+            {
+                limit = $"[RpcConcurrencyLimit({MeasuredLimit.LimitForLatency(evidence, MeasuredLimit.QuickLatency)})]";
+            }
+
             var patience = evidence.Patience.TotalMilliseconds;
-            LogUnhelped(logger, method, evidence.AllArrivals, evidence.AllAnswers, patience, Explain(objections), limit);
+            LogNoTrial(logger, method, evidence.AllArrivals, evidence.AllAnswers, patience, Explain(objections), limit);
         }
     }
 
@@ -54,14 +59,15 @@ internal sealed partial class OverloadLog(string method, TimeProvider time, ILog
         var latency = (long?)change.Latency?.TotalMilliseconds;
         return change.Reason switch
         {
-            LimitReason.Drained => "the calls from before the limit have ended",
+            LimitReason.BacklogGone => "the calls from before the limit are out of the way",
             LimitReason.CallsAreQuick => $"calls take only {latency} ms",
             LimitReason.CallsAreSlow => $"calls take {latency} ms or more",
             LimitReason.CanariesAnswered => "new calls are answered in spite of the older calls",
             LimitReason.BacklogStays => "the calls from before the limit don't end",
             LimitReason.StillSlow => $"fewer calls at a time still take {latency} ms or more",
-            LimitReason.NotReached => "too few calls start at the limit",
-            LimitReason.CheapCallsRefused => "the limit refuses more cheap calls than it saves others",
+            LimitReason.NoQueue => "more calls at a time bring more answers",
+            LimitReason.NotReached => "the load has fallen below the limit, or no call ends",
+            LimitReason.CheapCallsLost => "the limit costs more cheap calls than it saves others",
             _ => "the limit has expired",
         };
     }
@@ -70,7 +76,7 @@ internal sealed partial class OverloadLog(string method, TimeProvider time, ILog
     {
         _ when objections.HasFlag(OverloadRules.Backoff) => "its last trial didn't help",
         _ when objections.HasFlag(OverloadRules.SlowWork) => "calls have always needed about half of that time or more",
-        _ when objections.HasFlag(OverloadRules.UsualLoad) => "the load hasn't risen, and the handler ignores its token",
+        _ when objections.HasFlag(OverloadRules.UsualLoad) => "the load hasn't risen, so a slow dependency is more likely",
         _ => "a limit might lose more answers than it gains",
     };
 
@@ -79,7 +85,7 @@ internal sealed partial class OverloadLog(string method, TimeProvider time, ILog
     private static partial void LogRefused(ILogger logger, string method, long count);
 
     [LoggerMessage(1133, LogLevel.Information,
-        "Overload control of {Method} goes from Off to Draining, and tries a limit of {Limit}. Of {Arrivals:0.#} calls a "
+        "Overload control of {Method} goes from Off to Holding, and tries a limit of {Limit}. Of {Arrivals:0.#} calls a "
         + "second, {Answers:0.#} are answered, down from {Capacity:0.#}. Callers give up after {PatienceMs:0} ms")]
     private static partial void LogTrial(
         ILogger logger, string method, int limit, double arrivals, double answers, double capacity, double patienceMs);
@@ -95,7 +101,7 @@ internal sealed partial class OverloadLog(string method, TimeProvider time, ILog
     [LoggerMessage(1136, LogLevel.Warning,
         "{Method} gets {Arrivals:0.#} calls a second and answers {Answers:0.#}. The other callers give up after "
         + "{PatienceMs:0} ms. Overload control sets no limit, because {Reason}. If the calls queue up for a resource, "
-        + "try [RpcConcurrencyLimit({Limit})]")]
-    private static partial void LogUnhelped(
+        + "try {Limit}")]
+    private static partial void LogNoTrial(
         ILogger logger, string method, double arrivals, double answers, double patienceMs, string reason, string limit);
 }

@@ -20,6 +20,8 @@ internal sealed class AnswerHistory
     private MovingRatio _timeout;
     private (TimeSpan At, long Answers)? _last;
     private double _peakRate;
+    private TimeSpan? _bestEarlyLatency;
+    private TimeSpan? _bestLatency;
     private long _calls;
 
     /// <summary>
@@ -37,11 +39,11 @@ internal sealed class AnswerHistory
     /// <summary>The harmonic mean, which a few calls without a deadline hardly move.</summary>
     public TimeSpan UsualTimeout => TimeSpan.FromSeconds(_timeout.Value);
 
-    /// <summary>The lowest <see cref="UsualLatency"/> so far; null until that's known.</summary>
-    public TimeSpan? BestLatency { get; private set; }
+    /// <summary>The lowest <see cref="UsualLatency"/> so far. Until that has settled, the first answers stand in.</summary>
+    public TimeSpan? BestLatency => _bestLatency ?? _bestEarlyLatency;
 
-    /// <summary>A limit has shown that the method can be quick.</summary>
-    public void OnLimitHelped() => BestLatency = TimeSpan.Zero;
+    /// <summary>Latencies during an overload say nothing about how quick the method can be.</summary>
+    public void OnTrial() => _bestLatency = TimeSpan.Zero;
 
     /// <param name="answers"><see cref="MethodLoad.Answers"/>, including this call.</param>
     public void Add(in CallEnd end, long answers, bool isWell, TimeSpan now)
@@ -64,13 +66,17 @@ internal sealed class AnswerHistory
 
         _last = (now, answers);
         _calls++;
-        if (_calls > Math.Max(SettlingCalls, SettlingLatencies * _rate.Value * _latency.Value))
+        var isSettled = _calls > Math.Max(SettlingCalls, SettlingLatencies * Math.Max(overlap, Capacity * _latency.Value));
+        if (isSettled)
         {
             _peakRate = Math.Max(_rate.Value, _peakRate * kept);
-            if (BestLatency is null || UsualLatency < BestLatency)
-            {
-                BestLatency = UsualLatency;
-            }
+        }
+
+        // Waiting for threads isn't the method's own work.
+        ref var best = ref isSettled ? ref _bestLatency : ref _bestEarlyLatency;
+        if (end.PoolDelay == TimeSpan.Zero && (best is null || UsualLatency < best))
+        {
+            best = UsualLatency;
         }
     }
 

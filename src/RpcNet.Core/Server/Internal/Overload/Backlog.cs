@@ -1,7 +1,7 @@
 namespace RpcNet.Server.Internal;
 
 /// <summary>
-/// The calls that are in flight without a slot, mostly from before the limit. While they drain, a few new calls start
+/// The calls that are in flight without a slot, mostly from before the limit. Until they have ended, a few new calls start
 /// as canaries. If canaries are answered, the backlog isn't what makes calls fail.
 /// </summary>
 internal sealed class Backlog(OverloadEvidence evidence, MethodLoad load, TimeSpan start)
@@ -10,19 +10,29 @@ internal sealed class Backlog(OverloadEvidence evidence, MethodLoad load, TimeSp
     private const double CanaryShare = 0.15;
     private const int MaxCanaries = 8;
 
-    /// <summary>A row of cheap answers counts if chance would give it this rarely.</summary>
+    /// <summary>A streak of cheap answers counts if chance would give it this rarely.</summary>
     private const double Coincidence = 0.001;
-    private const int ShortestRow = 2;
+    private const int ShortestStreak = 2;
+
+    /// <summary>Holding may cost as many cheap calls as all calls that arrive in this many patiences.</summary>
+    private const int Budget = 2;
 
     private readonly int _firstCount = load.InFlight;
     private readonly HashSet<OverloadEntry> _newCalls = [];
     private readonly Queue<OverloadEntry> _canaries = new();
+    private readonly TimeSpan _start = start;
     private TimeSpan _nextCanaryAt = start;
 
     /// <summary>It never rises, so calls that are on their way to the limit don't take each other's slots.</summary>
     public int Count { get; private set; } = int.MaxValue;
 
     public TimeSpan ShrankAt { get; private set; } = start;
+
+    /// <summary>Whether most of the calls from before the limit are still in flight.</summary>
+    public bool IsMostlyLeft => 2 * (Count - _newCalls.Count) > _firstCount;
+
+    /// <summary>The remaining calls no longer count against the limit.</summary>
+    public void Forget() => Count = 0;
 
     /// <param name="queued">The calls that have a slot or wait for a slot.</param>
     public void Update(int queued, TimeSpan now)
@@ -40,6 +50,9 @@ internal sealed class Backlog(OverloadEvidence evidence, MethodLoad load, TimeSp
 
     public void Remove(OverloadEntry call) => _newCalls.Remove(call);
 
+    public bool HasCostTooMuch(TimeSpan now) =>
+        evidence.CheapAnswers * ((now - _start) / evidence.Patience) > Budget * evidence.AllArrivals;
+
     public bool IsCanaryDue(TimeSpan now) => now >= _nextCanaryAt;
 
     public void AddCanary(OverloadEntry call, TimeSpan now)
@@ -55,25 +68,19 @@ internal sealed class Backlog(OverloadEvidence evidence, MethodLoad load, TimeSp
         }
     }
 
-    /// <summary>Whether canaries were answered while most of the calls from before the limit are still in flight.</summary>
-    public bool IsOvertaken(TimeSpan now)
+    public bool AreCanariesAnswered(TimeSpan within, TimeSpan now)
     {
-        if (2 * (Count - _newCalls.Count) <= _firstCount)
-        {
-            return false;
-        }
-
-        var row = 0;
+        var streak = 0;
         foreach (var call in _canaries)
         {
-            if (!call.IsAnswered)
+            if (!call.IsAnswered || call.GetLatency(now) > within)
             {
-                row = 0;
+                streak = 0;
                 continue;
             }
 
-            row++;
-            var isChance = row < ShortestRow || Math.Pow(evidence.CheapAnswers / evidence.AllArrivals, row) > Coincidence;
+            streak++;
+            var isChance = streak < ShortestStreak || Math.Pow(evidence.CheapAnswers / evidence.AllArrivals, streak) > Coincidence;
             if (!isChance || !CheapCalls.IsCheap(call.GetLatency(now), evidence.Patience))
             {
                 return true;

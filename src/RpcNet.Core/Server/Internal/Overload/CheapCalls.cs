@@ -16,12 +16,21 @@ internal sealed class CheapCalls(TimeSpan patience)
     private long _answers;
     private long _cheapAnswers;
 
-    public bool HasEnough => _answers >= MinAnswers;
-
     /// <summary>Whether the cheap calls alone are more than the limit answers.</summary>
-    public bool OutnumberAnswers => (double)_cheapAnswers / _answers * _calls > _answers;
+    public bool OutnumberAnswers => _answers >= MinAnswers && (double)_cheapAnswers / _answers * _calls > _answers;
 
     public static bool IsCheap(TimeSpan latency, TimeSpan patience) => latency < patience * CheapLatency;
+
+    /// <summary>Called at each cut, so that a count covers whole cycles of the limit.</summary>
+    public void RestartIfEnough()
+    {
+        if (_answers >= MinAnswers)
+        {
+            _calls = 0;
+            _answers = 0;
+            _cheapAnswers = 0;
+        }
+    }
 
     public void Add(OverloadEntry call, TimeSpan now)
     {

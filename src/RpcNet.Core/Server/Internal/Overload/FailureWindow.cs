@@ -1,7 +1,7 @@
 namespace RpcNet.Server.Internal;
 
 /// <summary>Counts a method's calls while its callers give up.</summary>
-/// <param name="isFirst">Whether the method was well until now.</param>
+/// <param name="isFirst">Whether the method was well until now, and no trial has lately failed.</param>
 internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirst)
 {
     /// <summary>Enough for a median that a few unusual callers don't move.</summary>
@@ -18,6 +18,9 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
     private const int FullLength = 4;
     private const int FullGiveUps = 64;
 
+    /// <summary>In patiences of arrivals. If handlers end when their caller leaves, the backlog is at most one.</summary>
+    private const double LongBacklog = 1.5;
+
     private readonly long _answersBefore = load.Answers;
     private readonly int _inFlightBefore = load.InFlight;
     private readonly CallEnd[] _latest = new CallEnd[KeptCalls];
@@ -28,9 +31,12 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
     private long _finishedLate;
     private long _costlyAnswers;
 
-    public bool IsWell => Answers > (AnswersPerGiveUp * _givenUp) + LuckyAnswers;
+    /// <summary>Calls that pile up count as failures, because a handler that ignores its token reports them late.</summary>
+    public bool IsWell => Answers > (AnswersPerGiveUp * (_givenUp + Math.Max(0, Growth))) + LuckyAnswers;
 
     public bool MostFail => _givenUp > Answers;
+
+    private int Growth => load.InFlight - _inFlightBefore;
 
     private long Answers => load.Answers - _answersBefore;
 
@@ -69,25 +75,25 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
 
         var seconds = length.TotalSeconds;
         var cheap = Math.Max(0, Answers - _costlyAnswers) / seconds;
-        var arrivals = _costlyAnswers + _givenUp + load.InFlight - _inFlightBefore;
+        var arrivals = _costlyAnswers + _givenUp + Growth;
         return new OverloadEvidence
         {
             Length = length,
             Patience = patience,
 
             // Calls that have queued up at their client arrive with less time than they will have under a limit.
-            Timeout = TimeSpan.FromTicks(Math.Max(_typical.Timeout.Ticks, history.UsualTimeout.Ticks)),
+            Timeout = TimeSpan.FromTicks(Math.Clamp(history.UsualTimeout.Ticks, _typical.Timeout.Ticks, 2 * _typical.Timeout.Ticks)),
 
-            // Calls that arrive in one moment would look like a high rate. Little's law says otherwise.
+            // Calls that arrive in one moment would look like a high rate. So the calls in flight cap it, by Little's law.
             Arrivals = Math.Min(arrivals / seconds, load.InFlight / patience.TotalSeconds),
             Answers = _costlyAnswers / seconds,
             CheapAnswers = cheap,
 
             // A method can do at least what it finishes now, in time or not.
             Capacity = Math.Max(history.Capacity - cheap, (_costlyAnswers + _finishedLate) / seconds),
-            RunsAbandonedCalls = 2 * _finishedLate > _givenUp,
+            RunsAbandonedCalls = load.InFlight > LongBacklog * arrivals * (patience / length),
             IsFirst = isFirst,
-            IsFull = length > patience * FullLength && _givenUp >= FullGiveUps,
+            IsComplete = length > patience * FullLength && _givenUp >= FullGiveUps,
         };
     }
 }

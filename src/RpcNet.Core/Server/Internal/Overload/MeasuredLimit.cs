@@ -17,11 +17,8 @@ internal sealed class MeasuredLimit
     /// <summary>The first limit aims at this latency, so that calls are quick even at half the estimated capacity.</summary>
     private const double FirstLatency = QuickLatency / 2;
 
-    /// <summary>If calls queue up, even the smallest raise makes them slower by more than this factor.</summary>
-    private const double SameLatency = 1.2;
-
-    /// <summary>The limit can be halved twice from its peak, but not three times. So it can't starve the method.</summary>
-    private const int DeepestCut = 6;
+    /// <summary>One cut takes back a raise, and another allows for a capacity that has fallen.</summary>
+    private const int CutsPerRaise = 2;
 
     /// <summary>A call waits for a thread to be read, dispatched, started, resumed and answered.</summary>
     private const int ThreadTurns = 5;
@@ -35,24 +32,24 @@ internal sealed class MeasuredLimit
     /// <summary>A call whose timeout is longer by this factor outlasts the calls ahead of it.</summary>
     private const double PatientTimeout = 1.5;
 
-    /// <summary>A few calls wait even while others are refused, so that a light caller can take a heavy one's place.</summary>
-    private const int SlotsPerWaitingCall = 8;
-
     private readonly OverloadEvidence _evidence;
     private readonly IOverloadObserver _observer;
     private readonly OverloadRules _rules;
     private readonly MeasuredQueue _queue;
     private readonly Backlog _backlog;
     private readonly TimeSpan _expiresAt;
-    private CheapCalls _cheapCalls;
+    private readonly CheapCalls _cheapCalls;
+    private readonly LatencySlope _slope = new();
     private LimitRound? _round;
-    private LimitChange _lastChange;
 
-    /// <summary>The highest limit since calls were clearly quick; 0 until the first raise.</summary>
-    private int _peak;
+    /// <summary>Each raise earns the limit one round without proof.</summary>
+    private bool _outlastsLull;
 
-    /// <summary>Whether work has queued up for threads since the last change. Fewer calls can't leave the processors idle then.</summary>
-    private bool _lacksThreads;
+    /// <summary>The limit after the last raise; 0 until the first raise.</summary>
+    private int _raisedLimit;
+    private int _cutsLeft;
+    private TimeSpan? _raiseAt;
+    private TimeSpan? _poolBusyAt;
 
     public MeasuredLimit(OverloadEvidence evidence, MethodLoad load, IOverloadObserver observer, OverloadRules rules, TimeSpan now)
     {
@@ -63,20 +60,20 @@ internal sealed class MeasuredLimit
         _backlog = new Backlog(evidence, load, now);
         _cheapCalls = new CheapCalls(Patience);
         _expiresAt = now + (Patience * Lifetime);
-        Limit = Fit(evidence, FirstLatency);
+        Limit = LimitForLatency(evidence, FirstLatency);
     }
 
-    public OverloadState State { get; private set; } = OverloadState.Draining;
+    public OverloadState State { get; private set; } = OverloadState.Holding;
 
     public int Limit { get; private set; }
 
     public TimeSpan Patience => _evidence.Patience;
 
-    /// <summary>Whether halving the limit has made calls quick, without costing answers.</summary>
+    /// <summary>Whether halving the limit has made calls quick, and nothing shows that it costs answers.</summary>
     public bool HasHelped { get; private set; }
 
     /// <summary>Little's law: calls at a time = calls per second · latency.</summary>
-    public static int Fit(OverloadEvidence evidence, double latency) =>
+    public static int LimitForLatency(OverloadEvidence evidence, double latency) =>
         (int)Math.Max(1, Math.Ceiling(evidence.Capacity * evidence.Patience.TotalSeconds * latency));
 
     public void Enter(OverloadEntry call, TimeSpan now)
@@ -86,7 +83,7 @@ internal sealed class MeasuredLimit
             _backlog.Add(call);
             call.OnDecided(true);
         }
-        else if (Has(OverloadRules.Canaries) && State == OverloadState.Draining && _backlog.IsCanaryDue(now))
+        else if (Has(OverloadRules.Canaries) && State == OverloadState.Holding && _backlog.IsCanaryDue(now))
         {
             _backlog.AddCanary(call, now);
             call.OnDecided(true);
@@ -104,6 +101,12 @@ internal sealed class MeasuredLimit
             _round?.OnGivenUp(call, now);
         }
 
+        var isMeasured = _raisedLimit > 0 && call.CallsAtStart > 0;
+        if (isMeasured && !CheapCalls.IsCheap(call.GetLatency(now), Patience))
+        {
+            _slope.Add(call.CallsAtStart, call.GetLatency(now));
+        }
+
         if (HasHelped)
         {
             _cheapCalls.Add(call, now);
@@ -113,12 +116,18 @@ internal sealed class MeasuredLimit
         _queue.Leave(call, now);
     }
 
-    public void NotePoolDelay(TimeSpan delay) => _lacksThreads |= delay * ThreadTurns > Patience * QuickLatency;
+    public void NotePoolDelay(TimeSpan delay, TimeSpan now)
+    {
+        if (delay * ThreadTurns > Patience * QuickLatency)
+        {
+            _poolBusyAt = now;
+        }
+    }
 
     public void Advance(TimeSpan now)
     {
         _backlog.Update(_queue.Count, now);
-        if ((State == OverloadState.Draining ? JudgeDrain(now) : JudgeRound(now)) is { } change)
+        if ((State == OverloadState.Holding ? JudgeBacklog(now) : JudgeRound(now)) is { } change)
         {
             Apply(change, now);
         }
@@ -127,33 +136,46 @@ internal sealed class MeasuredLimit
         switch (State)
         {
             case OverloadState.Off:
-                _queue.Flush(starts: true);
+                _queue.StartAll();
                 break;
             case OverloadState.Shedding:
-                _queue.Resize(slots, maxWaiting: 1 + (Limit / SlotsPerWaitingCall), outlook: null, now);
+                _queue.Shed(slots, now);
                 break;
             default:
-                // MaxConcurrentCalls bounds the waiting calls. Those that can still finish in time start first.
-                var outlook = new Outlook(Patience * HighLatency, Patience * QuickLatency, Patience);
-                _queue.Resize(slots, maxWaiting: int.MaxValue, outlook, now);
+                _queue.Hold(slots, new Outlook(Patience * HighLatency, Patience * QuickLatency, Patience), now);
                 break;
         }
     }
 
-    private LimitChange? JudgeDrain(TimeSpan now)
+    private LimitChange? JudgeBacklog(TimeSpan now)
     {
         if (_backlog.Count <= Limit)
         {
-            return To(OverloadState.Probing, LimitReason.Drained);
+            return To(OverloadState.Probing, LimitReason.BacklogGone);
         }
 
-        // The thread pool keeps no order, and new calls wait there before they reach the limit.
-        if (!_lacksThreads && _backlog.IsOvertaken(now))
+        if (Has(OverloadRules.CheapCalls) && _backlog.HasCostTooMuch(now))
         {
-            return To(OverloadState.Off, LimitReason.CanariesAnswered);
+            return To(OverloadState.Off, LimitReason.CheapCallsLost);
         }
 
-        var longestWait = Patience * (_lacksThreads ? ThreadTurns : LongestStep);
+        // The thread pool keeps no order, so canaries prove nothing while it's busy.
+        if (!LacksThreads(now))
+        {
+            if (_backlog.IsMostlyLeft && _backlog.AreCanariesAnswered(within: Patience, now))
+            {
+                return To(OverloadState.Off, LimitReason.CanariesAnswered);
+            }
+
+            // Near the end of a real queue, canaries get through too. So the trial goes on.
+            if (_backlog.AreCanariesAnswered(within: Patience * HighLatency / 2, now))
+            {
+                return To(OverloadState.Probing, LimitReason.CanariesAnswered);
+            }
+        }
+
+        // New calls that wait for a thread hide that the backlog shrinks.
+        var longestWait = Patience * (LacksThreads(now) ? ThreadTurns : LongestStep);
         return now - _backlog.ShrankAt > longestWait ? To(OverloadState.Off, LimitReason.BacklogStays) : null;
     }
 
@@ -161,8 +183,13 @@ internal sealed class MeasuredLimit
     {
         if (_round!.FindLatency(now) is { } latency)
         {
-            var change = latency <= Patience * QuickLatency ? Raise(latency) : Cut(now);
-            return change with { Latency = latency };
+            if (latency > Patience * QuickLatency)
+            {
+                return Cut(now) with { Latency = latency };
+            }
+
+            _raiseAt ??= ScheduleRaise(now);
+            return now >= _raiseAt ? Raise(latency) with { Latency = latency } : null;
         }
 
         if (now - _round.Since <= Patience * LongestStep)
@@ -171,38 +198,55 @@ internal sealed class MeasuredLimit
         }
 
         // Overload often comes in waves, so the limit gets one more round, in which it refuses nothing.
-        if (Has(OverloadRules.Lulls) && _peak > 0 && _lastChange.Reason != LimitReason.NotReached)
+        if (Has(OverloadRules.Lulls) && _outlastsLull)
         {
-            return To(OverloadState.Probing, LimitReason.NotReached) with { Limit = _peak };
+            return To(OverloadState.Probing, LimitReason.NotReached) with { Limit = _raisedLimit };
         }
 
         return To(OverloadState.Off, LimitReason.NotReached);
     }
 
+    /// <summary>
+    /// Methods and servers that share a resource all cut when it's slow. They must also raise together, or else each
+    /// would gain what another loses. So the raise after a cut waits for a round time of day.
+    /// </summary>
+    private TimeSpan ScheduleRaise(TimeSpan now)
+    {
+        var followsCut = State == OverloadState.Shedding && _cutsLeft < CutsPerRaise;
+        if (!followsCut || !Has(OverloadRules.AlignedRaises))
+        {
+            return now;
+        }
+
+        var period = Math.Pow(2, Math.Round(Math.Log2(Patience.TotalSeconds)));
+        return TimeSpan.FromSeconds(Math.Ceiling(now.TotalSeconds / period) * period);
+    }
+
     private LimitChange Raise(TimeSpan latency)
     {
         var gain = Math.Min(2, Patience * HighLatency / latency);
-        var wasFree = _lastChange.Reason == LimitReason.CallsAreQuick && latency < _lastChange.Latency * SameLatency;
-        if (Has(OverloadRules.FastRaise) && wasFree && !HasHelped)
-        {
-            gain = 2;
-        }
-
         return To(State, LimitReason.CallsAreQuick) with { Limit = (int)Math.Ceiling(Limit * gain) };
     }
 
     private LimitChange Cut(TimeSpan now)
     {
         var half = (Limit + 1) / 2;
-        var mayCut = _lacksThreads || (_peak > 0 && half * DeepestCut >= _peak);
-        if (!mayCut || half == Limit)
+
+        // While work queues up for threads, fewer calls can't leave the processors idle.
+        var needsProof = !LacksThreads(now);
+        if (half == Limit || (needsProof && _cutsLeft <= 0))
         {
             return To(OverloadState.Off, LimitReason.StillSlow);
         }
 
-        if (Has(OverloadRules.CheapCalls) && _cheapCalls is { HasEnough: true, OutnumberAnswers: true })
+        if (Has(OverloadRules.FlatLatency) && needsProof && State == OverloadState.Shedding && _slope.IsFlat)
         {
-            return To(OverloadState.Off, LimitReason.CheapCallsRefused);
+            return To(OverloadState.Off, LimitReason.NoQueue);
+        }
+
+        if (Has(OverloadRules.CheapCalls) && _cheapCalls.OutnumberAnswers)
+        {
+            return To(OverloadState.Off, LimitReason.CheapCallsLost);
         }
 
         if (Has(OverloadRules.Expiry) && now > _expiresAt)
@@ -210,41 +254,46 @@ internal sealed class MeasuredLimit
             return To(OverloadState.Off, LimitReason.Expired);
         }
 
-        return To(OverloadState.Shedding, LimitReason.CallsAreSlow) with { Limit = half };
+        // No call is refused before some limit has made calls quick.
+        return To(_raisedLimit > 0 ? OverloadState.Shedding : OverloadState.Probing, LimitReason.CallsAreSlow) with { Limit = half };
     }
 
     private void Apply(LimitChange change, TimeSpan now)
     {
-        if (change is { From: OverloadState.Probing, To: OverloadState.Shedding })
-        {
-            _queue.Flush(starts: false);
-        }
-
         switch (change.Reason)
         {
             case LimitReason.CallsAreQuick:
-                // Calls that are quick only by chance must not let the limit sink step by step.
-                var isClear = change.Latency * SameLatency < Patience * QuickLatency;
-                _peak = isClear ? change.Limit : Math.Max(_peak, change.Limit);
-                HasHelped |= _lastChange.Reason == LimitReason.CallsAreSlow;
+                _raisedLimit = change.Limit;
+                _cutsLeft = CutsPerRaise;
+                _outlastsLull = true;
+                HasHelped |= State == OverloadState.Shedding;
                 break;
-            case LimitReason.CallsAreSlow when _cheapCalls.HasEnough:
-                _cheapCalls = new CheapCalls(Patience);
+            case LimitReason.CanariesAnswered:
+                _backlog.Forget();
                 break;
-            case LimitReason.CheapCallsRefused:
+            case LimitReason.NotReached:
+                _outlastsLull = false;
+                break;
+            case LimitReason.CallsAreSlow:
+                _cutsLeft--;
+                _cheapCalls.RestartIfEnough();
+                break;
+            case LimitReason.CheapCallsLost or LimitReason.NoQueue:
                 HasHelped = false;
                 break;
         }
 
         State = change.To;
         Limit = change.Limit;
-        _lastChange = change;
-        _lacksThreads = false;
+        _raiseAt = null;
+        _slope.OnRoundEnded();
         _round = new LimitRound(Limit, Patience * QuickLatency, now);
         _observer.OnChanged(change);
     }
 
     private LimitChange To(OverloadState state, LimitReason reason) => new(State, state, reason, Limit, Latency: null);
+
+    private bool LacksThreads(TimeSpan now) => now - _poolBusyAt < Patience;
 
     private bool Has(OverloadRules rule) => _rules.HasFlag(rule);
 }

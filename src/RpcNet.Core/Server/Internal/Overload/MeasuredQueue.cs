@@ -6,6 +6,9 @@ namespace RpcNet.Server.Internal;
 /// <param name="onFilled">Told of each call that takes the last free slot.</param>
 internal sealed class MeasuredQueue(MethodLoad load, TimeSpan patience, Action<OverloadEntry> onFilled)
 {
+    /// <summary>A few calls wait even while others are refused, so that a light caller can take a heavy one's place.</summary>
+    private const int SlotsPerWaitingCall = 8;
+
     private readonly SlotQueue _queue = new("Overload control", slots: 0, maxWaiting: 0);
     private readonly Dictionary<OverloadEntry, SlotClaim> _waiting = [];
     private readonly Dictionary<OverloadEntry, SlotGrant> _running = [];
@@ -13,8 +16,25 @@ internal sealed class MeasuredQueue(MethodLoad load, TimeSpan patience, Action<O
     /// <summary>The calls that wait or have a slot.</summary>
     public int Count => _waiting.Count + _running.Count;
 
-    /// <inheritdoc cref="SlotQueue.Resize"/>
-    public void Resize(int slots, int maxWaiting, Outlook? outlook, TimeSpan now) => _queue.Resize(slots, maxWaiting, outlook, now);
+    /// <summary>Lets all calls wait, up to MaxConcurrentCalls. Those that can still finish in time start first.</summary>
+    public void Hold(int slots, Outlook outlook, TimeSpan now) => _queue.Resize(slots, int.MaxValue, outlook, now);
+
+    /// <summary>Lets only a few calls wait, and refuses the others.</summary>
+    public void Shed(int slots, TimeSpan now)
+    {
+        var wasHolding = _queue.MaxWaiting == int.MaxValue;
+        _queue.Resize(slots, maxWaiting: 1 + (slots / SlotsPerWaitingCall), outlook: null, now);
+        if (wasHolding)
+        {
+            // The newest calls and the lightest callers get the places.
+            foreach (var call in Enumerable.Reverse(TakeWaiting()))
+            {
+                Enter(call, now);
+            }
+        }
+    }
+
+    public void StartAll() => TakeWaiting().ForEach(static call => call.OnDecided(true));
 
     public void Enter(OverloadEntry call, TimeSpan now)
     {
@@ -46,14 +66,12 @@ internal sealed class MeasuredQueue(MethodLoad load, TimeSpan patience, Action<O
         }
     }
 
-    /// <summary>Starts or refuses all waiting calls, the oldest first.</summary>
-    public void Flush(bool starts)
+    /// <summary>Removes the waiting calls, and returns them from the oldest to the newest.</summary>
+    private List<OverloadEntry> TakeWaiting()
     {
-        foreach (var (call, _) in _waiting.OrderBy(static w => w.Value, Waiter.ByAge).ToList())
-        {
-            RemoveClaim(call);
-            call.OnDecided(starts);
-        }
+        var calls = _waiting.OrderBy(static w => w.Value, Waiter.ByAge).Select(static w => w.Key).ToList();
+        calls.ForEach(RemoveClaim);
+        return calls;
     }
 
     private void RemoveClaim(OverloadEntry call)
@@ -68,6 +86,7 @@ internal sealed class MeasuredQueue(MethodLoad load, TimeSpan patience, Action<O
     {
         _running.Add(call, grant);
         call.StartedAt = grant.GrantedAt;
+        call.CallsAtStart = _running.Count;
         if (_running.Count >= _queue.Slots)
         {
             onFilled(call);

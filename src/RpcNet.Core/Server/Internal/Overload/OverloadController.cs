@@ -54,12 +54,14 @@ internal sealed class OverloadController(MethodLoad load, bool isStream, IOverlo
             _limit?.Leave(call, now);
         }
 
-        if (end.Waited >= ShortestCall && end.Outcome != CallOutcome.Refused)
+        // The calls that a limit lets go at its end come in a burst, which says nothing about the method.
+        var wasLetGo = call is { StartedAt: null } && _limit is null;
+        if (end.Waited >= ShortestCall && end.Outcome != CallOutcome.Refused && !wasLetGo)
         {
             Watch(end, now);
         }
 
-        _limit?.NotePoolDelay(end.PoolDelay);
+        _limit?.NotePoolDelay(end.PoolDelay, now);
         Advance(now);
     }
 
@@ -74,7 +76,6 @@ internal sealed class OverloadController(MethodLoad load, bool isStream, IOverlo
         if (ended.HasHelped)
         {
             _schedule.OnHelped();
-            _detector.OnLimitHelped();
         }
         else
         {
@@ -82,7 +83,7 @@ internal sealed class OverloadController(MethodLoad load, bool isStream, IOverlo
         }
 
         _limit = null;
-        _detector.Restart(now);
+        _detector.OnTrialEnded();
     }
 
     private void Watch(in CallEnd end, TimeSpan now)
@@ -93,7 +94,8 @@ internal sealed class OverloadController(MethodLoad load, bool isStream, IOverlo
             return;
         }
 
-        if (_detector.OnGivenUp(end, now) is not var (evidence, objections) || _limit is not null)
+        var finding = _detector.OnGivenUp(end, _schedule.HasFailedLately(now), now);
+        if (_limit is not null || finding is not var (evidence, objections))
         {
             return;
         }
@@ -108,9 +110,9 @@ internal sealed class OverloadController(MethodLoad load, bool isStream, IOverlo
             _limit = new MeasuredLimit(evidence, load, observer, rules, now);
             observer.OnTrial(evidence, _limit.Limit);
         }
-        else if (evidence.IsFull && (objections & NotOverloaded) == 0)
+        else if (evidence.IsComplete && (objections & NotOverloaded) == 0)
         {
-            observer.OnUnhelped(evidence, objections);
+            observer.OnNoTrial(evidence, objections);
         }
     }
 }

@@ -12,9 +12,6 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
     /// <summary>The estimate of the capacity can be too low by this factor.</summary>
     private const double CapacityError = 1.1;
 
-    /// <summary>Some calls fail even on a good day, so the usual load can exceed the usual answers by this factor.</summary>
-    private const double SurgeFactor = 1.15;
-
     /// <summary>In patiences. Most calls must be quick under a limit, so the mean must be a little quicker than that.</summary>
     private const double LongestWork = 0.9 * MeasuredLimit.QuickLatency;
 
@@ -30,10 +27,13 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
     /// <summary>Arrivals per second at which callers gave up without the answers falling, as with long polls.</summary>
     private double _toleratedLoad;
 
-    /// <summary>Forgets the failures so far.</summary>
-    public void Restart(TimeSpan now) => _window = new FailureWindow(load, now, isFirst: false);
-
-    public void OnLimitHelped() => _history.OnLimitHelped();
+    /// <summary>Forgets the failures under the limit.</summary>
+    public void OnTrialEnded()
+    {
+        _window = null;
+        _toleratedLoad = 0;
+        _history.OnTrial();
+    }
 
     public void OnAnswered(in CallEnd end, TimeSpan now)
     {
@@ -46,10 +46,11 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
     }
 
     /// <summary>Returns the evidence and the rules that speak against a trial, or null if it's too early to tell.</summary>
-    public (OverloadEvidence Evidence, OverloadRules Objections)? OnGivenUp(in CallEnd end, TimeSpan now)
+    /// <param name="isRetry">Whether a trial has lately failed.</param>
+    public (OverloadEvidence Evidence, OverloadRules Objections)? OnGivenUp(in CallEnd end, bool isRetry, TimeSpan now)
     {
         CloseWindowIfWell();
-        _window ??= new FailureWindow(load, now, isFirst: true);
+        _window ??= new FailureWindow(load, now, isFirst: !isRetry);
         _window.OnGivenUp(end);
         if (_window.Summarize(_history, now) is not { } evidence)
         {
@@ -57,9 +58,9 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
         }
 
         var objections = FindObjections(evidence) & rules;
-        if (evidence.IsFull)
+        if (evidence.IsComplete)
         {
-            Restart(now);
+            _window = new FailureWindow(load, now, isFirst: false);
             if (objections.HasFlag(OverloadRules.AnswersHoldUp))
             {
                 _toleratedLoad = evidence.Arrivals;
@@ -72,24 +73,25 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
     private OverloadRules FindObjections(OverloadEvidence e)
     {
         var objections = OverloadRules.None;
-        var isSurge = Exceeds((SurgeFactor * _history.UsualRate) - e.CheapAnswers);
+        var isSurge = Exceeds(_history.UsualRate - e.CheapAnswers);
         var isLongLived = e.Patience > LongStream || _history.UsualLatency > LongStream;
-        Object(OverloadRules.LongStreams, isStream && isLongLived);
-        Object(OverloadRules.WithinCapacity, !Exceeds(e.Capacity));
-        Object(OverloadRules.ToleratedLoad, !Exceeds(_toleratedLoad));
-        Object(OverloadRules.AnswersHoldUp, e.Answers >= (CollapsedShare * e.Capacity) - Chance(e.Capacity));
-        Object(OverloadRules.MuchToLose, e.Answers >= AnsweredShare * e.Arrivals);
-        Object(OverloadRules.MuchToLose, e.CheapAnswers >= AnsweredShare * e.AllArrivals);
-        Object(OverloadRules.SlowWork, _history.BestLatency > e.Patience * LongestWork);
+        AddIf(OverloadRules.LongStreams, isStream && isLongLived);
+        AddIf(OverloadRules.WithinCapacity, !Exceeds(e.Capacity));
+        AddIf(OverloadRules.ToleratedLoad, !Exceeds(_toleratedLoad));
+        AddIf(OverloadRules.AnswersHoldUp, e.Answers >= (CollapsedShare * e.Capacity) - Noise(e.Capacity));
+        AddIf(OverloadRules.MuchToLose, e.Answers >= AnsweredShare * e.Arrivals);
+        AddIf(OverloadRules.MuchToLose, e.CheapAnswers >= AnsweredShare * e.AllArrivals);
+        AddIf(OverloadRules.SlowWork, _history.BestLatency > e.Patience * LongestWork);
 
         // Calls that share a processor finish few while they pile up, so only the first trial can show their capacity.
-        Object(OverloadRules.LittleToGain, !(isSurge && e.IsFirst) && e.Capacity < 2 * e.AllAnswers);
+        var isStartOfSurge = isSurge && e.IsFirst;
+        AddIf(OverloadRules.LittleToGain, !isStartOfSurge && (!e.IsComplete || e.Capacity < 2 * e.AllAnswers));
 
-        // At the usual load, a dependency is the likely cause. It gets time to recover, and isn't worth a long drain.
-        Object(OverloadRules.UsualLoad, !isSurge && (!e.IsFull || e.RunsAbandonedCalls));
+        // At the usual load, a dependency is the likely cause. Only a clear case is worth a short trial.
+        AddIf(OverloadRules.UsualLoad, !isSurge && (e.RunsAbandonedCalls || e.Arrivals < 2 * e.Capacity));
         return objections;
 
-        void Object(OverloadRules rule, bool applies)
+        void AddIf(OverloadRules rule, bool applies)
         {
             if (applies)
             {
@@ -97,10 +99,10 @@ internal sealed class OverloadDetector(MethodLoad load, bool isStream, OverloadR
             }
         }
 
-        bool Exceeds(double rate) => e.Arrivals > (CapacityError * rate) + Chance(rate + e.CheapAnswers);
+        bool Exceeds(double rate) => e.Arrivals > (CapacityError * rate) + Noise(rate + e.CheapAnswers);
 
         // The standard deviation of a count is its square root.
-        double Chance(double rate) => Deviations * Math.Sqrt(Math.Max(0, rate) / e.Length.TotalSeconds);
+        double Noise(double rate) => Deviations * Math.Sqrt(Math.Max(0, rate) / e.Length.TotalSeconds);
     }
 
     private void CloseWindowIfWell()

@@ -14,8 +14,11 @@ internal sealed class OverloadEntry(object caller, CallSpan span, Action<bool> o
 
     public Action<bool> OnDecided => onDecided;
 
-    /// <summary>Null unless the call has got a slot.</summary>
+    /// <summary>Null unless the call has got a slot or is a canary.</summary>
     public TimeSpan? StartedAt { get; set; }
+
+    /// <summary>The calls that had a slot when this call got its slot, including itself; 0 without a slot.</summary>
+    public int CallsAtStart { get; set; }
 
     public bool IsAnswered { get; private set; }
 

@@ -21,14 +21,14 @@ internal sealed record OverloadEvidence
     /// <summary>The answers before callers began to give up; 0 if there were none.</summary>
     public required double Capacity { get; init; }
 
-    /// <summary>Whether most handlers go on after their caller has left.</summary>
+    /// <summary>Whether handlers go on long after their caller has left.</summary>
     public required bool RunsAbandonedCalls { get; init; }
 
-    /// <summary>Whether the method was well until this window.</summary>
+    /// <summary>Whether the method was well until this window, and no trial has lately failed.</summary>
     public required bool IsFirst { get; init; }
 
     /// <summary>Whether the window ends here.</summary>
-    public required bool IsFull { get; init; }
+    public required bool IsComplete { get; init; }
 
     public double AllArrivals => Arrivals + CheapAnswers;
 

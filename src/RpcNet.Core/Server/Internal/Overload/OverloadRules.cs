@@ -24,38 +24,38 @@ internal enum OverloadRules
     /// <summary>No trial for a method that has never been quick.</summary>
     SlowWork = 1 << 5,
 
-    /// <summary>No late trial unless it could double the answers.</summary>
+    /// <summary>Except at the start of a surge, no trial unless a complete window shows that it could double the answers.</summary>
     LittleToGain = 1 << 6,
 
-    /// <summary>Without a surge, no early trial, and none for handlers that ignore their token.</summary>
+    /// <summary>Without a surge, no trial unless the capacity has halved and the backlog is short.</summary>
     UsualLoad = 1 << 7,
 
     /// <summary>A trial that hasn't helped is repeated less and less often.</summary>
     Backoff = 1 << 8,
 
-    /// <summary>Trials are repeated at round times, so that the users of one resource try together.</summary>
-    RoundTimes = 1 << 9,
-
-    /// <summary>A few calls start during a drain, and end the trial if they're answered.</summary>
-    Canaries = 1 << 10,
+    /// <summary>A few calls start in spite of the backlog, and end the trial if they're answered.</summary>
+    Canaries = 1 << 9,
 
     /// <summary>A call whose deadline outlasts the queue isn't limited.</summary>
-    PatientCalls = 1 << 11,
-
-    /// <summary>The limit doubles if the last raise hasn't made calls slower.</summary>
-    FastRaise = 1 << 12,
+    PatientCalls = 1 << 10,
 
     /// <summary>A limit outlasts a short lull.</summary>
-    Lulls = 1 << 13,
+    Lulls = 1 << 11,
 
     /// <summary>A limit is removed if it refuses more cheap calls than it saves others.</summary>
-    CheapCalls = 1 << 14,
+    CheapCalls = 1 << 12,
 
     /// <summary>Even a limit that helps is removed from time to time.</summary>
-    Expiry = 1 << 15,
+    Expiry = 1 << 13,
 
     /// <summary>While work waits for the thread pool, that wait counts as latency, and a trial goes on.</summary>
-    ThreadWaits = 1 << 16,
+    ThreadWaits = 1 << 14,
+
+    /// <summary>A limit is removed if more calls at a time bring more answers.</summary>
+    FlatLatency = 1 << 15,
+
+    /// <summary>All limits are raised at the same times of day.</summary>
+    AlignedRaises = 1 << 16,
 
     All = ~0,
 }

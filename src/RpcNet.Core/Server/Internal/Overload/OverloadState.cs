@@ -6,7 +6,7 @@ internal enum OverloadState
     Off,
 
     /// <summary>New calls wait until the calls from before the limit have ended.</summary>
-    Draining,
+    Holding,
 
     /// <summary>The limit rises while calls are quick. Calls beyond it wait.</summary>
     Probing,
@@ -18,14 +18,15 @@ internal enum OverloadState
 /// <summary>Why a measured limit has changed.</summary>
 internal enum LimitReason
 {
-    Drained,
+    BacklogGone,
     CallsAreQuick,
     CallsAreSlow,
     CanariesAnswered,
     BacklogStays,
     StillSlow,
+    NoQueue,
     NotReached,
-    CheapCallsRefused,
+    CheapCallsLost,
     Expired,
 }
 
@@ -40,5 +41,5 @@ internal interface IOverloadObserver
     void OnChanged(LimitChange change);
 
     /// <summary>Callers keep giving up, and the controller leaves that to the operator.</summary>
-    void OnUnhelped(OverloadEvidence evidence, OverloadRules objections);
+    void OnNoTrial(OverloadEvidence evidence, OverloadRules objections);
 }

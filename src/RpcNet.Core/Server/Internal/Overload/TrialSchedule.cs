@@ -8,28 +8,24 @@ internal sealed class TrialSchedule(OverloadRules rules)
     private const int LongestBackoff = BackoffFactor * BackoffFactor * BackoffFactor;
 
     private TimeSpan _nextAt = TimeSpan.MinValue;
+    private TimeSpan _forgottenAt = TimeSpan.MinValue;
     private int _backoff = 1;
 
     public bool Allows(TimeSpan now) => now >= _nextAt || !rules.HasFlag(OverloadRules.Backoff);
 
-    public void OnHelped() => _backoff = 1;
+    public bool HasFailedLately(TimeSpan now) => now < _forgottenAt;
+
+    public void OnHelped() => _forgottenAt = TimeSpan.MinValue;
 
     public void OnFailed(TimeSpan patience, TimeSpan now)
     {
-        // Trials of long ago say nothing about this collapse.
-        if (now - (patience * LongestBackoff) > _nextAt)
+        if (!HasFailedLately(now))
         {
             _backoff = 1;
         }
 
         _backoff = Math.Min(_backoff * BackoffFactor, LongestBackoff);
-        var pause = patience * _backoff;
-        _nextAt = now + pause;
-        if (rules.HasFlag(OverloadRules.RoundTimes))
-        {
-            // If methods or servers share a resource, a limit helps only while they all have one.
-            var period = Math.Pow(2, Math.Round(Math.Log2(pause.TotalSeconds)));
-            _nextAt = TimeSpan.FromSeconds(Math.Ceiling(_nextAt.TotalSeconds / period) * period);
-        }
+        _nextAt = now + (patience * _backoff);
+        _forgottenAt = _nextAt + (patience * LongestBackoff);
     }
 }

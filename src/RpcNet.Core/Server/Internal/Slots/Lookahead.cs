@@ -26,10 +26,12 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     /// <summary>A client that takes longer was probably paused.</summary>
     private static readonly TimeSpan LongestRoundTrip = TimeSpan.FromSeconds(1);
 
-    private readonly int _maxCalls = Math.Min(MaxCalls, maxWaiting / 2);
     private readonly Queue<(TimeSpan At, TimeSpan Duration)> _answers = new();
     private readonly Queue<TimeSpan> _roundTrips = new();
     private TimeSpan _sumOfDurations;
+
+    /// <summary>The most calls that can be ahead of their slots.</summary>
+    public int Limit { get; } = Math.Min(MaxCalls, maxWaiting / 2);
 
     /// <summary>The shortest recent time from an offer until its call had arrived.</summary>
     public TimeSpan RoundTrip { get; private set; } = ShortestRoundTrip;
@@ -74,7 +76,7 @@ internal sealed class Lookahead(int slots, int maxWaiting)
 
     private void Forget(TimeSpan now)
     {
-        while (_answers.TryPeek(out var oldest) && (_answers.Count > _maxCalls || now - oldest.At > Window))
+        while (_answers.TryPeek(out var oldest) && (_answers.Count > Limit || now - oldest.At > Window))
         {
             _sumOfDurations -= _answers.Dequeue().Duration;
         }

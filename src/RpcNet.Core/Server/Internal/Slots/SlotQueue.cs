@@ -27,7 +27,7 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
 
     public Lookahead Lookahead { get; } = new(slots, maxWaiting);
 
-    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Max(0, _grants - Slots));
+    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Clamp(_grants - Slots, 0, Lookahead.Limit));
 
     /// <summary>Changes a measured limit. Calls keep the slots and places that they have.</summary>
     /// <param name="outlook">Says which calls are late; null for none.</param>
