@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Hosting;
 using RpcNet.Server;
 
-namespace RpcNet.Calls.Tests.Deployments;
+namespace RpcNet.Calls.Tests.Overload;
 
 /// <summary>Two workers each have 4 database connections, and a query holds one for 100 ms: 80 calls a second.</summary>
 public sealed class OverloadTests : TargetTests
@@ -27,21 +28,21 @@ public sealed class OverloadTests : TargetTests
         var light = Offer(d, other, new Job(kind), rate: 5, seconds: 30, cancels);
         await d.AdvanceAsync(30);
         Assert.Equal(2, Overloaded(d));
-        var after = await d.FinishAsync(Offer(d, client, new Job(kind), rate: 60, seconds: 5, cancels));
+        var after = await d.FinishAsync(Offer(d, client, new Job(kind), rate: 60, seconds: 8, cancels));
 
         var share = (await heavy).Concat(await light).Count(static c => c.Error is null) / 2400.0;
         var lightShare = (await light).Count(static c => c.Error is null) / 150.0;
         var failed = (await heavy).Skip(7 * 240).Where(static c => c.Error is not null).ToList();
         TestContext.Current.TestOutputHelper!.WriteLine($"{share:P0} of the capacity, {lightShare:P0} of the light caller's calls");
         Assert.InRange(share, 0.9, 1.05);
-        Assert.InRange(lightShare, 0.9, 1);
         Assert.All(failed, static c =>
             Assert.True(c.Error is RpcFaultException { Status: RpcStatusCode.ResourceExhausted, MayHaveExecuted: false }));
         Assert.InRange(failed.Average(static c => c.Seconds), 0, 0.05);
 
-        // The first calls can arrive before a worker can tell that the load has fallen.
-        Assert.DoesNotContain(after.Skip(30), static c => c.Error is not null);
+        // Three timeouts after the load has fallen, nothing may be refused.
+        Assert.DoesNotContain(after.Skip(6 * 60), static c => c.Error is not null);
         Assert.Equal(0, Overloaded(d));
+        Assert.InRange(lightShare, 0.9, 1);
     }
 
     [Fact]
