@@ -14,6 +14,9 @@ internal sealed class AnswerHistory
     private const int SettlingCalls = 16;
     private const int SettlingLatencies = 3;
 
+    /// <summary>If a server starts under overload, even its first calls share a processor. This much is their own work.</summary>
+    private const double EarlyWorkShare = 0.6;
+
     private MovingRatio _capacity;
     private MovingRatio _rate;
     private MovingRatio _latency;
@@ -40,7 +43,7 @@ internal sealed class AnswerHistory
     public TimeSpan UsualTimeout => TimeSpan.FromSeconds(_timeout.Value);
 
     /// <summary>The lowest <see cref="UsualLatency"/> so far. Until that has settled, the first answers stand in.</summary>
-    public TimeSpan? BestLatency => _bestLatency ?? _bestEarlyLatency;
+    public TimeSpan? BestLatency => _bestLatency ?? _bestEarlyLatency * EarlyWorkShare;
 
     /// <summary>Latencies during an overload say nothing about how quick the method can be.</summary>
     public void OnTrial() => _bestLatency = TimeSpan.Zero;

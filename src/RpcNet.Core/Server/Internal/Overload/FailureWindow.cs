@@ -7,7 +7,9 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
     /// <summary>Enough for a median that a few unusual callers don't move.</summary>
     private const int KeptCalls = 15;
 
-    /// <summary>The method is well once three of four calls are answered, and a few more.</summary>
+    /// <summary>
+    /// The method is well once three of four calls are answered, and a few more. After lasting failures, it takes many more.
+    /// </summary>
     private const int AnswersPerGiveUp = 3;
     private const int LuckyAnswers = 6;
 
@@ -31,12 +33,9 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
     private long _finishedLate;
     private long _costlyAnswers;
 
-    /// <summary>Calls that pile up count as failures, because a handler that ignores its token reports them late.</summary>
-    public bool IsWell => Answers > (AnswersPerGiveUp * (_givenUp + Math.Max(0, Growth))) + LuckyAnswers;
+    public bool IsWell => Answers > (AnswersPerGiveUp * _givenUp) + (isFirst ? LuckyAnswers : FullGiveUps);
 
     public bool MostFail => _givenUp > Answers;
-
-    private int Growth => load.InFlight - _inFlightBefore;
 
     private long Answers => load.Answers - _answersBefore;
 
@@ -75,7 +74,7 @@ internal sealed class FailureWindow(MethodLoad load, TimeSpan start, bool isFirs
 
         var seconds = length.TotalSeconds;
         var cheap = Math.Max(0, Answers - _costlyAnswers) / seconds;
-        var arrivals = _costlyAnswers + _givenUp + Growth;
+        var arrivals = _costlyAnswers + _givenUp + load.InFlight - _inFlightBefore;
         return new OverloadEvidence
         {
             Length = length,

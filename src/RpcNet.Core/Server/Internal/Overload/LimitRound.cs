@@ -6,12 +6,12 @@ internal sealed class LimitRound(int limit, TimeSpan quick, TimeSpan start)
 {
     /// <summary>A small limit takes few samples, because its calls start far apart.</summary>
     private const int MinSamples = 4;
-    private const int MaxSamples = 32;
+    private const int MaxSamples = 16;
 
     /// <summary>The upper quartile decides, so that neither cheap calls nor a few stragglers do.</summary>
     private const int SamplesPerStraggler = 4;
 
-    private readonly int _size = Math.Clamp(limit / 2, MinSamples, MaxSamples);
+    private readonly int _size = Math.Clamp(limit, MinSamples, MaxSamples);
     private readonly List<OverloadEntry> _samples = [];
     private TimeSpan? _firstSampleAt;
 
@@ -21,7 +21,9 @@ internal sealed class LimitRound(int limit, TimeSpan quick, TimeSpan start)
     public void Add(OverloadEntry call)
     {
         _firstSampleAt ??= call.StartedAt;
-        if (_samples.Count < _size)
+
+        // Of the calls that have waited for long, only the quickest would be answered.
+        if (_samples.Count < _size && call.StartedAt - call.Span.Start <= quick)
         {
             _samples.Add(call);
         }

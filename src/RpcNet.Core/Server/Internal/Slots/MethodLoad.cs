@@ -27,7 +27,7 @@ internal sealed class MethodLoad
     /// <summary>The number of slots that the application has stated; null for none.</summary>
     public int? Slots { get; set; }
 
-    /// <summary>Whether overload control limits the method's calls.</summary>
+    /// <summary>Whether overload control refuses some of the method's calls.</summary>
     public bool IsOverloaded
     {
         get;
