@@ -29,8 +29,8 @@ public sealed class OverloadLogTests
         Assert.InRange(Number(trial, "PatienceMs"), 1900, 2100);
 
         var changes = Array.FindAll(run.Events, static e => e.Id == OverloadEvents.StateChanged);
-        var states = changes.Select(static e => e.Fields["To"]).Prepend("Draining").ToList();
-        Assert.Equal(["Draining", "Probing", "Shedding"], states[..3]);
+        var states = changes.Select(static e => e.Fields["To"]).Prepend("Holding").ToList();
+        Assert.Equal(["Holding", "Probing", "Shedding"], states[..3]);
         Assert.Equal("Off", states[^1]);
         Assert.Equal(states[..^1], changes.Select(static e => e.Fields["From"]));
         Assert.Distinct(changes[..3].Select(static e => e.Fields["Reason"]));
@@ -46,10 +46,10 @@ public sealed class OverloadLogTests
 
         var advice = Assert.Single(run.Events, static e => e.Id == OverloadEvents.Advice);
         Assert.Equal(LogLevel.Warning, advice.Level);
-        Assert.Contains($"[RpcConcurrencyLimit({advice.Fields["Limit"]})]", advice.Text, StringComparison.Ordinal);
+        var limit = int.Parse(advice.Text.Split("[RpcConcurrencyLimit(")[1].TrimEnd(')', ']'), CultureInfo.CurrentCulture);
 
         // A useful limit fills the pool, and lets the last call in the pool's queue end in time.
-        Assert.InRange(Number(advice, "Limit"), 2, 39);
+        Assert.InRange(limit, 2, 39);
         Assert.DoesNotContain(run.Results, static r => r.IsRefused);
     }
 

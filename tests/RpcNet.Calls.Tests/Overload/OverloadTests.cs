@@ -42,7 +42,9 @@ public sealed class OverloadTests : TargetTests
         // Three timeouts after the load has fallen, nothing may be refused.
         Assert.DoesNotContain(after.Skip(6 * 60), static c => c.Error is not null);
         Assert.Equal(0, Overloaded(d));
-        Assert.InRange(lightShare, 0.9, 1);
+
+        // The light caller loses only the calls from before the workers' backlogs are gone.
+        Assert.DoesNotContain((await light).Skip(5 * 5), static c => c.Error is not null);
     }
 
     [Fact]

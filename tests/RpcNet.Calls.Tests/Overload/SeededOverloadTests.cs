@@ -18,11 +18,11 @@ public sealed class SeededOverloadTests
         Surge,
     }
 
-    public static TheoryData<int> Seeds => new(TestRun.Seeds(fast: 6, slow: 300));
+    public static TheoryData<int> Seeds => new(TestRun.Seeds(fast: 6, slow: 1000));
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task Control_InADrawnDisturbance_DoesNoHarm(int seed)
+    public async Task Control_InADrawnDisturbance_DoesNoHarm(int seed)
     {
         // Consecutive seeds take turns, so that a short run has every disturbance.
         var disturbance = (Disturbance)(seed % Enum.GetValues<Disturbance>().Length);
@@ -40,7 +40,8 @@ public sealed class SeededOverloadTests
         Workload.Report($"{disturbance} from {from:F1} to {until:F1} s, {rate:F1} calls a second of {latency:F2} s ± {spread:P0}, "
             + $"slowdown {slowdown:F1}, {call.Kind}, cancels: {call.Cancels}");
 
-        var requests = call.Scatter(rate, until + (10 * Request.UsualTimeout), random);
+        var shortEnd = until + (10 * Request.UsualTimeout);
+        var requests = call.Scatter(rate, shortEnd, random);
         if (disturbance == Disturbance.Surge)
         {
             requests.AddRange((call with { At = from }).Scatter(rate * Draw(1, 5), until, random));
@@ -53,11 +54,22 @@ public sealed class SeededOverloadTests
             Disturbance.Ramp => Dependencies.Ramp(from, until, slowdown),
             _ => Dependencies.Healthy,
         };
-        var workload = new Workload(requests.ConvertAll(r => r with { Work = latency * Draw(1 - spread, 1 + spread) }), dependency)
+        var workload = new Workload(requests.ConvertAll(Vary), dependency)
         {
             Disturb = bed => InterruptAsync(bed, disturbance, from, until),
         };
-        return workload.AssertNoHarmAsync(until);
+
+        // A run without a trial loses nothing. A trial's cost counts against five minutes of calls after the disturbance.
+        var run = await workload.RunAsync();
+        if (run.Events.Any(static e => e.Id == OverloadEvents.Trial))
+        {
+            workload.Requests.AddRange((call with { At = shortEnd }).Scatter(rate, until + 300, random).ConvertAll(Vary));
+            run = await workload.RunAsync();
+        }
+
+        await workload.AssertNoHarmAsync(until, run);
+
+        Request Vary(Request request) => request with { Work = latency * Draw(1 - spread, 1 + spread) };
     }
 
     private static async Task InterruptAsync(Testbed bed, Disturbance disturbance, double from, double until)

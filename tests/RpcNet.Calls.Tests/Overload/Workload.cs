@@ -26,9 +26,9 @@ internal sealed record Workload(List<Request> Requests, Func<Testbed, Dependency
     /// disturbance has ended, it must refuse and delay nothing.
     /// </summary>
     /// <returns>The run with control.</returns>
-    public async Task<Run> AssertNoHarmAsync(double disturbedUntil)
+    public async Task<Run> AssertNoHarmAsync(double disturbedUntil, Run? on = null)
     {
-        var on = await RunAsync();
+        on ??= await RunAsync();
         var off = await RunAsync(hasControl: false);
 
         var calmFrom = disturbedUntil + (3 * Request.UsualTimeout);

@@ -19,8 +19,8 @@ internal sealed class Disturbance
     private readonly double _factor;
     private readonly double _period;
 
-    /// <param name="aftermath">How long the service is well afterwards. The default is 5 minutes at a timeout of 2 s.</param>
-    public Disturbance(Simulation world, int aftermath = 150)
+    /// <param name="aftermath">How long the service is well afterwards.</param>
+    public Disturbance(Simulation world, int aftermath)
     {
         World = world;
         _shape = world.OneOf(Enum.GetValues<Shape>());

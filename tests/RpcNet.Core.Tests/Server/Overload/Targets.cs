@@ -7,8 +7,15 @@ internal static class Targets
 {
     public const string Disturbed = "disturbed";
 
-    public static string? FindMiss(string workload, int seed, OverloadRules rules = OverloadRules.All) =>
-        workload == Disturbed ? FindHarm(seed, rules) : FindHarm(workload, seed, rules) ?? FindLackOfHelp(workload, seed, rules);
+    /// <summary>The run ends ten timeouts after the disturbance, so nearly any trial in vain misses the target.</summary>
+    public const string ShortRun = "disturbed, short run";
+
+    public static string? FindMiss(string workload, int seed, OverloadRules rules = OverloadRules.All) => workload switch
+    {
+        Disturbed => FindHarm(seed, rules, aftermath: 150),
+        ShortRun => FindHarm(seed, rules, aftermath: 10),
+        _ => FindHarm(workload, seed, rules) ?? FindLackOfHelp(workload, seed, rules),
+    };
 
     public static string? FindHarm(string workload, int seed, OverloadRules rules = OverloadRules.All)
     {
@@ -45,15 +52,15 @@ internal static class Targets
         return run.Goodput >= 0.8 ? null : $"seed {seed} ({run}) answers {run.Goodput:P0} of the capacity";
     }
 
-    private static string? FindHarm(int seed, OverloadRules rules)
+    private static string? FindHarm(int seed, OverloadRules rules, int aftermath)
     {
-        var run = new Disturbance(new Simulation(seed, rules));
+        var run = new Disturbance(new Simulation(seed, rules), aftermath);
         if (!HasActed(run.World))
         {
             return null;
         }
 
-        var without = new Disturbance(new Simulation(seed, rules: null));
+        var without = new Disturbance(new Simulation(seed, rules: null), aftermath);
         var held = run.LastHeld - without.Recovery;
         var miss = held > 3 ? $"holds a call {held:0.0} timeouts after the disturbance" : Compare(run.World, without.World);
         return miss is null ? null : $"seed {seed} ({run}) {miss}";

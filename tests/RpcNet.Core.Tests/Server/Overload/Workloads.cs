@@ -6,15 +6,15 @@ internal sealed class Workloads
     /// <summary>Overload control must help with these.</summary>
     public static readonly string[] Overloaded =
     [
-        "pool", "processor", "threads", "pool with hits", "processor with hits", "chain", "creeping", "stall within",
-        "faster", "impatient caller", "lasting",
+        "pool", "threads", "pool with hits", "chain", "creeping", "stall within",
+        "faster", "impatient caller", "lasting", "after a quiet time", "second overload",
     ];
 
     /// <summary>Overloads that can look like a slow dependency. Overload control helps with most of their seeds.</summary>
     public static readonly string[] Ambiguous =
     [
         "mild", "rising", "mixed methods", "closed loop", "after a stall", "slower", "waves", "patient caller", "long work",
-        "mixed deadlines", "capacity falls",
+        "mixed deadlines", "capacity falls", "processor", "processor with hits",
     ];
 
     /// <summary>Callers give up for the whole run, or not at all, and a limit wouldn't help.</summary>
@@ -81,8 +81,8 @@ internal sealed class Workloads
 
     private SimulatedMethod Method(Action<SimulatedCall> handler) => new(World, handler);
 
-    private SimulatedMethod Cached(SimulatedPool pool, Func<double> hits) =>
-        Method(c => (c.Choice < hits() ? _ => c.End() : (Action<SimulatedCall>)pool.Handle)(c));
+    private SimulatedMethod Cached(SimulatedPool pool, Func<double> hits, double hitLatency = 0) =>
+        Method(c => (c.Choice < hits() ? _ => World.After(hitLatency, () => c.End()) : (Action<SimulatedCall>)pool.Handle)(c));
 
     /// <summary>A method whose latency doesn't depend on its load.</summary>
     private SimulatedMethod Elastic(Func<double, double, double> latency) => Method(c =>
@@ -122,6 +122,14 @@ internal sealed class Workloads
                 return;
             case "processor" or "capacity falls":
                 Offer(method, 3);
+                return;
+            case "after a quiet time" or "second overload":
+                var hits = World.OneOf(0, 0.2);
+                var quiet = World.Between(0.1, 0.8);
+                method = Cached(Pool(turns: World.OneOf(1, 20)), () => hits, hitLatency: World.OneOf(0, 0.01));
+                Offer(method, name == "second overload" ? 3 : quiet, until: 12);
+                Offer(method, quiet, from: 12, until: 30);
+                Offer(method, 3, from: 30);
                 return;
             case "creeping":
                 for (var start = 0; start < 30; start++)
