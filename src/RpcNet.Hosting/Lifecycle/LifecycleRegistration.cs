@@ -32,7 +32,7 @@ internal static class LifecycleRegistration
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
         services.AddSingleton<LocalHost>();
-        services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetRequiredService<TimeProvider>())));
+        services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetClock())));
         services.AddSingleton(static provider => new OutsideMemory(
             provider.GetRequiredService<RpcNetSettings>().Options.Server.MaxArrivingBytes,
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
