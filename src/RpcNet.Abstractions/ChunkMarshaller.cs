@@ -23,7 +23,7 @@ internal sealed class ChunkMarshaller : RpcMarshaller<RpcStreamChunk>
             throw new RpcSerializationException("An item isn't binary data, but the contract declares a Stream.");
         }
 
-        var rented = ArrayPool<byte>.Shared.Rent((int)length);
+        var rented = BufferPool.Rent((int)length);
         payload[header..].CopyTo(rented);
         return new RpcStreamChunk(rented.AsMemory(0, (int)length), rented);
     }

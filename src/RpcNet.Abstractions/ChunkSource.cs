@@ -1,11 +1,9 @@
-using System.Buffers;
-
 namespace RpcNet;
 
 /// <summary>Reads a stream as chunks, as fast as they're requested. Null has no chunks. Doesn't dispose the stream.</summary>
 internal sealed class ChunkSource(Stream? stream) : IAsyncEnumerable<RpcStreamChunk>
 {
-    private const int ChunkBytes = 64 * 1024;
+    public const int ChunkBytes = 64 * 1024;
 
     private int _enumerations;
 
@@ -23,7 +21,7 @@ internal sealed class ChunkSource(Stream? stream) : IAsyncEnumerable<RpcStreamCh
 
         // The receiver needn't wait for the first byte to learn that there is a stream.
         yield return new RpcStreamChunk(default);
-        var buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+        var buffer = BufferPool.Rent(ChunkBytes);
         RpcStreamChunk? chunk = null;
         try
         {
@@ -40,6 +38,6 @@ internal sealed class ChunkSource(Stream? stream) : IAsyncEnumerable<RpcStreamCh
         }
 
         // After a failure the buffer isn't reused, because a cancelled read might still write to it.
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool.Return(buffer);
     }
 }

@@ -8,7 +8,7 @@ internal static class MemoryFailures
     {
         for (var cause = exception; cause is not null and not RpcFaultException; cause = cause.InnerException)
         {
-            if (cause is OutOfMemoryException)
+            if (cause is OutOfMemoryException or MemoryExhaustedException)
             {
                 return true;
             }
@@ -17,3 +17,6 @@ internal static class MemoryFailures
         return false;
     }
 }
+
+/// <summary>Ends a call before the process runs out of memory. It's handled like a failed allocation.</summary>
+internal sealed class MemoryExhaustedException() : Exception("Running calls hold far more than RpcNet's memory budget.");

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.ComponentModel;
 
 namespace RpcNet;
@@ -24,7 +23,7 @@ public sealed class RpcStreamChunk
         _isReleased = true;
         if (Interlocked.Exchange(ref _rented, null) is { } rented)
         {
-            ArrayPool<byte>.Shared.Return(rented);
+            BufferPool.Return(rented);
         }
     }
 }
