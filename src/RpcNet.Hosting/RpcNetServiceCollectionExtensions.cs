@@ -236,6 +236,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 Compression = new RpcNet.RpcCompressionOptions { Algorithm = options.Compression },
                 MaxConcurrentCalls = serving.MaxConcurrentCalls,
                 MaxConnections = options.Server.MaxConnections,
+                Memory = provider.GetRequiredService<RpcNetSettings>().Memory,
                 MaxArrivingBytes = options.Server.MaxArrivingBytes,
                 PauseTimeout = options.Transport.GetPauseTimeout(provider.GetService<IHostEnvironment>()),
                 EnableDetailedErrors = serving.EnableDetailedErrors,

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Authentication;
 using RpcNet.AspNetCore.Access;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Server.Internal;
 
@@ -12,6 +13,15 @@ namespace RpcNet.AspNetCore.Services;
 internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, RpcMetadata metadata) : LocalCall(method, metadata, exchange.Aborted)
 {
     public override IPEndPoint RemoteEndPoint => field ??= new(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None, exchange.Http.Connection.RemotePort);
+
+    public override CallMemory Memory => field ??= OpenMemory();
+
+    private CallMemory OpenMemory()
+    {
+        var memory = new CallMemory().Open(new MemoryAccount(MemoryBudget.Process));
+        memory.SetMethod(Method.Memory);
+        return memory;
+    }
 
     public override bool HasUser => exchange.Http.User.Identities.Any(static i => i.IsAuthenticated);
 

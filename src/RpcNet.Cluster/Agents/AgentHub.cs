@@ -8,6 +8,7 @@ using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Transports;
 
@@ -37,6 +38,8 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
 
     /// <summary>The bidirectional streams that the listener allows on a connection.</summary>
     public required int StreamLimit { get; init; }
+
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Process;
 
     public AgentList Agents { get; } = new(maxAgents);
 
@@ -127,7 +130,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         {
             if (await AdmitAsync(client, cancellationToken).ConfigureAwait(false))
             {
-                var service = new HubService(Agents, time, logger);
+                var service = new HubService(Agents, Memory, time, logger);
                 var serving = client.Agent is { } agent
                     ? service.HoldAsync(client, agent, ended.Token)
                     : service.ServeCallerAsync(client, ended.Token);

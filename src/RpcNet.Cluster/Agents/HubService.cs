@@ -2,13 +2,14 @@ using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
+using RpcNet.Memory;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Cluster.Agents;
 
 /// <summary>Serves the agents and callers that a hub has admitted, until their connections end.</summary>
-internal sealed class HubService(AgentList agents, TimeProvider time, ILogger logger)
+internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProvider time, ILogger logger)
 {
     public async Task HoldAsync(HubClient client, HeldAgent agent, CancellationToken ended)
     {
@@ -72,7 +73,7 @@ internal sealed class HubService(AgentList agents, TimeProvider time, ILogger lo
         var stream = await agent.OpenAsync(limit.Token).ConfigureAwait(false);
         try
         {
-            var relaying = Relay.RunAsync(caller, stream);
+            var relaying = Relay.RunAsync(caller, stream, memory);
             if (endsAtSilence && await FallsSilentAsync(agent, relaying).ConfigureAwait(false))
             {
                 caller.AbortWrite(0);

@@ -1,4 +1,4 @@
-using System.Buffers;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Cluster.Agents;
@@ -10,29 +10,31 @@ internal static class Relay
     private const int BusyBytes = 32 * 1024;
 
     /// <summary>Completes when the caller has all of the agent's bytes or has given up. The agent can't keep it running.</summary>
-    public static async Task RunAsync(ITransportStream caller, ITransportStream agent)
+    public static async Task RunAsync(ITransportStream caller, ITransportStream agent, MemoryBudget budget)
     {
-        var copying = Task.WhenAll(CopyAsync(caller, agent), CopyAsync(agent, caller));
+        using var memory = new MemoryAccount(budget);
+        var copying = Task.WhenAll(CopyAsync(caller, agent, memory), CopyAsync(agent, caller, memory));
         await caller.WritesClosed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         await agent.DisposeAsync().ConfigureAwait(false);
         await caller.DisposeAsync().ConfigureAwait(false);
         await copying.ConfigureAwait(false);
     }
 
-    private static async Task CopyAsync(ITransportStream source, ITransportStream target)
+    private static async Task CopyAsync(ITransportStream source, ITransportStream target, MemoryAccount memory)
     {
         source.AllowInlineReads();
         target.AllowInlineWrites();
         var read = 0;
         do
         {
-            var buffer = ArrayPool<byte>.Shared.Rent(read < IdleBytes ? IdleBytes : BusyBytes);
+            byte[]? buffer = null;
             try
             {
+                buffer = memory.Rent(read < IdleBytes ? IdleBytes : BusyBytes);
                 read = await source.ReadAsync(buffer).ConfigureAwait(false);
                 await target.WriteAsync(buffer.AsMemory(0, read), endStream: read == 0).ConfigureAwait(false);
             }
-            catch (TransportException)
+            catch (Exception e) when (e is TransportException or OutOfMemoryException)
             {
                 source.AbortRead(0);
                 target.AbortWrite(0);
@@ -40,7 +42,10 @@ internal static class Relay
             }
             finally
             {
-                ArrayPool<byte>.Shared.Return(buffer);
+                if (buffer is not null)
+                {
+                    memory.Return(buffer);
+                }
             }
         }
         while (read > 0);

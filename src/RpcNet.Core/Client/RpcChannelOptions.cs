@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using RpcNet.Balancing;
 using RpcNet.Lifetime;
+using RpcNet.Memory;
 using RpcNet.Resolvers;
 using RpcNet.Serialization;
 using RpcNet.Transports;
@@ -141,6 +142,8 @@ public sealed class RpcChannelOptions
             throw new ArgumentException(complaint);
         }
     }
+
+    internal MemoryBudget Memory { get; init; } = MemoryBudget.Process;
 
     /// <summary>The zone of this process, for <see cref="LoadBalancingStrategy.ZoneLocal"/>.</summary>
     internal string? Zone { get; init; }

@@ -52,6 +52,9 @@ internal sealed class Arrival(ConnectionArrivals connection, ITransportStream st
     /// <summary>Completes when the message has its memory; null for a message that had it at once.</summary>
     public TaskCompletionSource? Granted { get; set; }
 
+    /// <summary>Only a request can be sent again. An item of a running call waits for as long as it takes.</summary>
+    public bool IsRequest { get; private set; }
+
     public long WaitingSince { get; set; }
 
     /// <summary>Why the server gave up on the message; null while it hasn't.</summary>
@@ -59,8 +62,16 @@ internal sealed class Arrival(ConnectionArrivals connection, ITransportStream st
 
     /// <summary>Waits until there is memory for a frame. Does nothing if the frame has it already.</summary>
     /// <exception cref="RpcFaultException">ResourceExhausted: there is none.</exception>
-    public ValueTask BeginAsync(int frameBytes, CancellationToken cancellationToken) =>
-        Bytes == 0 ? Connection.All.BeginAsync(this, frameBytes, cancellationToken) : default;
+    public ValueTask BeginAsync(int frameBytes, bool isRequest, CancellationToken cancellationToken)
+    {
+        if (Bytes != 0)
+        {
+            return default;
+        }
+
+        IsRequest = isRequest;
+        return Connection.All.BeginAsync(this, frameBytes, cancellationToken);
+    }
 
     public void OnReceived(int bytes)
     {

@@ -25,7 +25,7 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
     private const string Stalled = "it has stopped arriving, or arrives too slowly";
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a message waits for memory that other clients use.</summary>
+    /// <summary>How long a request waits for memory that other clients use.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
@@ -78,7 +78,8 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
                 return default;
             }
 
-            if (_all.Waiting * WaitingBytes <= maxBytes && network.Waiting * WaitingBytes <= maxBytes / 2)
+            var hasRoomToWait = _all.Waiting * WaitingBytes <= maxBytes && network.Waiting * WaitingBytes <= maxBytes / 2;
+            if (hasRoomToWait || !arrival.IsRequest)
             {
                 arrival.Granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 return new ValueTask(WaitAsync(arrival, arrival.Granted.Task, cancellationToken));
@@ -210,7 +211,8 @@ internal sealed partial class ArrivingMessages(long maxBytes, TimeProvider time,
 
             slow.AddRange(_arriving.Where(static a => a.Connection.SlowPeriods >= SlowPeriods));
             slow.ForEach(static a => a.Refusal = CreateFault(Stalled, FaultOrigin.Local));
-            late.AddRange(_waiting.Where(a => time.GetElapsedTime(a.WaitingSince) >= LongestWait && RoomFor(a) != Room.ConnectionFull));
+            late.AddRange(_waiting.Where(
+                a => a.IsRequest && time.GetElapsedTime(a.WaitingSince) >= LongestWait && RoomFor(a) != Room.ConnectionFull));
             if (_arriving.Count + _waiting.Count > 0)
             {
                 StartTimer();

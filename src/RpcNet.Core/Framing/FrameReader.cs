@@ -1,4 +1,4 @@
-using System.Buffers;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -20,7 +20,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     // The buffer shrinks after this many consecutive reads that used at most a quarter of it.
     private const int ShrinkAfter = 16;
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(IdleBufferSize);
+    private byte[] _buffer = BufferPool.Rent(IdleBufferSize);
     private int _start;
     private int _end;
     private int _smallReads;
@@ -32,6 +32,18 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
 
     /// <summary>Where incomplete frames reserve their memory; null without a limit.</summary>
     public ConnectionArrivals? Arrivals { get; set; }
+
+    /// <summary>Where the buffer counts.</summary>
+    public MemoryCounter? Memory
+    {
+        get;
+        set
+        {
+            field?.Add(-_buffer.Length);
+            value?.Add(_buffer.Length);
+            field = value;
+        }
+    }
 
     /// <summary>See <see cref="ITransportStream.AllowInlineReads"/>. Code that awaits this reader must not block or run user code.</summary>
     public void AllowInlineReads() => stream.AllowInlineReads();
@@ -105,7 +117,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             if (Arrivals is not null && FrameBytes is > BufferSize and var bytes)
             {
                 _arrival ??= new Arrival(Arrivals, stream);
-                await _arrival.BeginAsync(bytes, cancellationToken).ConfigureAwait(false);
+                await _arrival.BeginAsync(bytes, isRequest: false, cancellationToken).ConfigureAwait(false);
             }
 
             try
@@ -123,6 +135,39 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
 
         _arrival?.End();
         return frame;
+    }
+
+    /// <summary>Waits until a call's request may be read. Returns whether it needs a large buffer.</summary>
+    /// <exception cref="RpcFaultException">ResourceExhausted: too many messages are arriving.</exception>
+    public async ValueTask<bool> WaitForRequestTurnAsync(CancellationToken cancellationToken)
+    {
+        if (!await WaitForHeaderAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        Validate(FrameHeader.Read(_buffer.AsSpan(_start)));
+        if (Arrivals is not null && FrameBytes > Math.Max(BufferSize, _end - _start))
+        {
+            _arrival = new Arrival(Arrivals, stream);
+            await _arrival.BeginAsync(FrameBytes, isRequest: true, cancellationToken).ConfigureAwait(false);
+        }
+
+        return FrameBytes > ReadAheadBufferSize;
+    }
+
+    /// <summary>Gives up a large buffer before user code gets its message, which may take long. The last frame becomes invalid.</summary>
+    public void Trim()
+    {
+        if (_buffer.Length <= BufferSize || _end - _start > _buffer.Length / 4)
+        {
+            return;
+        }
+
+        if (_buffer.Length > KeptBufferSize || Memory is { Budget.IsTight: true })
+        {
+            Resize(Math.Max(BufferSize, _end - _start));
+        }
     }
 
     /// <summary>Waits for the header of the next frame. Returns false at the end of the stream.</summary>
@@ -164,9 +209,10 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             // After an abandoned read, the transport can still write to the buffer, so it must not return to the pool.
             if (!_reading)
             {
-                ArrayPool<byte>.Shared.Return(_buffer);
+                BufferPool.Return(_buffer);
             }
 
+            Memory?.Add(-_buffer.Length);
             _buffer = [];
             _start = _end = 0;
         }
@@ -241,9 +287,17 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
 
     private void Resize(int size)
     {
-        var other = ArrayPool<byte>.Shared.Rent(size);
-        _buffer.AsSpan(0, _end).CopyTo(other);
-        ArrayPool<byte>.Shared.Return(_buffer);
+        if (size > Math.Max(BufferSize, _buffer.Length))
+        {
+            Memory?.ThrowIfExhausted();
+        }
+
+        var other = BufferPool.Rent(size);
+        _buffer.AsSpan(_start, _end - _start).CopyTo(other);
+        _end -= _start;
+        _start = 0;
+        Memory?.Add(other.Length - _buffer.Length);
+        BufferPool.Return(_buffer);
         _buffer = other;
         _smallReads = 0;
     }

@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Threading;
 using RpcNet.Transports;
 
@@ -39,10 +40,11 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
 
     private readonly ITransportStream _stream;
     private readonly int _maxQueuedBytes;
+    private readonly MemoryBudget _budget;
     private readonly Action<Exception> _onFailed;
     private readonly Lock _gate = new();
-    private PooledBufferWriter _pending = new(InitialBytes);
-    private PooledBufferWriter _sending = new(InitialBytes);
+    private PooledBufferWriter _pending;
+    private PooledBufferWriter _sending;
     private readonly PooledBufferWriter _urgent = new(256);
     private int _lastBatchBytes;
     private long _batch;
@@ -52,9 +54,12 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     private Exception? _failure;
     private TaskCompletionSource? _room;
 
-    public LaneWriter(ITransportStream stream, int maxQueuedBytes, Action<Exception> onFailed)
+    public LaneWriter(ITransportStream stream, int maxQueuedBytes, MemoryAccount memory, Action<Exception> onFailed)
     {
         _stream = stream;
+        _budget = memory.Budget;
+        _pending = new(InitialBytes) { Memory = memory };
+        _sending = new(InitialBytes) { Memory = memory };
         stream.Prioritize();
         stream.AllowInlineWrites();
         _maxQueuedBytes = maxQueuedBytes;
@@ -65,7 +70,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     public int QueuedBytes => _queuedBytes;
 
     /// <summary>Whether the queue is below its limit. Also true after the lane has failed.</summary>
-    public bool HasRoom => _queuedBytes < _maxQueuedBytes;
+    public bool HasRoom => _queuedBytes < MemoryBudget.TightBufferBytes || _queuedBytes < _budget.LimitBuffer(_maxQueuedBytes);
 
     /// <summary>Whether frames are waiting for the next write.</summary>
     public bool HasBatch => _pending.Count > 0;

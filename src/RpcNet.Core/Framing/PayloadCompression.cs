@@ -96,7 +96,7 @@ internal sealed class PayloadCompression
             return FrameFlags.None;
         }
 
-        var compressed = ArrayPool<byte>.Shared.Rent(length);
+        var compressed = BufferPool.Rent(length);
         try
         {
             var room = compressed.AsSpan(PrefixBytes, length - PrefixBytes - 1);
@@ -114,7 +114,7 @@ internal sealed class PayloadCompression
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(compressed);
+            BufferPool.Return(compressed);
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class PayloadCompression
         }
 
         // Deserialized values don't refer to the input, so the buffer can be returned right after this.
-        var decompressed = ArrayPool<byte>.Shared.Rent(length);
+        var decompressed = BufferPool.Rent(length);
         try
         {
             Decompress(payload, decompressed.AsSpan(0, length));
@@ -148,9 +148,13 @@ internal sealed class PayloadCompression
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(decompressed);
+            BufferPool.Return(decompressed);
         }
     }
+
+    /// <summary>Whether a message is known not to refer to its payload. An application's own serializer may avoid the copy.</summary>
+    public static bool CopiesPayload<T>(RpcMarshaller<T> marshaller, IRpcSerializer serializer) =>
+        typeof(T) == typeof(RpcStreamChunk) || UsesOnlyCodecs(marshaller, serializer);
 
     private static int Bit(RpcCompressionAlgorithm algorithm) => 1 << (int)algorithm;
 

@@ -1,9 +1,10 @@
 using System.Buffers;
+using RpcNet.Memory;
 using RpcNet.Messages;
 
 namespace RpcNet.Framing;
 
-/// <summary>A buffer that grows as needed. Its memory comes from the shared pool when it's first used. Not thread-safe.</summary>
+/// <summary>A buffer that grows as needed. Its memory comes from the pool when it's first used. Not thread-safe.</summary>
 internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWriter<byte>, IOmitsNames, IDisposable
 {
     private byte[] _buffer = [];
@@ -14,9 +15,12 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     /// <summary>The smallest size to rent.</summary>
     public int InitialCapacity { get; set; } = initialCapacity;
 
-    /// <summary>A power of two. Larger buffers aren't pooled, because the pool keeps one of each size for each thread.</summary>
+    /// <summary>A power of two. Larger buffers aren't pooled.</summary>
     /// <remarks>The default fits each message within the default limit, with its headers.</remarks>
     public int MaxPooledBytes { get; init; } = 8 << 20;
+
+    /// <summary>Where the memory counts; null for a buffer that isn't held while anything waits.</summary>
+    public MemoryCounter? Memory { get; init; }
 
     public int Count => _count;
 
@@ -77,9 +81,11 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     public void Clear() => _count = 0;
 
     /// <summary>Moves the content and its memory to a new writer. This one is empty afterwards.</summary>
-    public PooledBufferWriter Detach()
+    public PooledBufferWriter Detach(MemoryCounter? memory = null)
     {
-        var other = new PooledBufferWriter { _buffer = _buffer, _count = _count, MaxPooledBytes = MaxPooledBytes };
+        var other = new PooledBufferWriter { _buffer = _buffer, _count = _count, MaxPooledBytes = MaxPooledBytes, Memory = memory };
+        Memory?.Add(-_buffer.Length);
+        memory?.Add(_buffer.Length);
         (_buffer, _count) = ([], 0);
         return other;
     }
@@ -110,7 +116,7 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
         }
 
         var size = Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(_buffer.Length * 2L, Array.MaxLength));
-        var larger = size <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
+        var larger = size <= MaxPooledBytes ? BufferPool.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         _buffer.AsSpan(0, _count).CopyTo(larger);
         Replace(larger);
     }
@@ -119,9 +125,10 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
     {
         if (_buffer.Length > 0 && _buffer.Length <= MaxPooledBytes)
         {
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool.Return(_buffer);
         }
 
+        Memory?.Add(other.Length - _buffer.Length);
         _buffer = other;
     }
 }

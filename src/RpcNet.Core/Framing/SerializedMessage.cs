@@ -1,3 +1,5 @@
+using RpcNet.Memory;
+
 namespace RpcNet.Framing;
 
 /// <summary>The payload of a frame at the end of a buffer, checked against the peer's limit and compressed.</summary>
@@ -9,5 +11,5 @@ internal readonly record struct SerializedMessage(PooledBufferWriter Buffer, int
     public ReadOnlyMemory<byte> Payload => Buffer.WrittenMemory[Start..];
 
     /// <summary>Takes the buffer's memory without copying it. The caller disposes the result's buffer.</summary>
-    public SerializedMessage Detach() => this with { Buffer = Buffer.Detach() };
+    public SerializedMessage Detach(MemoryCounter? memory = null) => this with { Buffer = Buffer.Detach(memory) };
 }

@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -5,18 +6,24 @@ namespace RpcNet.Framing;
 /// <summary>Writes the frames of a call stream in batches. Not safe for concurrent use.</summary>
 /// <param name="stream">The call's stream.</param>
 /// <param name="compression">The connection's compression.</param>
+/// <param name="memory">Where unsent frames count.</param>
 /// <param name="abortCode">The error code for resetting the stream after a cancelled flush; null for CANCELLED.</param>
-internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompression compression, Func<long>? abortCode = null) : IDisposable
+internal sealed class StreamFrameWriter(
+    ITransportStream stream, PayloadCompression compression, CallMemory memory, Func<long>? abortCode = null) : IDisposable
 {
     private const int FlushThreshold = 64 * 1024;
+    private const int IdleBytes = 4096;
     private const int KeptBytes = 2 * FlushThreshold;
 
-    private readonly PooledBufferWriter _buffer = new(4096);
+    private readonly PooledBufferWriter _buffer = new(IdleBytes) { Memory = memory };
+
+    /// <summary>The buffer into which a Stream is read.</summary>
+    private long _sourceBytes;
 
     /// <summary>A large payload that follows the buffer.</summary>
     private SerializedMessage? _last;
 
-    public bool ShouldFlush => _buffer.Count >= FlushThreshold;
+    public bool ShouldFlush => _buffer.Count >= IdleBytes && _buffer.Count >= memory.Budget.LimitBuffer(FlushThreshold);
 
     /// <summary>Memory in use.</summary>
     public int BufferBytes => _buffer.Capacity;
@@ -39,6 +46,11 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     /// <summary>Appends the last frame before a flush. It takes the memory of a large message, and copies a small one.</summary>
     public void AppendLast(FrameType type, FrameFlags flags, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
+        if (message.Payload.Length > IdleBytes)
+        {
+            memory.ThrowIfExhausted();
+        }
+
         // A second write can cost a packet, which is more than a small copy.
         if (message.Payload.Length <= FlushThreshold)
         {
@@ -50,7 +62,7 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
         FrameHeader.Create(type, flags | message.Flags, extension.Length, message.Payload.Length, 0, 0).Write(header);
         _buffer.Advance(FrameHeader.Size);
         _buffer.Write(extension);
-        _last = message.Detach();
+        _last = message.Detach(memory);
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>
@@ -65,6 +77,7 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
         MessageLimit limit)
     {
         var start = _buffer.Count;
+        var capacity = Math.Max(IdleBytes, _buffer.Capacity);
         try
         {
             _buffer.GetSpan(FrameHeader.Size);
@@ -73,12 +86,22 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
             var payloadStart = _buffer.Count;
             var written = compression.Write(marshaller, serializer, _buffer, value, limit.Bytes);
             limit.Check(written.Length);
+            if (_buffer.Capacity > capacity)
+            {
+                memory.ThrowIfExhausted();
+            }
+
             flags |= written.Flags;
             FrameHeader.Create(type, flags, extension.Length, _buffer.Count - payloadStart, 0, 0).Write(_buffer.Written[start..]);
         }
         catch (Exception e)
         {
             _buffer.Truncate(start);
+            if (start == 0)
+            {
+                _buffer.Reset(IdleBytes);
+            }
+
             if (e.IsOutOfMemory())
             {
                 throw Faults.OutOfMemory(atServer: !limit.OfServer, e);
@@ -120,6 +143,7 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
     {
         var enumerator = items.GetAsyncEnumerator(cancellationToken);
         Task<bool>? moving = null;
+        var hasBegun = false;
         try
         {
             while (true)
@@ -138,6 +162,12 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
                         await FlushAsync(endStream: false, cancellationToken).ConfigureAwait(false);
                     }
 
+                    // Before the first item, the source may be sending its metadata from this buffer.
+                    if (hasBegun)
+                    {
+                        _buffer.Reset(IdleBytes);
+                    }
+
                     more = await (abandonSource ? moving.WaitAsync(cancellationToken) : moving).ConfigureAwait(false);
                     moving = null;
                 }
@@ -147,17 +177,36 @@ internal sealed class StreamFrameWriter(ITransportStream stream, PayloadCompress
                     return;
                 }
 
-                beforeFirstItem?.Invoke();
-                beforeFirstItem = null;
-                AppendItem(marshaller, serializer, enumerator.Current, limit);
+                if (!hasBegun)
+                {
+                    hasBegun = true;
+                    beforeFirstItem?.Invoke();
+                }
+
+                var before = _buffer.Count;
+                var isStream = typeof(T) == typeof(RpcStreamChunk);
+                var item = enumerator.Current;
+                AppendItem(marshaller, serializer, item, limit);
+                if (isStream)
+                {
+                    memory.Set(ref _sourceBytes, ChunkSource.ChunkBytes);
+                }
+
+                memory.OnItem(item);
                 if (ShouldFlush)
                 {
+                    // The source keeps the item alive until the next one is requested.
+                    var itemBytes = isStream ? 0 : _buffer.Count - before;
+                    memory.Add(itemBytes);
                     await FlushAsync(endStream: false, cancellationToken).ConfigureAwait(false);
+                    memory.Add(-itemBytes);
                 }
             }
         }
         finally
         {
+            memory.Set(ref _sourceBytes, 0);
+
             // An enumerator must not be disposed while MoveNextAsync is running.
             if (moving is null || moving.IsCompleted)
             {

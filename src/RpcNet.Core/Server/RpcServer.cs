@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Lifetime;
+using RpcNet.Memory;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
@@ -49,8 +50,9 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         UnimplementedLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, memory / 4), _time, _logger);
+        Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, options.Memory.Limit / 2), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
+        MemoryMetrics.Add(options.Memory);
         LoadMetrics.Add(Dispatcher.Admission, [.. services.Methods]);
         _admissionLog = LogLimiter.ForCalls(_time);
         foreach (var serializer in options.Serializers)

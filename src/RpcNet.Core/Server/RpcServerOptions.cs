@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 using RpcNet.Validation;
@@ -38,7 +39,7 @@ public sealed class RpcServerOptions
     /// it, one connection an eighth, but always for at least one message. Further clients wait. Raise it when many clients upload at the same
     /// time over slow networks and the machine has the memory.
     /// </summary>
-    /// <value>Bytes; default 256 MiB; at least 1. At most a quarter of the memory that the process can have is used.</value>
+    /// <value>Bytes; default 256 MiB; at least 1. At most half of the process's memory budget is used.</value>
     [AllowedRange(1, int.MaxValue)]
     public int MaxArrivingBytes { get; init; } = 256 << 20;
 
@@ -78,6 +79,8 @@ public sealed class RpcServerOptions
 
     /// <summary>Creates the service scope of a call. With null, handlers have no services.</summary>
     public Func<IRpcServiceScope>? CreateScope { get; init; }
+
+    internal MemoryBudget Memory { get; init; } = MemoryBudget.Process;
 
     /// <summary>A host's replacement for <see cref="Authorize"/>, which can also check the object of a call.</summary>
     internal Func<Internal.ServerMethod, Internal.CallGuard>? CreateGuard { get; init; }

@@ -3,12 +3,17 @@ namespace RpcNet.Transports;
 /// <summary>
 /// Limits the unread data of a connection's streams. Each stream has an allowance: the number of bytes that it may hold or
 /// still receive before the application reads them. It is at least <see cref="Share"/>, so that unread streams never block another one. What
-/// exceeds the share is borrowed from the connection's window. The caller synchronizes.
+/// exceeds the share is borrowed from the connection's window, as far as the memory budget permits. The caller synchronizes.
 /// </summary>
 internal sealed class ReceiveBudget(TransportConnectionOptions options)
 {
+    /// <summary>A stream that takes longer between two renewals isn't held up by its window, even on a long path.</summary>
+    private static readonly TimeSpan SlowRenewal = TimeSpan.FromMilliseconds(500);
+
     private readonly int _streamWindow = options.StreamReceiveWindow;
     private long _free = options.ConnectionReceiveWindow;
+    private long _counted;
+    private bool _isClosed;
 
     /// <summary>The initial and smallest allowance of a stream.</summary>
     public int Share { get; } = options.GuaranteedStreamWindow;
@@ -17,24 +22,50 @@ internal sealed class ReceiveBudget(TransportConnectionOptions options)
     /// <param name="allowance">The stream's allowance.</param>
     /// <param name="read">The number of bytes read.</param>
     /// <param name="window">The window that the stream could use. Beyond the configured one, streams get no more than half of what's free.</param>
+    /// <param name="elapsed">The time since the stream's last renewal, or since its start.</param>
+    /// <param name="counts">False for a stream that RpcNet reads itself, whose window stays empty.</param>
     /// <returns>The number of bytes by which to extend the peer's limit.</returns>
-    public int Renew(ref int allowance, int read, int window = 0)
+    public int Renew(ref int allowance, int read, int window = 0, TimeSpan elapsed = default, bool counts = true)
     {
         var left = allowance - read;
         var room = _free + Borrowed(allowance);
-        var renewed = Math.Max(left, (int)Math.Min(Math.Max(_streamWindow, Math.Min(window, room / 2)), Share + room));
-        _free = room - Borrowed(renewed);
-        allowance = renewed;
+        var wanted = Math.Min(Math.Max(_streamWindow, Math.Min(window, room / 2)), Share + room);
+        if (counts || options.Memory.IsTight)
+        {
+            wanted = Math.Min(wanted, Share + options.Memory.FindWindowRoom(Borrowed(allowance), isSlow: elapsed > SlowRenewal));
+        }
+
+        var renewed = Math.Max(left, (int)wanted);
+        Change(ref allowance, renewed, counts);
         return renewed - left;
     }
 
     /// <summary>Returns what the stream doesn't need of its allowance, because it has ended or is about to.</summary>
-    public void Return(ref int allowance, int needed)
+    public void Return(ref int allowance, int needed, bool counts = true)
     {
         if (needed < allowance)
         {
-            _free += Borrowed(allowance) - Borrowed(needed);
-            allowance = needed;
+            Change(ref allowance, needed, counts);
+        }
+    }
+
+    /// <summary>The connection has ended, so its windows no longer count against the memory budget.</summary>
+    public void Close()
+    {
+        options.Memory.AddWindows(-_counted);
+        _counted = 0;
+        _isClosed = true;
+    }
+
+    private void Change(ref int allowance, int changed, bool counts)
+    {
+        var borrowed = Borrowed(changed) - Borrowed(allowance);
+        allowance = changed;
+        _free -= borrowed;
+        if (borrowed != 0 && counts && !_isClosed)
+        {
+            _counted += borrowed;
+            options.Memory.AddWindows(borrowed);
         }
     }
 

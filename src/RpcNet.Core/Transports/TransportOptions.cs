@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using RpcNet.Memory;
 using RpcNet.Validation;
 
 namespace RpcNet.Transports;
@@ -76,6 +77,9 @@ public abstract class TransportConnectionOptions
         get => field && IdleTimeout != Timeout.InfiniteTimeSpan && KeepAliveInterval != Timeout.InfiniteTimeSpan;
         set;
     }
+
+    /// <summary>The budget that the buffers of connections count against.</summary>
+    internal MemoryBudget Memory { get; set; } = MemoryBudget.Process;
 
     /// <summary>Validates the options. Engines call it first.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the property and the valid range.</exception>

@@ -11,6 +11,9 @@ internal sealed class AllowedRangeAttribute : OptionRuleAttribute
     /// <summary>The range of a whole number.</summary>
     public AllowedRangeAttribute(int min, int max) => (_min, _max) = (min, max);
 
+    /// <summary>The range of a large whole number.</summary>
+    public AllowedRangeAttribute(long min, long max) => (_min, _max) = (min, max);
+
     /// <summary>The range of a fraction.</summary>
     public AllowedRangeAttribute(double min, double max) => (_min, _max) = (min, max);
 

@@ -32,7 +32,7 @@ internal sealed class AgentTargets : IAsyncDisposable
             SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
         {
             CreateOptions = hub =>
-                AgentTrust.CreateOptions(hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport, environment),
+                AgentTrust.CreateOptions(hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport, settings.Memory, environment),
             ValidateAgent = (peer, name) => AgentTrust.Refuse(
                 ConnectedPeers.Identify(certificates, peer with { TargetHost = null }, isReported), peer.Certificate, name),
         });

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
 using RpcNet.Hosting.Certificates;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Agents;
@@ -40,7 +41,7 @@ internal static class AgentTrust
             : certificates.ValidateServer(peer);
 
     public static TransportConnectOptions CreateOptions(
-        EndPoint hub, TlsClientOptions tls, RpcNetTransportOptions transport, IHostEnvironment? environment) => new()
+        EndPoint hub, TlsClientOptions tls, RpcNetTransportOptions transport, MemoryBudget memory, IHostEnvironment? environment) => new()
         {
             EndPoint = hub,
             Tls = tls,
@@ -52,5 +53,6 @@ internal static class AgentTrust
             StreamReceiveWindow = transport.StreamReceiveWindow,
             ConnectionReceiveWindow = transport.ConnectionReceiveWindow,
             MaxInboundUnidirectionalStreams = 0,
+            Memory = memory,
         };
 }

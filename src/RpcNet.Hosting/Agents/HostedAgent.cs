@@ -85,5 +85,6 @@ internal sealed class HostedAgent(
             ValidateServer = peer => AgentTrust.ValidateHub(certificates, peer),
         },
         settings.Options.Transport,
+        settings.Memory,
         environment);
 }

@@ -221,6 +221,7 @@ internal sealed class ClientChannels(
                 : certificates.GetServerValidator(name),
         },
         Limits = Limits(client),
+        Memory = settings.Memory,
         Compression = new RpcCompressionOptions { Algorithm = settings.Options.Compression },
         Connections = client.Connections,
         ConnectTimeout = client.ConnectTimeout,

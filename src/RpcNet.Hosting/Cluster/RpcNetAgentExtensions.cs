@@ -74,6 +74,7 @@ public static class RpcNetAgentExtensions
         {
             PauseTimeout = options.Transport.GetPauseTimeout(p.GetService<IHostEnvironment>()),
             StreamLimit = Math.Min(options.Server.MaxCallsPerConnection, ushort.MaxValue),
+            Memory = p.GetRequiredService<RpcNetSettings>().Memory,
             RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name)
                 ?? AgentRules.RefuseTags(options.AcceptedAgents, agent),
             RefuseCaller = connection =>

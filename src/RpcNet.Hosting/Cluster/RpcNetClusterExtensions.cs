@@ -107,11 +107,12 @@ public static class RpcNetClusterExtensions
     {
         var options = provider.GetRequiredService<RpcNetSettings>().Options;
         var certificates = provider.GetRequiredService<IRpcCertificates>();
+        var memory = provider.GetRequiredService<RpcNetSettings>().Memory;
         options.Cluster.NodeId ??= NodeIds.ForListener(Environment.MachineName, AddressText.ReadListener(options.Listen.Address).Value);
         var node = new ClusterNode(
             options.Cluster,
             provider.GetRequiredService<ITransport>(),
-            peer => ConnectionSettings.Member(peer, ClusterProtocol.Alpn, options, certificates),
+            peer => ConnectionSettings.Member(peer, ClusterProtocol.Alpn, options, certificates, memory),
             provider.GetClock(),
             random: null,
             provider.GetRequiredService<ILoggerFactory>());

@@ -79,7 +79,8 @@ internal sealed class OptionsModel
     public OptionsModel? Element { get; }
 
     /// <summary>Whether the value is a number of bytes.</summary>
-    public bool IsSize => Type == typeof(int) && (Name.EndsWith("Bytes", StringComparison.Ordinal) || Name.EndsWith("Window", StringComparison.Ordinal));
+    public bool IsSize => (Type == typeof(int) || Type == typeof(long))
+        && (Name.EndsWith("Bytes", StringComparison.Ordinal) || Name.EndsWith("Window", StringComparison.Ordinal));
 
     public IReadOnlyCollection<OptionsModel> Children => _children.Values;
 
@@ -95,6 +96,7 @@ internal sealed class OptionsModel
         : Type == typeof(bool) ? ChoiceText.ReadBoolean(text).Select<object>(static v => v)
         : Type == typeof(TimeSpan) ? DurationText.Read(text).Select<object>(static v => v)
         : Type == typeof(double) ? NumberText.ReadFraction(text).Select<object>(static v => v)
+        : Type == typeof(long) ? SizeText.Read(text, long.MaxValue).Select<object>(static v => v)
         : (IsSize ? SizeText.Read(text) : NumberText.ReadWhole(text)).Select<object>(static v => (int)v);
 
     private static bool IsSetting(PropertyInfo property) =>

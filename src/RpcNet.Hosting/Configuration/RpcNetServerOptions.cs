@@ -63,7 +63,7 @@ public sealed class RpcNetServerOptions
     /// many clients upload over slow networks at the same time. Web requests to HTTP methods and the gRPC gateway can use as much again,
     /// up to an eighth of the process's memory.
     /// </summary>
-    /// <value>1,048,576 … 2,147,483,647; default 268,435,456; never more than a quarter of the memory that the process can have.</value>
+    /// <value>1,048,576 … 2,147,483,647; default 268,435,456; never more than half of MemoryBudgetBytes.</value>
     [AllowedRange(1_048_576, int.MaxValue)]
     public int MaxArrivingBytes { get; set; } = 256 * 1024 * 1024;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using RpcNet.Memory;
 
 namespace RpcNet.Hosting.Configuration;
 
@@ -26,6 +27,7 @@ internal sealed class RpcNetSettings
         _registration = registration;
         var problems = new List<string>();
         Options = Read(options, problems) ?? new RpcNetOptions();
+        Memory = Options.MemoryBudgetBytes is { } stated ? MemoryBudget.Create(stated) : MemoryBudget.Process;
         foreach (var name in registration.Clients.Select(static c => c.Name).Distinct(StringComparer.OrdinalIgnoreCase))
         {
             if (Read(() => clients(name), problems) is { } client)
@@ -42,6 +44,9 @@ internal sealed class RpcNetSettings
     }
 
     public RpcNetOptions Options { get; }
+
+    /// <summary>The budget of the process, unless the settings state one for this host.</summary>
+    public MemoryBudget Memory { get; init; }
 
     public SettingOrigins Origins { get; }
 

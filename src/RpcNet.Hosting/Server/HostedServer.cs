@@ -120,8 +120,8 @@ internal sealed class HostedServer(
         }
     }
 
-    private TransportListenerOptions Configure(TransportListenerOptions defaults) =>
-        ConnectionSettings.Listener(defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport);
+    private TransportListenerOptions Configure(TransportListenerOptions defaults) => ConnectionSettings.Listener(
+        defaults, parts.Settings.Options.GetServer(parts.Name).ToLimits(), parts.Settings.Options.Transport, parts.Settings.Memory);
 
     private async Task BindAsync(CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Transports;
@@ -17,7 +18,7 @@ internal static class ConnectionSettings
     private static readonly TimeSpan s_memberIdleTimeout = TimeSpan.FromSeconds(20);
 
     public static TransportListenerOptions Listener(
-        TransportListenerOptions defaults, RpcLimits limits, RpcNetTransportOptions transport) => new()
+        TransportListenerOptions defaults, RpcLimits limits, RpcNetTransportOptions transport, MemoryBudget memory) => new()
     {
         EndPoint = defaults.EndPoint,
         Tls = defaults.Tls,
@@ -32,10 +33,11 @@ internal static class ConnectionSettings
         MaxInboundUnidirectionalStreams = limits.Lanes + OtherStreams,
         StreamReceiveWindow = transport.StreamReceiveWindow,
         ConnectionReceiveWindow = transport.ConnectionReceiveWindow,
+        Memory = memory,
     };
 
     public static TransportConnectOptions Member(
-        EndPoint peer, SslApplicationProtocol protocol, RpcNetOptions options, IRpcCertificates certificates) => new()
+        EndPoint peer, SslApplicationProtocol protocol, RpcNetOptions options, IRpcCertificates certificates, MemoryBudget memory) => new()
     {
         EndPoint = peer,
         ApplicationProtocols = [protocol],
@@ -49,6 +51,7 @@ internal static class ConnectionSettings
         KeepAliveInterval = 0.4 * s_memberIdleTimeout,
         StreamReceiveWindow = options.Transport.StreamReceiveWindow,
         ConnectionReceiveWindow = options.Transport.ConnectionReceiveWindow,
+        Memory = memory,
         MaxInboundBidirectionalStreams = Math.Min(options.GetServer(null).ToLimits().CallsPerConnection, ushort.MaxValue),
         MaxInboundUnidirectionalStreams = OtherStreams,
     };

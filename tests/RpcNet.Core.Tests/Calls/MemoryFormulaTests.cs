@@ -2,6 +2,7 @@ using RpcNet.Client;
 using RpcNet.Core.Tests.Framing;
 using RpcNet.Core.Tests.Support;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Transports;
 
@@ -198,7 +199,8 @@ public sealed class MemoryFormulaTests
     public async Task StreamWriter_SlowReader_KeepsToItsTerm()
     {
         var stream = new StuckStream();
-        using var writer = new StreamFrameWriter(stream, PayloadCompression.None);
+        using var memory = new CallMemory().Open(new MemoryAccount(MemoryBudget.Process));
+        using var writer = new StreamFrameWriter(stream, PayloadCompression.None, memory);
         var produced = 0;
         var limit = new MessageLimit(Small.MessageBytes, OfServer: false);
         var writing = writer.WriteItemsAsync(Items(), RpcMarshaller.Raw, Serialization.MessagePackRpcSerializer.Default, limit, abandonSource: false, default);

@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -11,7 +12,7 @@ public sealed unsafe class SendBufferTests
     [InlineData(Chunk.Size - 1)]
     public void Gather_LargestPacket_IsInAsManyChunksAsLibngtcp2Frees(int alreadySent)
     {
-        var pool = new ChunkPool();
+        var pool = new ChunkAccount(new ChunkPool(), MemoryBudget.Create(limit: null));
         var buffer = default(SendBuffer);
         buffer.Append(new byte[alreadySent + (2 * SendBuffer.MaxPayload)], pool);
         buffer.MarkSent(alreadySent);
@@ -27,7 +28,7 @@ public sealed unsafe class SendBufferTests
     public void SendBuffer_RandomWritesSendsAndAcks_KeepsOrderAndAddress()
     {
         var random = new Random(5);
-        var pool = new ChunkPool();
+        var pool = new ChunkAccount(new ChunkPool(), MemoryBudget.Create(limit: null));
         var buffer = default(SendBuffer);
         var written = new List<byte>();
         var sent = new List<(nint Address, byte Value)>();

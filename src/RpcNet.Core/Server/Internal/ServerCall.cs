@@ -3,6 +3,7 @@ using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Serialization;
 using RpcNet.Transports.Liveness;
@@ -21,6 +22,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 {
     private ReadOnlyMemory<byte> _request;
     private FrameFlags _requestFlags;
+    private long _requestBytes;
     private bool _isForwarded;
     private volatile bool _hasReturned;
 
@@ -73,7 +75,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     /// <param name="extension">The frame's extension.</param>
     public bool TryAccept(ServerMethod? method, string name, in Frame frame, in FrameExtension extension)
     {
-        if (GetRefusal(method, name, extension.Codec ?? MessagePackRpcSerializer.Default.CodecId, out var serializer) is { } refusal)
+        var codec = extension.Codec ?? MessagePackRpcSerializer.Default.CodecId;
+        IRpcSerializer? serializer = null;
+        if ((TryKeepRequest(method, frame.Payload) ?? GetRefusal(method, name, codec, out serializer)) is { } refusal)
         {
             Refuse(refusal, method);
             return false;
@@ -93,7 +97,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             AgeAtArrival = SlotMessage.ToTime(age);
         }
 
-        _request = KeepRequest(frame.Payload);
         _requestFlags = frame.Header.Flags;
         NoteArrival(Connection.Time);
         Deadline = extension.TimeoutMicroseconds is { } timeout
@@ -124,6 +127,27 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         Connection.Server.Dispatcher.CountRefusal(method, this, refusal);
         WriteFault(refusal, FrameFlags.NotExecuted | (refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.SendLater : FrameFlags.None));
+    }
+
+    /// <summary>Returns why there's no memory for the request, or null. Requests can pile up before they reach the dispatcher.</summary>
+    private RpcFaultException? TryKeepRequest(ServerMethod? method, ReadOnlyMemory<byte> payload)
+    {
+        if (method is null)
+        {
+            return null;
+        }
+
+        Memory.SetMethod(method.Memory);
+        try
+        {
+            _request = KeepRequest(payload);
+        }
+        catch (OutOfMemoryException e)
+        {
+            return Faults.OutOfMemory(atServer: true, e);
+        }
+
+        return method.IsBuiltIn ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
     }
 
     private RpcFaultException? GetRefusal(ServerMethod? method, string name, byte codec, out IRpcSerializer? serializer)
@@ -197,7 +221,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         // Without a contract, one value can stand for all arguments.
         var hasParameters = Method.Descriptor.ArgumentForm != ArgumentForm.Unstated || typeof(TRequest) == typeof(RpcEmpty);
         marshaller = hasParameters ? marshaller.ForCaller(_requestFlags.ToArgumentForm()) : marshaller;
-        return ReadMessage(Method.Validator?.ForRequest(marshaller) ?? marshaller, _request, _requestFlags);
+        var payload = _request;
+        _request = default;
+        return ReadMessage(Method.Validator?.ForRequest(marshaller) ?? marshaller, payload, _requestFlags, ref _requestBytes);
     }
 
     /// <summary>Writes a HEADERS frame with the response metadata.</summary>
@@ -232,6 +258,12 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             Connection.CheckMetadata(extensionLength);
             var (messageBytes, flags) = context.WriteResponse(Serializer, buffer, Connection.Compression, Connection.MessageLimit.Bytes);
             Connection.MessageLimit.Check(messageBytes);
+            if (messageBytes > Connection.MaxInlineBytes)
+            {
+                context.DropMessages();
+                Memory.Set(ref _requestBytes, 0);
+            }
+
             return SendResponseAsync(messageBytes, buffer.WrittenSpan[..extensionLength], new SerializedMessage(buffer, extensionLength, flags));
         }
         finally
@@ -267,14 +299,26 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     protected sealed override void Reset()
     {
         base.Reset();
+        _requestBytes = 0;
         _request = default;
     }
 
-    protected T ReadMessage<T>(RpcMarshaller<T> marshaller, ReadOnlyMemory<byte> payload, FrameFlags flags)
+    /// <summary>Reads a message. Its payload is invalid afterwards.</summary>
+    /// <param name="objectBytes">The part of <see cref="IncomingCall.Memory"/> that stands for the message's objects.</param>
+    protected T ReadMessage<T>(RpcMarshaller<T> marshaller, ReadOnlyMemory<byte> payload, FrameFlags flags, ref long objectBytes)
     {
         try
         {
-            return Connection.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
+            var size = new ObjectSize(payload.Length, flags.HasFlag(FrameFlags.Compressed));
+            var message = Connection.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
+            var bytes = size.Of(message);
+            if (bytes > 0 && PayloadCompression.CopiesPayload(marshaller, Serializer))
+            {
+                ReleasePayload();
+            }
+
+            Memory.Set(ref objectBytes, bytes);
+            return message;
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
@@ -291,6 +335,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     /// <summary>Returns the request's payload in memory that stays valid until the handler runs.</summary>
     protected abstract ReadOnlyMemory<byte> KeepRequest(ReadOnlyMemory<byte> payload);
+
+    /// <summary>Frees the bytes of the message that was just read.</summary>
+    protected abstract void ReleasePayload();
 
     /// <summary>Starts to watch for the deadline and the client's cancellation, unless the lane does it.</summary>
     protected abstract void OnStarting();

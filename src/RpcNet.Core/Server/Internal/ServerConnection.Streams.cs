@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 
@@ -18,7 +19,7 @@ internal sealed partial class ServerConnection
         {
             try
             {
-                using var reader = new FrameReader(stream, Limits.MetadataBytes, PeerSettings.MaxBytes);
+                using var reader = new FrameReader(stream, Limits.MetadataBytes, PeerSettings.MaxBytes) { Memory = Memory };
                 switch (await ReadStreamTypeAsync(stream, reader, cancellationToken).ConfigureAwait(false))
                 {
                     case (StreamType.Control, _):
@@ -34,6 +35,13 @@ internal sealed partial class ServerConnection
                         stream.AbortRead(RpcErrorCode.NoError);
                         break;
                 }
+            }
+            catch (Exception e) when (stream.CanWrite && e.IsOutOfMemory())
+            {
+                // Only this call is lost, not its connection.
+                Server.Dispatcher.LogOutOfMemory(e);
+                stream.AbortRead(RpcErrorCode.LimitExceeded);
+                stream.AbortWrite(RpcErrorCode.LimitExceeded);
             }
             catch (RpcProtocolException e) when (stream.CanWrite)
             {
@@ -103,6 +111,11 @@ internal sealed partial class ServerConnection
                 default:
                     return (null, 0);
             }
+        }
+        catch (TransportException e) when (stream.CanWrite && e.IsOutOfMemory() && _peerSettings.Task.IsCompletedSuccessfully)
+        {
+            // The engine has dropped the request. Reading it fails again, and the call is refused as not run.
+            return (StreamType.Call, 0);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !CallsEnded.IsCancellationRequested)
         {
@@ -180,7 +193,10 @@ internal sealed partial class ServerConnection
         await Calls.WaitForStreamAsync(stream, CallsEnded).ConfigureAwait(false);
         try
         {
-            await ServerStreamCall.ServeAsync(this, stream, reader).ConfigureAwait(false);
+            using var memory = new CallMemory().Open(Memory);
+            memory.Add(CallMemory.StreamCallBytes);
+            reader.Memory = memory;
+            await ServerStreamCall.ServeAsync(this, stream, reader, memory).ConfigureAwait(false);
         }
         finally
         {

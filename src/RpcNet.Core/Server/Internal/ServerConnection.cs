@@ -4,6 +4,7 @@ using System.Security.Claims;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Threading;
 using RpcNet.Transports;
@@ -14,6 +15,9 @@ namespace RpcNet.Server.Internal;
 /// <summary>One connection of a server, from its control stream to its end.</summary>
 internal sealed partial class ServerConnection : IMeasuredConnection
 {
+    /// <summary>An idle connection takes about 48 KiB from the heap, of which the budget is a third.</summary>
+    private const int IdleBytes = 16 << 10;
+
     // Small, since every idle connection has them.
     private readonly ConcurrentDictionary<long, ServerLane> _lanes = new(concurrencyLevel: 1, capacity: 3);
     private readonly BackgroundTasks _streams = new();
@@ -28,6 +32,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     public ServerConnection(RpcServer server, ITransportConnection transport, TimeProvider time, ILogger logger)
     {
         Server = server;
+        Memory = new MemoryAccount(server.Options.Memory);
         Limits = server.Limits;
         Member = MemberHashes.Of(server.Host?.ClusterName, server.Host?.MemberId);
         Transport = transport;
@@ -65,6 +70,9 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     public ClientClock? ClientClock { get; private set; }
 
     public ConnectionCalls Calls { get; }
+
+    /// <summary>It's never closed, because handlers can outlive the connection. Each call closes its own part.</summary>
+    public MemoryAccount Memory { get; }
 
     public ResponseStreams ResponseStreams { get; }
 
@@ -120,6 +128,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             PeerStatus.HopsOf(Transport), state => Server.SilentClients.Set(Transport, state == PeerState.Silent), closed.Token);
         try
         {
+            Memory.Add(IdleBytes);
             Track(OpenControlAsync());
             Track(IStreamLossReporter.WatchAsync(Transport, () => AskToReconnect(IStreamLossReporter.Reason)));
             while (true)
@@ -138,6 +147,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
+            Memory.Add(-IdleBytes);
             await closed.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
             Server.SilentClients.Set(Transport, isSilent: false);

@@ -33,7 +33,8 @@ internal sealed class ServerLane : IAsyncDisposable
         var length = VarInt.Write(preface, StreamType.Lane);
         length += VarInt.Write(preface.AsSpan(length), laneId);
         await stream.WriteAsync(preface.AsMemory(0, length), endStream: false, cancellationToken).ConfigureAwait(false);
-        return new ServerLane(connection, stream, new LaneWriter(stream, connection.Limits.LaneQueueBytes, connection.OnLaneFailed));
+        var writer = new LaneWriter(stream, connection.Limits.LaneQueueBytes, connection.Memory, connection.OnLaneFailed);
+        return new ServerLane(connection, stream, writer);
     }
 
     /// <summary>Reads frames until the stream ends. Pauses while the client is slow to take its responses.</summary>

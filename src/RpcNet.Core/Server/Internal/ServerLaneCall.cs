@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Numerics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
@@ -21,6 +21,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     private byte[] _buffer = [];
     private ServerLane _lane = null!;
     private uint _callId;
+
+    public override CallMemory Memory { get; } = new();
 
     public override CancellationToken CancellationToken => _cancellation.Token;
 
@@ -46,18 +48,15 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         call._lane = lane;
         call._callId = callId;
         call.Connection = lane.Connection;
+        call.Memory.Open(lane.Connection.Memory);
         return call;
     }
 
     /// <summary>Returns the call to the pool.</summary>
     public override void Free()
     {
-        if (_buffer.Length > KeptBytes)
-        {
-            ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = [];
-        }
-
+        ReleasePayload();
+        Memory.Dispose();
         if (CancelRequested)
         {
             return;
@@ -106,16 +105,26 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     protected override ReadOnlyMemory<byte> KeepRequest(ReadOnlyMemory<byte> payload)
     {
+        Memory.Add(CallMemory.LaneCallBytes);
         var size = payload.Length;
         if (_buffer.Length < size)
         {
             _buffer = size <= KeptBytes
                 ? new byte[Math.Max(128, BitOperations.RoundUpToPowerOf2((uint)size))]
-                : ArrayPool<byte>.Shared.Rent(size);
+                : Memory.Rent(size);
         }
 
         payload.CopyTo(_buffer);
         return _buffer.AsMemory(0, size);
+    }
+
+    protected override void ReleasePayload()
+    {
+        if (_buffer.Length > KeptBytes)
+        {
+            Memory.Return(_buffer);
+            _buffer = [];
+        }
     }
 
     protected override void Cancel() => Connection.RunCancellation(_cancellation);
@@ -129,12 +138,18 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         var isSmall = messageBytes <= Connection.MaxInlineBytes;
         if (isSmall && !Connection.ResponseStreams.ShouldTakeSmallResponse())
         {
+            // A full lane isn't read, but the calls that it has started still answer.
+            if (messageBytes > KeptBytes && !_lane.Writer.HasRoom && Memory.Budget.IsExhausted())
+            {
+                throw new MemoryExhaustedException();
+            }
+
             ReleaseLimits();
             WriteFrame(FrameType.Response, message.Flags, 0, extension, message.Payload.Span);
             return ValueTask.CompletedTask;
         }
 
-        return SendOnStreamAsync(extension.ToArray(), message.Detach(), isSmall);
+        return SendOnStreamAsync(extension.ToArray(), message.Detach(Memory), isSmall);
     }
 
     /// <summary>Frees the call's id as well: a client that has received the last frame may use it again.</summary>
@@ -163,6 +178,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         {
             try
             {
+                Memory.ThrowIfExhausted();
                 var stream = await Connection.ResponseStreams.OpenAsync(Connection.Transport, CancellationToken).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
@@ -171,7 +187,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
                         stream.Prioritize();
                     }
 
-                    using var writer = new StreamFrameWriter(stream, Connection.Compression);
+                    using var writer = new StreamFrameWriter(stream, Connection.Compression, Memory);
                     writer.AppendVarInt(StreamType.LargeResponse);
                     writer.AppendVarInt(_callId);
                     writer.AppendLast(FrameType.Response, FrameFlags.None, extension, message);
@@ -180,7 +196,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
                     await writer.FlushAsync(endStream: true, CancellationToken).ConfigureAwait(false);
                 }
             }
-            catch (TransportException e)
+            catch (TransportException e) when (!e.IsOutOfMemory())
             {
                 // Usually the connection has ended, and nobody waits for the response.
                 throw Faults.Unavailable($"The response could not be sent: {e.Message}", mayHaveExecuted: true);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
@@ -11,19 +12,23 @@ internal sealed class ServerStreamCall : ServerCall
     private readonly FrameReader _reader;
     private readonly StreamFrameWriter _writer;
     private readonly CancellationTokenSource _cancellation;
+    private long _itemBytes;
     private bool _hasAllItems;
     private bool _isEnumerated;
     private bool _awaitsAcceptance;
 
-    private ServerStreamCall(ServerConnection connection, ITransportStream stream, FrameReader reader)
+    private ServerStreamCall(ServerConnection connection, ITransportStream stream, FrameReader reader, CallMemory memory)
         : base(isInLane: false)
     {
         _stream = stream;
         _reader = reader;
-        _writer = new StreamFrameWriter(stream, connection.Compression, GetAbortCode);
+        _writer = new StreamFrameWriter(stream, connection.Compression, memory, GetAbortCode);
+        Memory = memory;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(connection.CallsEnded);
         Connection = connection;
     }
+
+    public override CallMemory Memory { get; }
 
     public override CancellationToken CancellationToken => _cancellation.Token;
 
@@ -39,24 +44,30 @@ internal sealed class ServerStreamCall : ServerCall
 
     /// <summary>Reads the request from a stream that the client has opened for a call, and runs the call.</summary>
     /// <exception cref="RpcProtocolException">The stream doesn't begin with a valid REQUEST.</exception>
-    public static async Task ServeAsync(ServerConnection connection, ITransportStream stream, FrameReader reader)
+    public static async Task ServeAsync(ServerConnection connection, ITransportStream stream, FrameReader reader, CallMemory memory)
     {
         var began = connection.Time.GetTimestamp();
         Frame frame;
         try
         {
+            var isLarge = await reader.WaitForRequestTurnAsync(connection.CallsEnded).ConfigureAwait(false);
+            if (isLarge && connection.Server.Dispatcher.Memory.FindRefusal(memory) is { } full)
+            {
+                throw full;
+            }
+
             frame = await reader.ReadAsync(connection.CallsEnded).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A call's stream ended before its request.");
         }
-        catch (Exception e) when (e is RpcFaultException or OutOfMemoryException)
+        catch (Exception e) when (e is RpcFaultException || e.IsOutOfMemory())
         {
             if (e is not RpcFaultException refusal)
             {
-                Dispatcher.LogOutOfMemory(connection.Logger, e);
+                connection.Server.Dispatcher.LogOutOfMemory(e);
                 refusal = Faults.OutOfMemory(atServer: true, e);
             }
 
-            var refused = new ServerStreamCall(connection, stream, reader);
+            var refused = new ServerStreamCall(connection, stream, reader, memory);
             refused.Refuse(refusal);
             await refused.FlushAsync().ConfigureAwait(false);
             refused.Free();
@@ -71,7 +82,7 @@ internal sealed class ServerStreamCall : ServerCall
         var extension = FrameExtension.Read(frame.Extension);
         var name = extension.Method ?? "";
         connection.Server.Services.TryGet(name, out var method);
-        var call = new ServerStreamCall(connection, stream, reader);
+        var call = new ServerStreamCall(connection, stream, reader, memory);
         if (!call.TryAccept(method, name, frame, extension))
         {
             await call.FlushAsync().ConfigureAwait(false);
@@ -84,6 +95,10 @@ internal sealed class ServerStreamCall : ServerCall
         call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * connection.Stalls.Millisecond);
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
         call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
+
+        // This method must not keep the request's buffer alive while the call runs.
+        frame = default;
+        extension = default;
         await call.RunAsync().ConfigureAwait(false);
     }
 
@@ -128,12 +143,15 @@ internal sealed class ServerStreamCall : ServerCall
             cancellationToken.ThrowIfCancellationRequested();
             if (!TryReadFrame(out var frame))
             {
+                Memory.Set(ref _itemBytes, 0);
                 frame = await ReadFrameAsync(cancellationToken).ConfigureAwait(false);
             }
 
             if (frame.Header.Type == FrameType.Item)
             {
-                yield return ReadMessage(marshaller, frame.Payload, frame.Header.Flags);
+                var item = ReadMessage(marshaller, frame.Payload, frame.Header.Flags, ref _itemBytes);
+                Memory.OnItem(item);
+                yield return item;
             }
             else if (frame.Header.Type == FrameType.End)
             {
@@ -149,6 +167,10 @@ internal sealed class ServerStreamCall : ServerCall
             await _writer.WriteItemsAsync(
                 UntilExpired(items), marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
                 beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
+        }
+        catch (TransportException e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         catch (TransportException e) when (e.Error != TransportError.Internal)
         {
@@ -182,6 +204,8 @@ internal sealed class ServerStreamCall : ServerCall
     }
 
     protected override ReadOnlyMemory<byte> KeepRequest(ReadOnlyMemory<byte> payload) => payload;
+
+    protected override void ReleasePayload() => _reader.Trim();
 
     protected override void OnStarting()
     {
@@ -241,12 +265,12 @@ internal sealed class ServerStreamCall : ServerCall
             return await _reader.ReadAsync(linked?.Token ?? CancellationToken).ConfigureAwait(false)
                 ?? throw new RpcFaultException(RpcStatusCode.InvalidArgument, $"The client's stream for {Method.Descriptor.FullName} ended without END.");
         }
-        catch (TransportException)
+        catch (TransportException e) when (!e.IsOutOfMemory())
         {
             Cancel();
             throw new OperationCanceledException(CancellationToken);
         }
-        catch (OutOfMemoryException e)
+        catch (Exception e) when (e.IsOutOfMemory())
         {
             throw Faults.OutOfMemory(atServer: true, e);
         }

@@ -8,6 +8,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using RpcNet.Memory;
 using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
 
@@ -52,6 +53,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     {
         _native = native;
         _options = options;
+        Memory = new MemoryAccount(options.Memory, isNative: true);
         _certificateCheck = check;
         _listenersPort = listenersPort;
         _logger = logger;
@@ -82,6 +84,9 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         _certificateCheck is null ? [] : [.. _certificateCheck.Intermediates.Select(X509CertificateLoader.LoadCertificate)];
 
     public Task<TransportException> Closed => _closed.Task;
+
+    /// <summary>An estimate, because msquic doesn't say what it buffers.</summary>
+    internal MemoryAccount Memory { get; }
 
     internal long DefaultStreamErrorCode => _options.DefaultStreamErrorCode;
 
@@ -212,6 +217,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
                     ? ErrorMapping.OfConnection(e, _native.RemoteEndPoint)
                     : new TransportException(TransportError.Internal, $"System.Net.Quic failed: {e.Message}", innerException: e)));
                 _inbound.Writer.TryComplete();
+                Memory.Dispose();
                 _silence?.Dispose();
                 _path?.Dispose();
                 return;

@@ -11,10 +11,17 @@ internal sealed class SystemNetQuicStream : ITransportStream
     // msquic buffers a write of any size if its send buffer has room, so only small writes are ever delayed.
     private const int LargestWrite = 64 * 1024;
 
+    // What a stream with unread data can hold: 64 KiB in .NET, and a window in msquic that has doubled twice.
+    private const int UnreadBytes = 320 * 1024;
+
     private readonly SystemNetQuicConnection _connection;
     private readonly QuicStream _native;
     private readonly Lock _gate = new();
     private Task? _readable;
+    private long _unread;
+    private bool _isReading;
+    private volatile bool _readsInline;
+    private volatile TransportException? _readFailure;
     private Task? _writesClosed;
     private bool _finSent;
     private bool _disposed;
@@ -47,6 +54,8 @@ internal sealed class SystemNetQuicStream : ITransportStream
         }
     }
 
+    public void AllowInlineReads() => _readsInline = true;
+
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (!CanRead)
@@ -55,6 +64,11 @@ internal sealed class SystemNetQuicStream : ITransportStream
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+        if (_readFailure is { } failure)
+        {
+            throw failure.Again();
+        }
+
         ThrowIfAborted(_readAborted, "Reading");
         try
         {
@@ -63,6 +77,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
                 return 0;
             }
 
+            BeginRead();
             if (cancellationToken.CanBeCanceled || _readable is not null)
             {
                 // QuicStream signals data after storing it, so one signal can be for data that the last read has taken.
@@ -71,11 +86,17 @@ internal sealed class SystemNetQuicStream : ITransportStream
                 await WaitUntilReadableAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            return await _native.ReadAsync(buffer, CancellationToken.None).ConfigureAwait(false);
+            var read = await _native.ReadAsync(buffer, CancellationToken.None).ConfigureAwait(false);
+            if (read > 0 && CanWrite)
+            {
+                _readable = Observed(CountUnreadAsync());
+            }
+
+            return read;
         }
         catch (Exception e) when (SystemNetQuicConnection.IsEnd(e))
         {
-            throw await _connection.EndOfAsync(ErrorMapping.OfStream(e, Id), _readAborted).ConfigureAwait(false);
+            throw _readFailure?.Again() ?? await _connection.EndOfAsync(ErrorMapping.OfStream(e, Id), _readAborted).ConfigureAwait(false);
         }
     }
 
@@ -94,13 +115,17 @@ internal sealed class SystemNetQuicStream : ITransportStream
             return;
         }
 
+        // .NET copies each write to native memory.
+        var largest = (int)_connection.Memory.Budget.LimitBuffer(LargestWrite);
+        var copied = Math.Min(buffer.Length, largest);
+        _connection.Memory.Add(copied);
         try
         {
-            while (buffer.Length > LargestWrite)
+            while (buffer.Length > largest)
             {
-                _connection.OnWriting(LargestWrite);
-                await _native.WriteAsync(buffer[..LargestWrite], completeWrites: false, cancellationToken).ConfigureAwait(false);
-                buffer = buffer[LargestWrite..];
+                _connection.OnWriting(largest);
+                await _native.WriteAsync(buffer[..largest], completeWrites: false, cancellationToken).ConfigureAwait(false);
+                buffer = buffer[largest..];
             }
 
             _finSent = endStream;
@@ -116,6 +141,10 @@ internal sealed class SystemNetQuicStream : ITransportStream
         {
             throw await _connection.EndOfAsync(ErrorMapping.OfStream(e, Id), _writeAborted).ConfigureAwait(false);
         }
+        finally
+        {
+            _connection.Memory.Add(-copied);
+        }
     }
 
     public void AbortRead(long errorCode)
@@ -123,6 +152,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
         ErrorCodes.ThrowIfInvalid(errorCode);
         lock (_gate)
         {
+            _connection.Memory.Set(ref _unread, 0);
             if (CanRead && !_disposed && !_native.ReadsClosed.IsCompleted)
             {
                 _readAborted = true;
@@ -166,6 +196,36 @@ internal sealed class SystemNetQuicStream : ITransportStream
 
         _connection.Release(_native);
         return ValueTask.CompletedTask;
+    }
+
+    private void BeginRead()
+    {
+        lock (_gate)
+        {
+            _isReading = true;
+            _connection.Memory.Set(ref _unread, 0);
+        }
+    }
+
+    // Completes when the stream is readable. If nobody reads by then, the stream counts against the budget until the next read.
+    private async Task CountUnreadAsync()
+    {
+        _isReading = false;
+        _ = await _native.ReadAsync(Memory<byte>.Empty, CancellationToken.None).ConfigureAwait(false);
+        lock (_gate)
+        {
+            if (_isReading || _readAborted || _native.ReadsClosed.IsCompleted)
+            {
+                return;
+            }
+
+            _connection.Memory.Set(ref _unread, UnreadBytes);
+            if (!_readsInline && _connection.Memory.Budget.IsExhausted(UnreadBytes))
+            {
+                _readFailure = StreamMemory.CreateFailure();
+                AbortRead(StreamMemory.ErrorCode);
+            }
+        }
     }
 
     // Cancelling a native read aborts the read side. An empty read only waits for data, so it can stay pending, and the next read continues

@@ -1,9 +1,9 @@
-using System.Buffers;
+using RpcNet.Memory;
 
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>Bytes in pooled segments. All segments but the last one are full, however small the parts were that came in.</summary>
-internal sealed class ByteQueue
+internal sealed class ByteQueue(MemoryAccount memory)
 {
     private const int SmallestSegment = 1024;
 
@@ -14,14 +14,14 @@ internal sealed class ByteQueue
 
     public int Count { get; private set; }
 
+    /// <exception cref="OutOfMemoryException">The queue has only a first part of the bytes.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        Count += bytes.Length;
         while (!bytes.IsEmpty)
         {
             if (_last is null || _endOfLast == _last.Length)
             {
-                _last = ArrayPool<byte>.Shared.Rent(Math.Max(bytes.Length, SmallestSegment));
+                _last = memory.Rent(Math.Clamp(bytes.Length, SmallestSegment, BufferPool.MaxSmallBytes));
                 _endOfLast = 0;
                 _segments.Enqueue(_last);
             }
@@ -29,6 +29,7 @@ internal sealed class ByteQueue
             var count = Math.Min(bytes.Length, _last.Length - _endOfLast);
             bytes[..count].CopyTo(_last.AsSpan(_endOfLast));
             _endOfLast += count;
+            Count += count;
             bytes = bytes[count..];
         }
     }
@@ -73,6 +74,6 @@ internal sealed class ByteQueue
             _last = null;
         }
 
-        ArrayPool<byte>.Shared.Return(first);
+        memory.Return(first);
     }
 }

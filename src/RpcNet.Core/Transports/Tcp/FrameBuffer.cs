@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>Frames that are sent together. It has memory only while it isn't empty.</summary>
@@ -18,7 +16,7 @@ internal sealed class FrameBuffer
 
     public void Add(in Frame frame)
     {
-        _bytes ??= ArrayPool<byte>.Shared.Rent(Capacity);
+        _bytes ??= BufferPool.Rent(Capacity);
         _count += frame.Write(_bytes.AsSpan(_count));
     }
 
@@ -42,7 +40,7 @@ internal sealed class FrameBuffer
         if (_bytes is { } bytes)
         {
             _bytes = null;
-            ArrayPool<byte>.Shared.Return(bytes);
+            BufferPool.Return(bytes);
         }
     }
 }

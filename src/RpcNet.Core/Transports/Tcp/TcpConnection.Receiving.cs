@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace RpcNet.Transports.Tcp;
 
 internal sealed partial class TcpConnection
@@ -15,7 +13,7 @@ internal sealed partial class TcpConnection
 
     private async Task ReceiveAsync()
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(ReceiveBytes);
+        var buffer = BufferPool.Rent(ReceiveBytes);
         try
         {
             var kept = 0;
@@ -36,7 +34,7 @@ internal sealed partial class TcpConnection
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed partial class TcpConnection : IValueTaskSource, IThreadPoolWorkI
     /// <summary>What writers leave of a batch for credit, resets and the like.</summary>
     private const int ShareOfControl = 4 * 1024;
 
+    /// <summary>What a connection holds while its socket takes nothing: a batch, its encrypted copy, and the next batch.</summary>
+    private const int BlockedBytes = 3 * FrameBuffer.Capacity;
+
     private readonly Queue<TcpStream> _control = [];
     private readonly Queue<TcpStream> _urgent = [];
     private readonly Queue<TcpStream> _others = [];
@@ -159,7 +162,11 @@ internal sealed partial class TcpConnection : IValueTaskSource, IThreadPoolWorkI
                     continue;
                 }
 
-                await _tls.WriteAsync(batch, CancellationToken.None).ConfigureAwait(false);
+                var writing = _tls.WriteAsync(batch, CancellationToken.None);
+                var held = writing.IsCompleted ? 0 : BlockedBytes;
+                Memory.Add(held);
+                await writing.ConfigureAwait(false);
+                Memory.Add(-held);
                 if (_senderIsBorrowed && HasMoreToSend())
                 {
                     // A writer lends its thread for one batch, not for what others have added in the meantime.

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using RpcNet.Memory;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Transports.Tcp;
@@ -47,6 +48,7 @@ internal sealed partial class TcpConnection : ITransportConnection
         Options = options;
         PeerSettings = peerSettings;
         Budget = new ReceiveBudget(options);
+        Memory = new MemoryAccount(options.Memory);
         ApplicationProtocol = tls.NegotiatedApplicationProtocol;
         RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
         _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
@@ -78,6 +80,10 @@ internal sealed partial class TcpConnection : ITransportConnection
     internal PeerSettings PeerSettings { get; }
 
     internal ReceiveBudget Budget { get; }
+
+    internal MemoryAccount Memory { get; }
+
+    internal TimeProvider Time => _time;
 
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() =>
         [.. _certificateCheck.Intermediates.Select(static der => X509CertificateLoader.LoadCertificate(der))];
@@ -139,6 +145,8 @@ internal sealed partial class TcpConnection : ITransportConnection
                 NoteStall(why);
                 HurryRetransmissions(isHurried: false);
                 EndStreams(why);
+                Budget.Close();
+                Memory.Dispose();
                 _timer?.Dispose();
                 _closed.TrySetResult(why);
                 WakeSender();

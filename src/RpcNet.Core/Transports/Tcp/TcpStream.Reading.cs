@@ -4,7 +4,7 @@ internal sealed partial class TcpStream
 {
     private static readonly Action<object?, CancellationToken> s_cancelRead = static (stream, token) => ((TcpStream)stream!).CancelRead(token);
 
-    private readonly ByteQueue _received = new();
+    private readonly ByteQueue _received;
     private readonly PendingOperation<int> _reading = new();
     private Memory<byte> _target;
 
@@ -12,6 +12,7 @@ internal sealed partial class TcpStream
     private int _allowance;
 
     private int _readSinceCredit;
+    private long _renewedAt;
     private long _receiveCredit;
     private long _creditToGrant;
 
@@ -115,8 +116,11 @@ internal sealed partial class TcpStream
                 _reading.End();
             }
 
-            _received.Append(bytes);
-            if (direct > 0)
+            if (Keep(bytes) is { } failure)
+            {
+                AbortReadCore(StreamMemory.ErrorCode, failure);
+            }
+            else if (direct > 0)
             {
                 OnRead(direct);
             }
@@ -145,12 +149,31 @@ internal sealed partial class TcpStream
         EndIfDone();
     }
 
+    /// <summary>Returns why the stream must fail, or null.</summary>
+    private TransportException? Keep(ReadOnlySpan<byte> bytes)
+    {
+        if (StreamMemory.MustDrop(_connection.Memory.Budget, _received.Count + bytes.Length, IsBidirectional, _reading.AllowsInline))
+        {
+            return StreamMemory.CreateFailure();
+        }
+
+        try
+        {
+            _received.Append(bytes);
+            return null;
+        }
+        catch (OutOfMemoryException e)
+        {
+            return StreamMemory.CreateFailure(e);
+        }
+    }
+
     private void OnAllReceived()
     {
         _allReceived = true;
         Send(Due.AllReceived);
         _due &= ~Due.Credit;
-        _connection.Budget.Return(ref _allowance, _received.Count);
+        _connection.Budget.Return(ref _allowance, _received.Count, counts: IsBidirectional);
         if (_receiveError is not null)
         {
             _receiveEnded = true;
@@ -175,14 +198,16 @@ internal sealed partial class TcpStream
     {
         if (_allReceived)
         {
-            _connection.Budget.Return(ref _allowance, _received.Count);
+            _connection.Budget.Return(ref _allowance, _received.Count, counts: IsBidirectional);
             return;
         }
 
         _readSinceCredit += count;
         if (_readSinceCredit >= _allowance / 2)
         {
-            var credit = _connection.Budget.Renew(ref _allowance, _readSinceCredit);
+            var elapsed = _connection.Time.GetElapsedTime(_renewedAt);
+            _renewedAt = _connection.Time.GetTimestamp();
+            var credit = _connection.Budget.Renew(ref _allowance, _readSinceCredit, elapsed: elapsed, counts: IsBidirectional);
             _readSinceCredit = 0;
             if (credit > 0)
             {
@@ -193,14 +218,14 @@ internal sealed partial class TcpStream
         }
     }
 
-    private void AbortReadCore(long errorCode)
+    private void AbortReadCore(long errorCode, TransportException? reason = null)
     {
         if (_receiveError is not null || _receiveEnded)
         {
             return;
         }
 
-        EndReceiving(Disposed("Reading"));
+        EndReceiving(reason ?? Disposed("Reading"));
         if (_allReceived)
         {
             _receiveEnded = true;
@@ -222,7 +247,7 @@ internal sealed partial class TcpStream
 
         _receiveError = error;
         _received.Clear();
-        _connection.Budget.Return(ref _allowance, 0);
+        _connection.Budget.Return(ref _allowance, 0, counts: IsBidirectional);
         if (_reading.IsActive)
         {
             _target = default;

@@ -11,7 +11,7 @@ internal sealed partial class TcpStream
     private TaskCompletionSource? _writesClosed;
 
     /// <summary>What completed writes have left.</summary>
-    private readonly ByteQueue _backlog = new();
+    private readonly ByteQueue _backlog;
 
     /// <summary>What a pending write has left, which comes after the backlog. It's the caller's buffer.</summary>
     private ReadOnlyMemory<byte> _unsent;
@@ -87,7 +87,18 @@ internal sealed partial class TcpStream
                 return ValueTask.CompletedTask;
             }
 
-            result = Accept(buffer, endStream, cancellationToken);
+            try
+            {
+                result = Accept(buffer, endStream, cancellationToken);
+            }
+            catch (OutOfMemoryException e)
+            {
+                var failure = StreamMemory.CreateFailure(e);
+                EndSending(failure);
+                SendReset(StreamMemory.ErrorCode);
+                return ValueTask.FromException(failure.Again());
+            }
+
             startsSender = _connection.TryClaimSender();
         }
 
@@ -194,8 +205,9 @@ internal sealed partial class TcpStream
         }
 
         // With credit, the data leaves soon and needn't be copied twice.
+        var maxBacklog = _connection.Memory.Budget.LimitBuffer(MaxBacklog);
         ValueTask result;
-        if ((_backlog.Count > 0 || buffer.Length > _sendCredit) && _backlog.Count + buffer.Length <= MaxBacklog)
+        if ((_backlog.Count > 0 || buffer.Length > _sendCredit) && _backlog.Count + buffer.Length <= maxBacklog)
         {
             _backlog.Append(buffer.Span);
             _isFinished = endStream;

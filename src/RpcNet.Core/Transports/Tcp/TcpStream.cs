@@ -15,6 +15,9 @@ internal sealed partial class TcpStream : ITransportStream
     public TcpStream(TcpConnection connection, long id, bool isLocal)
     {
         _connection = connection;
+        _received = new ByteQueue(connection.Memory);
+        _backlog = new ByteQueue(connection.Memory);
+        _renewedAt = connection.Time.GetTimestamp();
         Id = id;
         Direction = StreamIds.DirectionOf(id);
         IsLocal = isLocal;
@@ -52,6 +55,8 @@ internal sealed partial class TcpStream : ITransportStream
     public bool CanRead => Direction == TransportStreamDirection.Bidirectional || !IsLocal;
 
     public bool CanWrite => Direction == TransportStreamDirection.Bidirectional || IsLocal;
+
+    private bool IsBidirectional => Direction == TransportStreamDirection.Bidirectional;
 
     public ValueTask DisposeAsync()
     {

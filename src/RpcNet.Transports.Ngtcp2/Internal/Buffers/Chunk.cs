@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Buffers;
@@ -10,7 +11,7 @@ internal sealed unsafe class Chunk
 {
     public const int Size = 8192;
 
-    private readonly byte[] _memory = GC.AllocateUninitializedArray<byte>(Size, pinned: true);
+    private readonly byte[] _memory = MemoryAccount.AllocatePinned(Size);
 
     public byte* Data => (byte*)System.Runtime.InteropServices.Marshal.UnsafeAddrOfPinnedArrayElement(_memory, 0);
 
@@ -36,29 +37,39 @@ internal sealed unsafe class Chunk
 /// <summary>A bounded pool of chunks, shared by all connections of a loop.</summary>
 internal sealed class ChunkPool
 {
-    private const int Retained = 2048;
+    /// <summary>Kept for when a chunk can't be allocated, because a lane without one would fail its whole connection.</summary>
+    private const int Spares = 8;
+
+    /// <summary>16 MiB, or less in a small container.</summary>
+    private static readonly long Retained = Math.Min(2048, Spares + (MemoryBudget.Process.Limit / 16 / Chunk.Size));
 
     private readonly Lock _gate = new();
     private Chunk? _free;
     private int _count;
 
+    public ChunkPool()
+    {
+        for (var i = 0; i < Spares; i++)
+        {
+            Return(new Chunk());
+        }
+    }
+
     public Chunk Rent()
     {
-        lock (_gate)
+        try
         {
-            if (_free is { } chunk)
-            {
-                _free = chunk.Next;
-                _count--;
-                chunk.Next = null;
-                chunk.IsPooled = false;
-                chunk.Filled = 0;
-                chunk.Taken = 0;
-                return chunk;
-            }
+            return TryTake(keep: Spares) ?? new Chunk();
         }
+        catch (OutOfMemoryException)
+        {
+            if (TryTake(keep: 0) is { } spare)
+            {
+                return spare;
+            }
 
-        return new Chunk();
+            throw;
+        }
     }
 
     public void Return(Chunk chunk)
@@ -82,6 +93,26 @@ internal sealed class ChunkPool
                 _free = chunk;
                 _count++;
             }
+        }
+    }
+
+    private Chunk? TryTake(int keep)
+    {
+        lock (_gate)
+        {
+            if (_count <= keep)
+            {
+                return null;
+            }
+
+            var chunk = _free!;
+            _free = chunk.Next;
+            _count--;
+            chunk.Next = null;
+            chunk.IsPooled = false;
+            chunk.Filled = 0;
+            chunk.Taken = 0;
+            return chunk;
         }
     }
 }

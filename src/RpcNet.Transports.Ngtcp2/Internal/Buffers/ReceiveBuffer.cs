@@ -8,9 +8,9 @@ internal struct ReceiveBuffer
 
     public int Length { get; private set; }
 
-    public void Append(ReadOnlySpan<byte> data, ChunkPool pool)
+    /// <exception cref="OutOfMemoryException">The buffer is intact, and has a first part of the data.</exception>
+    public void Append(ReadOnlySpan<byte> data, ChunkAccount pool)
     {
-        Length += data.Length;
         while (!data.IsEmpty)
         {
             if (_last is null || _last.Filled == Chunk.Size)
@@ -31,11 +31,12 @@ internal struct ReceiveBuffer
             var count = Math.Min(data.Length, Chunk.Size - _last.Filled);
             data[..count].CopyTo(_last.Free);
             _last.Filled += count;
+            Length += count;
             data = data[count..];
         }
     }
 
-    public int Read(Span<byte> destination, ChunkPool pool)
+    public int Read(Span<byte> destination, ChunkAccount pool)
     {
         var total = 0;
         while (_first is { } chunk && !destination.IsEmpty)
@@ -63,7 +64,7 @@ internal struct ReceiveBuffer
     }
 
     /// <summary>Drops all data and returns its length.</summary>
-    public int Clear(ChunkPool pool)
+    public int Clear(ChunkAccount pool)
     {
         for (var chunk = _first; chunk is not null;)
         {

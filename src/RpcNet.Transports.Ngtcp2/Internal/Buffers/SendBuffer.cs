@@ -35,9 +35,9 @@ internal unsafe struct SendBuffer
 
     public readonly bool HasUnsent => Written > Sent;
 
-    public void Append(ReadOnlySpan<byte> data, ChunkPool pool)
+    /// <exception cref="OutOfMemoryException">The buffer is intact, and has a first part of the data.</exception>
+    public void Append(ReadOnlySpan<byte> data, ChunkAccount pool)
     {
-        Written += data.Length;
         while (!data.IsEmpty)
         {
             if (_last is null || _last.Filled == Chunk.Size)
@@ -63,6 +63,7 @@ internal unsafe struct SendBuffer
             var count = Math.Min(data.Length, Chunk.Size - _last.Filled);
             data[..count].CopyTo(_last.Free);
             _last.Filled += count;
+            Written += count;
             data = data[count..];
         }
     }
@@ -111,7 +112,7 @@ internal unsafe struct SendBuffer
         }
     }
 
-    public void Acknowledge(long count, ChunkPool pool)
+    public void Acknowledge(long count, ChunkAccount pool)
     {
         Acknowledged += count;
         while (count > 0)
@@ -141,7 +142,7 @@ internal unsafe struct SendBuffer
     }
 
     /// <summary>Frees all data. Only once libngtcp2 has forgotten the stream.</summary>
-    public void Clear(ChunkPool pool)
+    public void Clear(ChunkAccount pool)
     {
         for (var chunk = _first; chunk is not null;)
         {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Transports.Liveness;
+using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 using RpcNet.Transports.Ngtcp2.Internal.Tls;
@@ -40,6 +41,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Closer = new ConnectionCloser(this);
         LocalIds = new LocalConnectionIds(this, owner);
         PeerIds = new PeerConnectionIds(Native);
+        Chunks = new ChunkAccount(loop.Chunks, options.Memory);
         FlowControl = new FlowControl(loop, Native, options);
         Scheduler = new SendScheduler(loop, Native);
         Streams = new ConnectionStreams(this);
@@ -52,6 +54,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     }
 
     public EndpointLoop Loop { get; }
+
+    public ChunkAccount Chunks { get; }
 
     public TransportConnectionOptions Options { get; }
 
@@ -403,6 +407,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Native.Delete();
         Scheduler.Clear();
         Streams.Free();
+        Chunks.Dispose();
+        FlowControl.Budget.Close();
         Handshake.Free();
         _owner.OnFreed(this, Path.Socket);
     }

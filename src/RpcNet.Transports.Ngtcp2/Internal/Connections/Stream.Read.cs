@@ -49,7 +49,7 @@ internal sealed partial class Stream
 
             if (_received.Length > 0)
             {
-                read = _received.Read(buffer.Span, _connection.Loop.Chunks);
+                read = _received.Read(buffer.Span, _connection.Chunks);
                 _streamCredit += read;
                 attention = (!_finReceived && _streamCredit >= _creditStep)
                     || (_closed && _received.Length == 0);
@@ -92,6 +92,11 @@ internal sealed partial class Stream
     public void AbortRead(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
+        AbortRead(errorCode, reason: null);
+    }
+
+    private void AbortRead(long errorCode, TransportException? reason)
+    {
         int dropped;
         bool pending;
         lock (_gate)
@@ -101,9 +106,9 @@ internal sealed partial class Stream
                 return;
             }
 
-            _readEnd = Failures.Disposed("The stream's read side");
+            _readEnd = reason ?? Failures.Disposed("The stream's read side");
             _abortRead = errorCode;
-            dropped = _received.Clear(_connection.Loop.Chunks);
+            dropped = _received.Clear(_connection.Chunks);
             pending = TakePendingRead();
         }
 
@@ -124,6 +129,12 @@ internal sealed partial class Stream
         var granted = 0;
         var streamCredit = 0;
         int unread;
+        TransportException? failure = null;
+        if (_firstDataAt == 0)
+        {
+            _firstDataAt = _connection.Loop.Now;
+        }
+
         lock (_gate)
         {
             if (_readEnd is not null)
@@ -143,10 +154,12 @@ internal sealed partial class Stream
 
                 if (!data.IsEmpty)
                 {
-                    _received.Append(data, _connection.Loop.Chunks);
+                    var before = _received.Length;
+                    failure = Keep(data);
+                    granted += data.Length - (_received.Length - before);
                 }
 
-                _finReceived |= fin;
+                _finReceived |= fin && failure is null;
             }
 
             unread = _received.Length;
@@ -169,7 +182,11 @@ internal sealed partial class Stream
             _connection.FlowControl.ExtendConnection(connectionCredit);
         }
 
-        if (fin)
+        if (failure is not null)
+        {
+            AbortRead(StreamMemory.ErrorCode, failure);
+        }
+        else if (fin)
         {
             ReturnAllowance(unread);
         }
@@ -197,6 +214,25 @@ internal sealed partial class Stream
     // The window is extended in a few steps, since each step costs a frame.
     private static int CreditStep(int allowance) => allowance / 4;
 
+    // Returns why the stream must fail, or null.
+    private TransportException? Keep(ReadOnlySpan<byte> data)
+    {
+        if (StreamMemory.MustDrop(_connection.Options.Memory, _received.Length + data.Length, IsBidirectional, _readsInline))
+        {
+            return StreamMemory.CreateFailure();
+        }
+
+        try
+        {
+            _received.Append(data, _connection.Chunks);
+            return null;
+        }
+        catch (OutOfMemoryException e)
+        {
+            return StreamMemory.CreateFailure(e);
+        }
+    }
+
     // Data of bidirectional streams uses the connection's window only until it arrives. The stream's allowance limits what the application
     // leaves unread.
     private void AddConnectionCredit(int bytes)
@@ -212,8 +248,10 @@ internal sealed partial class Stream
         var credit = read;
         if (IsBidirectional)
         {
+            var nanoseconds = (long)(_connection.Loop.Now - Math.Max(_extendedAt, _firstDataAt));
+            var elapsed = TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
             GrowWindow(read);
-            credit = _connection.FlowControl.Budget.Renew(ref _allowance, read, _window);
+            credit = _connection.FlowControl.Budget.Renew(ref _allowance, read, _window, elapsed);
         }
 
         _creditStep = CreditStep(_allowance);
@@ -322,7 +360,7 @@ internal sealed partial class Stream
 
             if (drop)
             {
-                dropped = _received.Clear(_connection.Loop.Chunks);
+                dropped = _received.Clear(_connection.Chunks);
             }
 
             filled = _readFilled;

@@ -88,6 +88,7 @@ internal sealed partial class Stream
         }
 
         short token = 0;
+        TransportException? failure;
         bool pending;
         lock (_gate)
         {
@@ -114,7 +115,7 @@ internal sealed partial class Stream
 
             _writeRest = buffer;
             _writeRestEnds = endStream;
-            pending = !TakeBytes();
+            pending = !TakeBytes(out failure);
             if (pending)
             {
                 _write ??= new OperationSource<bool>();
@@ -122,6 +123,11 @@ internal sealed partial class Stream
                 _writeCancellation = cancellationToken;
                 token = _write.Arm();
             }
+        }
+
+        if (failure is not null)
+        {
+            AbortWrite(StreamMemory.ErrorCode, failure);
         }
 
         RequestAttention();
@@ -137,6 +143,11 @@ internal sealed partial class Stream
     public void AbortWrite(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
+        AbortWrite(errorCode, reason: null);
+    }
+
+    private void AbortWrite(long errorCode, TransportException? reason)
+    {
         lock (_gate)
         {
             if (!CanWrite || _writesDone || _writeEnd is not null)
@@ -147,7 +158,7 @@ internal sealed partial class Stream
             _abortWrite = errorCode;
         }
 
-        FailWriting(Failures.Disposed("The stream's write side"));
+        FailWriting(reason ?? Failures.Disposed("The stream's write side"));
         RequestAttention();
     }
 
@@ -208,12 +219,13 @@ internal sealed partial class Stream
         _connection.Delivery.OnAcknowledged(this);
         var completed = false;
         var done = false;
+        TransportException? failure = null;
         var counted = (int)Math.Min(bytes, _inFlight);
         _inFlight -= counted;
         _connection.Scheduler.AddInFlight(-counted);
         lock (_gate)
         {
-            _send.Acknowledge(bytes, _connection.Loop.Chunks);
+            _send.Acknowledge(bytes, _connection.Chunks);
             _finAcknowledged |= bytes == 0;
 
             // A FIN sent with data is acknowledged together with it. A FIN sent alone is acknowledged alone, unless it was lost and sent
@@ -228,9 +240,9 @@ internal sealed partial class Stream
             AdjustBorrowed();
 
             // Not for every packet: with larger copies the writer wakes up less often.
-            if (_writePending && _writeEnd is null && (Space >= _writeRest.Length || Space >= _connection.Loop.Options.StreamSendBufferSize / 4))
+            if (_writePending && _writeEnd is null && HasRoomToRefill)
             {
-                completed = TakeBytes();
+                completed = TakeBytes(out failure);
                 _writePending = !completed;
                 if (MaySend)
                 {
@@ -239,7 +251,11 @@ internal sealed partial class Stream
             }
         }
 
-        if (completed && _writesInline)
+        if (failure is not null)
+        {
+            AbortWrite(StreamMemory.ErrorCode, failure);
+        }
+        else if (completed && _writesInline)
         {
             // Later, since the writer must not continue within a callback of libngtcp2.
             _writeCompleted = true;
@@ -268,7 +284,7 @@ internal sealed partial class Stream
     {
         lock (_gate)
         {
-            _send.Clear(_connection.Loop.Chunks);
+            _send.Clear(_connection.Chunks);
         }
     }
 
@@ -308,16 +324,31 @@ internal sealed partial class Stream
         }
     }
 
-    private long Space => _connection.Loop.Options.StreamSendBufferSize + _borrowed - _send.Buffered;
+    private long Space =>
+        _connection.Options.Memory.LimitBuffer(_connection.Loop.Options.StreamSendBufferSize + _borrowed) - _send.Buffered;
 
-    // Copies as much as fits. Returns whether the write is complete.
-    private bool TakeBytes()
+    // An empty buffer gets no further acknowledgement, so it must be refilled even if the budget changes meanwhile.
+    private bool HasRoomToRefill => _send.Buffered == 0
+        || Space >= Math.Min(_writeRest.Length, _connection.Options.Memory.LimitBuffer(_connection.Loop.Options.StreamSendBufferSize) / 4);
+
+    // Copies as much as fits. Returns whether the write is complete. After a failure, the caller aborts the write side.
+    private bool TakeBytes(out TransportException? failure)
     {
+        failure = null;
         var count = (int)Math.Min(_writeRest.Length, Math.Max(0, Space));
         if (count > 0)
         {
-            _send.Append(_writeRest.Span[..count], _connection.Loop.Chunks);
-            _writeRest = _writeRest[count..];
+            var before = _send.Written;
+            try
+            {
+                _send.Append(_writeRest.Span[..count], _connection.Chunks);
+            }
+            catch (OutOfMemoryException e)
+            {
+                failure = StreamMemory.CreateFailure(e);
+            }
+
+            _writeRest = _writeRest[(int)(_send.Written - before)..];
         }
 
         if (!_writeRest.IsEmpty)
@@ -352,7 +383,7 @@ internal sealed partial class Stream
         bool done;
         lock (_gate)
         {
-            _send.Clear(_connection.Loop.Chunks);
+            _send.Clear(_connection.Chunks);
             done = CanWrite && _finSent && _writeEnd is null;
             _writesDone |= done;
         }

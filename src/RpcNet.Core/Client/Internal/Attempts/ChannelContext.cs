@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
@@ -24,6 +25,8 @@ internal sealed class ChannelContext
         AgentBorder = options.AgentBorder;
         Connections = subchannels.Options;
         MayHaveFilters = Connections is not { Filters.Count: 0 };
+        MemoryMetrics.Add(options.Memory);
+        Memory = new OutgoingMemory(options.Memory);
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
 
@@ -61,6 +64,8 @@ internal sealed class ChannelContext
     public RpcChannelOptions? Connections { get; }
 
     public bool MayHaveFilters { get; }
+
+    public OutgoingMemory Memory { get; }
 
     public RetryBudget Budget { get; }
 

@@ -25,8 +25,16 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         call.Prepare(method.GetAffinityKey?.Invoke(request));
         call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
         var items = new CommittingInput(input, call);
-        var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
-        return await call.FinishAsync(running).ConfigureAwait(false);
+        var counted = call.Channel.Memory.Enter(call.Arguments);
+        try
+        {
+            var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
+            return await call.FinishAsync(running).ConfigureAwait(false);
+        }
+        finally
+        {
+            call.Channel.Memory.Leave(counted);
+        }
     }
 
     /// <summary>Runs a call whose response is a stream, once for each enumeration.</summary>
@@ -119,7 +127,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         public async ValueTask<bool> OpenAsync(RpcFaultException? lost)
         {
             var outcome = lost is null
-                ? await call.RunAsync(ReadFirstAsync).ConfigureAwait(false)
+                ? await StartAsync().ConfigureAwait(false)
                 : await ResumeAsync(lost).ConfigureAwait(false);
             call.Received = outcome.Received;
             if (outcome.Fault is not null)
@@ -145,6 +153,20 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
 
         private ValueTask DisposeItemsAsync() => Items is null ? default : Items.DisposeAsync();
+
+        /// <summary>The arguments count only until the first item, because a caller can drop a stream without disposing it.</summary>
+        private async ValueTask<RunOutcome<bool>> StartAsync()
+        {
+            var counted = call.Channel.Memory.Enter(call.Arguments);
+            try
+            {
+                return await call.RunAsync(ReadFirstAsync).ConfigureAwait(false);
+            }
+            finally
+            {
+                call.Channel.Memory.Leave(counted);
+            }
+        }
 
         private ValueTask<RunOutcome<bool>> ResumeAsync(RpcFaultException lost)
         {

@@ -20,6 +20,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private TRequest _request = default!;
     private ExecutionContext? _context;
     private Attempt _first;
+    private int _counted;
     private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
 
@@ -87,7 +88,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         finally
         {
             Reset();
-            _snapshot.Clear();
             _method = null!;
             (_request, _context) = (default!, null);
             _completion.Reset();
@@ -109,6 +109,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
             Prepare(_method.GetAffinityKey?.Invoke(_request));
             Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
+            _counted = Channel.Memory.Enter(invoker.SharedArguments is null ? Arguments : null);
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);
@@ -180,6 +181,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _awaiter = default;
         if (error is null)
         {
+            ReleaseArguments();
             _completion.SetResult(response);
         }
         else
@@ -211,7 +213,20 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         first.Dispose();
+        ReleaseArguments();
         _completion.SetException(error);
+    }
+
+    /// <summary>The caller may take the result much later, or never.</summary>
+    private void ReleaseArguments()
+    {
+        _snapshot.Clear();
+        Arguments = null;
+        if (_counted > 0)
+        {
+            Channel.Memory.Leave(_counted);
+            _counted = 0;
+        }
     }
 
     /// <summary>Runs code with the caller's ambient data, which callbacks, filters and spans need.</summary>

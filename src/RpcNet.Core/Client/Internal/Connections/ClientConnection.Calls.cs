@@ -1,5 +1,6 @@
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -324,6 +325,8 @@ internal sealed partial class ClientConnection
 
     private async Task ReadLargeResponseAsync(ITransportStream stream, FrameReader reader)
     {
+        using var memory = new CallMemory().Open(Memory);
+        reader.Memory = memory;
         uint? named = null;
         LaneAttempt? call = null;
         try
@@ -348,7 +351,7 @@ internal sealed partial class ClientConnection
             CountLateFrame();
             stream.AbortRead(RpcErrorCode.NoError);
         }
-        catch (OutOfMemoryException e) when (named is { } callId)
+        catch (Exception e) when (e.IsOutOfMemory() && named is { } callId)
         {
             // Only this call is lost, not its connection.
             (call ?? TakeLarge(callId))?.CompleteWith(Faults.OutOfMemory(atServer: false, e));

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Threading;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -57,6 +58,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _laneChoice = new LaneChoice(transport as IMeasuredPath, time);
         Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
         Ended = _ended.Token;
+        Memory = new MemoryAccount(options.Memory);
     }
 
     public ITransportConnection Transport => _transport;
@@ -64,6 +66,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public PauseTolerance Pauses { get; }
 
     public Silence Silence { get; }
+
+    public MemoryAccount Memory { get; }
 
     public RpcLimits Limits => _options.Limits;
 
@@ -266,6 +270,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
 
         Silence.Close();
+        Memory.Dispose();
         _peerSettings.TrySetException(failure);
         _calls.TakeAll(call => CompleteFailed(call, failure));
         List<LaneAttempt> large;
@@ -325,7 +330,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         var lanes = new ClientLane[Math.Clamp(Limits.Lanes, 1, _peer.MaxLanes)];
         for (var i = 0; i < lanes.Length; i++)
         {
-            lanes[i] = await ClientLane.OpenAsync(_transport, i, Limits.LaneQueueBytes, FailTransport, cancellationToken).ConfigureAwait(false);
+            lanes[i] = await ClientLane.OpenAsync(_transport, i, Limits.LaneQueueBytes, Memory, FailTransport, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         _lanes = lanes;
@@ -374,7 +380,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                     throw new RpcProtocolException("The server opened a bidirectional stream; only clients do.");
                 }
 
-                using var reader = new FrameReader(stream, Limits.MetadataBytes, PeerSettings.MaxBytes);
+                using var reader = new FrameReader(stream, Limits.MetadataBytes, PeerSettings.MaxBytes) { Memory = Memory };
                 switch (await ReadTypeAsync(reader).ConfigureAwait(false))
                 {
                     case StreamType.Control:

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
@@ -22,14 +23,15 @@ internal sealed class ClientLane : IAsyncDisposable
     public LaneWriter Writer { get; }
 
     public static async Task<ClientLane> OpenAsync(
-        ITransportConnection connection, int laneId, int maxQueuedBytes, Action<Exception> onFailed, CancellationToken cancellationToken)
+        ITransportConnection connection, int laneId, int maxQueuedBytes, MemoryAccount memory, Action<Exception> onFailed,
+        CancellationToken cancellationToken)
     {
         var stream = await connection.OpenStreamAsync(TransportStreamDirection.Unidirectional, cancellationToken).ConfigureAwait(false);
         var preface = new byte[2 * VarInt.MaxLength];
         var length = VarInt.Write(preface, StreamType.Lane);
         length += VarInt.Write(preface.AsSpan(length), laneId);
         await stream.WriteAsync(preface.AsMemory(0, length), endStream: false, cancellationToken).ConfigureAwait(false);
-        return new ClientLane(stream, new LaneWriter(stream, maxQueuedBytes, onFailed));
+        return new ClientLane(stream, new LaneWriter(stream, maxQueuedBytes, memory, onFailed));
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Numerics;
 using RpcNet.Framing;
 using RpcNet.Threading;
@@ -94,11 +93,19 @@ internal abstract class LaneAttempt : IQueuedWork
         _extensionLength = frame.Extension.Length;
         _payloadLength = frame.Payload.Length;
         var size = _extensionLength + _payloadLength;
-        if (_buffer.Length < size)
+        try
         {
-            _buffer = size <= KeptBytes
-                ? new byte[Math.Max(128, BitOperations.RoundUpToPowerOf2((uint)size))]
-                : ArrayPool<byte>.Shared.Rent(size);
+            if (_buffer.Length < size)
+            {
+                _buffer = size <= KeptBytes
+                    ? new byte[Math.Max(128, BitOperations.RoundUpToPowerOf2((uint)size))]
+                    : Connection.Memory.Rent(size);
+            }
+        }
+        catch (OutOfMemoryException e)
+        {
+            CompleteWith(Faults.OutOfMemory(atServer: false, e));
+            return;
         }
 
         frame.Extension.CopyTo(_buffer);
@@ -122,7 +129,7 @@ internal abstract class LaneAttempt : IQueuedWork
         _registration = default;
         if (_buffer.Length > KeptBytes)
         {
-            ArrayPool<byte>.Shared.Return(_buffer);
+            Connection.Memory.Return(_buffer);
             _buffer = [];
         }
 

@@ -5,7 +5,11 @@ using RpcNet.Framing;
 namespace RpcNet.Client.Internal;
 
 /// <summary>A <see cref="MessageSnapshot{T}"/> of any type.</summary>
-internal abstract class MessageSnapshot;
+internal abstract class MessageSnapshot
+{
+    /// <summary>The length of the serialized message; 0 until it's serialized.</summary>
+    public abstract int Bytes { get; }
+}
 
 /// <summary>
 /// A message as it was at one moment. It's serialized once, because its owner can change it, and an iterator may give its items only once.
@@ -26,6 +30,8 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     private FrameFlags _flags;
     private ExceptionDispatchInfo? _failure;
     private StrongBox<T>? _copy;
+
+    public override int Bytes => _payload.Length;
 
     /// <summary>Null until the message is serialized.</summary>
     public IRpcSerializer? Serializer => _serializer;

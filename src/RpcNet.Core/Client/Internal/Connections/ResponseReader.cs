@@ -1,4 +1,5 @@
 using RpcNet.Framing;
+using RpcNet.Memory;
 
 namespace RpcNet.Client.Internal;
 
@@ -16,6 +17,22 @@ internal static class ResponseReader
         {
             throw new RpcFaultException(RpcStatusCode.Internal, $"The server's response cannot be read: {e.Message}", innerException: e);
         }
+    }
+
+    /// <summary>Reads an item of a stream. Its objects count instead of its frame, which is invalid afterwards.</summary>
+    /// <inheritdoc cref="ReadMessage"/>
+    public static T ReadItem<T>(
+        RpcMarshaller<T> marshaller, ClientConnection connection, FrameReader reader, in Frame frame, RpcMethod method, ref long itemBytes)
+    {
+        var size = new ObjectSize(frame.Payload.Length, frame.Header.Flags.HasFlag(FrameFlags.Compressed));
+        var item = ReadMessage(marshaller, connection, frame.Header.Flags, frame.Payload, method);
+        reader.Memory!.Set(ref itemBytes, size.Of(item));
+        if (itemBytes > 0 && PayloadCompression.CopiesPayload(marshaller, connection.SerializerOf(method)))
+        {
+            reader.Trim();
+        }
+
+        return item;
     }
 
     /// <exception cref="RpcFaultException">

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Serialization;
 using RpcNet.Transports;
 
@@ -12,6 +13,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private readonly ITransportStream _stream;
     private readonly StreamFrameWriter _writer;
     private readonly FrameReader _reader;
+    private readonly CallMemory _memory;
     private readonly RpcMethod _method;
     private readonly CallSetup _setup;
     private readonly DeadlineScope _lifetime;
@@ -22,6 +24,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private Task _pending = Task.CompletedTask;
     private Func<Task>? _sendWhenAccepted;
     private volatile Exception? _failure;
+    private long _itemBytes;
     private bool _completed;
     private bool _disposed;
 
@@ -33,8 +36,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _setup = setup;
         _lifetime = lifetime;
         _onConnectionEnded = lifetime.EndWith(connection.Ended);
-        _writer = new StreamFrameWriter(stream, connection.Compression);
-        _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes);
+        _memory = new CallMemory().Open(connection.Memory);
+        _writer = new StreamFrameWriter(stream, connection.Compression, _memory);
+        _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes) { Memory = _memory };
         connection.Streams.Add(this);
         connection.OnStarted(setup);
     }
@@ -173,12 +177,13 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
                 if (!call.TryReadFrame(out var frame))
                 {
+                    call._memory.Set(ref call._itemBytes, 0);
                     frame = await call.ReadFrameAsync().ConfigureAwait(false);
                 }
 
                 if (frame.Header.Type == FrameType.Item)
                 {
-                    yield return ResponseReader.ReadMessage(method.Output, call._connection, frame.Header.Flags, frame.Payload, method);
+                    yield return ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
                 }
                 else if (call.HandleControlFrame(frame))
                 {
@@ -231,6 +236,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             _reader.Dispose();
             _writer.Dispose();
+            _memory.Dispose();
             _connection.ExitStreamCall();
         }
     }
@@ -295,7 +301,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
         }
-        catch (OutOfMemoryException e)
+        catch (Exception e) when (e.IsOutOfMemory())
         {
             throw Faults.RequestFailure(_method, e);
         }
@@ -420,9 +426,13 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             var reading = _reader.ReadAsync(_lifetime.Token).AsTask();
             _pending = reading;
-            return await _lifetime.Limit(reading).ConfigureAwait(false) ?? throw CreateNoResponseFault();
+            var frame = await _lifetime.Limit(reading).ConfigureAwait(false);
+
+            // The task would keep the frame's buffer alive.
+            _pending = Task.CompletedTask;
+            return frame ?? throw CreateNoResponseFault();
         }
-        catch (Exception e) when (e is OperationCanceledException or TransportException or RpcProtocolException or OutOfMemoryException)
+        catch (Exception e) when (e is OperationCanceledException or TransportException or RpcProtocolException || e.IsOutOfMemory())
         {
             throw Translate(e);
         }
@@ -466,7 +476,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _lifetime.ThrowIfEnded();
         return e switch
         {
-            OutOfMemoryException => Faults.OutOfMemory(atServer: false, e),
+            _ when e.IsOutOfMemory() => Faults.OutOfMemory(atServer: false, e),
             RpcProtocolException { ErrorCode: RpcErrorCode.LimitExceeded } =>
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
             RpcProtocolException => new RpcFaultException(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", innerException: e),

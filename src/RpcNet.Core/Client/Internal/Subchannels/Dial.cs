@@ -77,6 +77,7 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
     private TransportConnectOptions CreateOptions(bool defersIdleTimeout) => new()
     {
         DefersIdleTimeout = defersIdleTimeout,
+        Memory = options.Memory,
         RequireQuic = IsQuicRequired,
         EndPoint = options.EndPoint,
         Tls = options.Tls.For(options.Resolved?.HostName, options.Resolved?.ServerId),

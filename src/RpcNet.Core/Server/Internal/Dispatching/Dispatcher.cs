@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Threading;
 
@@ -14,10 +15,13 @@ namespace RpcNet.Server.Internal;
 internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider time, ILogger logger)
 {
     private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
+    private readonly LogLimiter _memoryLog = LogLimiter.ForCalls(time);
     private volatile ICallObserver? _observer;
 
     /// <summary>A door passes it before it dispatches a call.</summary>
     public Admission Admission { get; } = new(options.MaxConcurrentCalls);
+
+    public MemoryGate Memory { get; } = new(time, logger);
 
     public CallerKeys Callers { get; } = new(options.CallerKey);
 
@@ -62,7 +66,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         switch (e)
         {
             case RpcFaultException { Origin: FaultOrigin.Local, InnerException: { } cause } exhausted when cause.IsOutOfMemory():
-                LogOutOfMemory(logger, cause);
+                LogOutOfMemory(cause);
                 return exhausted;
             case var _ when DeclaredErrors.ToFault(call.Method.Descriptor, e, call.Serializer) is { } fault:
                 if (fault.SerializedError is { Members: null, Name: var error })
@@ -93,6 +97,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     details ? $"{method} failed: {e.GetType().Name}: {e.Message}" : $"{method} failed. See the server's log for the reason.");
         }
     }
+
+    public void LogOutOfMemory(Exception cause) => _memoryLog.Log(count => LogOutOfMemory(logger, count, cause));
 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
@@ -165,6 +171,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                         await guard.AdmitCallerAsync(context).ConfigureAwait(false);
                     }
 
+                    fault = await EnterBudgetAsync(call).ConfigureAwait(false);
+                }
+
+                if (fault is null)
+                {
                     await call.ReceiveRequestAsync().ConfigureAwait(false);
                     isArriving = false;
                     fault = await EnterLimitAsync(call).ConfigureAwait(false);
@@ -220,6 +231,19 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         return fault;
     }
 
+    /// <summary>Returns null if the memory budget lets the call start.</summary>
+    private ValueTask<RpcFaultException?> EnterBudgetAsync(IncomingCall call)
+    {
+        if (call.Method.IsBuiltIn)
+        {
+            return default;
+        }
+
+        return call.Method.Descriptor.Kind == RpcMethodKind.Unary
+            ? new(Memory.FindRefusal(call.Memory))
+            : Memory.EnterStreamAsync(call.Memory, call.CancellationToken);
+    }
+
     /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>
     private ValueTask<RpcFaultException?> EnterLimitAsync(IncomingCall call)
     {
@@ -261,6 +285,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     [LoggerMessage(1120, LogLevel.Error, "The error {Error} of {Method} can't be serialized, so the caller gets an ordinary fault")]
     private static partial void LogErrorNotSerialized(ILogger logger, string error, string method, Exception? exception);
 
-    [LoggerMessage(1122, LogLevel.Error, "The server ran out of memory for a message, so the call fails with ResourceExhausted")]
-    public static partial void LogOutOfMemory(ILogger logger, Exception exception);
+    [LoggerMessage(1122, LogLevel.Error,
+        "The server ran out of memory for a message, so the call fails with ResourceExhausted ({Suppressed} similar messages suppressed)")]
+    private static partial void LogOutOfMemory(ILogger logger, long suppressed, Exception exception);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Transports.Liveness;
 
@@ -16,6 +17,9 @@ internal abstract class IncomingCall
     private object? _service;
 
     public ServerMethod Method { get; protected set; } = null!;
+
+    /// <summary>What the call holds. The door opens and disposes it.</summary>
+    public abstract CallMemory Memory { get; }
 
     public IRpcSerializer Serializer { get; protected set; } = null!;
 

@@ -80,6 +80,9 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     public void Detach() => _call = null;
 
+    /// <summary>Lets go of the request and the serialized response, so that a slow caller doesn't keep their objects alive.</summary>
+    public abstract void DropMessages();
+
     /// <summary>Serializes the response; writes nothing for a method that streams its response.</summary>
     public void WriteResponse(IRpcSerializer serializer, PooledBufferWriter output) =>
         WriteResponse(serializer, output, PayloadCompression.None, int.MaxValue);
@@ -120,6 +123,12 @@ internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, 
             ? throw new InvalidOperationException(
                 $"The response stream of {Method} was sent. On a server, a filter can set context.Response instead of calling next, but not after it.")
             : (TResponse)value!;
+    }
+
+    public override void DropMessages()
+    {
+        TypedRequest = default!;
+        TypedResponse = default;
     }
 
     public override (int Length, FrameFlags Flags) WriteResponse(

@@ -1,6 +1,7 @@
 using RpcNet.ArgumentValidation;
 using RpcNet.Descriptions.Internal;
 using RpcNet.Framing;
+using RpcNet.Memory;
 
 namespace RpcNet.Server.Internal;
 
@@ -13,6 +14,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     public bool IsBuiltIn { get; } = BuiltInServices.Contains(descriptor);
 
     public MethodLoad Load { get; } = new();
+
+    public MethodMemory Memory { get; } = new();
 
     /// <summary>Returns the queue in which a call gets its slot; null without a stated limit.</summary>
     public Func<RpcCallContext, SlotQueue?>? FindSlots { get; set; }

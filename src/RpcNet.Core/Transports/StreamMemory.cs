@@ -1,0 +1,35 @@
+using RpcNet.Memory;
+
+namespace RpcNet.Transports;
+
+/// <summary>When and how an engine gives up one direction of a stream for lack of memory. The connection goes on.</summary>
+internal static class StreamMemory
+{
+    /// <summary>LIMIT_EXCEEDED of rpcnet/1, which a client reports as ResourceExhausted.</summary>
+    public const long ErrorCode = 3;
+
+    /// <summary>The request of a small call.</summary>
+    private const int SparedCallBytes = 16 << 10;
+
+    /// <summary>A lane or a relay carries many calls. Its reader only falls this far behind if a peer has stopped reading.</summary>
+    private const int SparedSharedBytes = 256 << 10;
+
+    /// <summary>Whether a stream with this much unread data must fail. A window that was granted can't be taken back.</summary>
+    /// <param name="readsInline">See <see cref="ITransportStream.AllowInlineReads"/>.</param>
+    public static bool MustDrop(MemoryBudget budget, long unread, bool isBidirectional, bool readsInline)
+    {
+        if (readsInline)
+        {
+            return unread > SparedSharedBytes && budget.IsExhausted(unread);
+        }
+
+        // RpcNet reads the other unidirectional streams at once.
+        return isBidirectional && unread > SparedCallBytes && budget.IsExhausted(unread);
+    }
+
+    /// <param name="cause">Null after <see cref="MustDrop"/>.</param>
+    public static TransportException CreateFailure(OutOfMemoryException? cause = null) => new(
+        TransportError.Internal,
+        "This process has no memory for the stream's data.",
+        innerException: cause ?? (Exception)new MemoryExhaustedException());
+}

@@ -1,0 +1,24 @@
+using RpcNet.Memory;
+
+namespace RpcNet.Transports.Ngtcp2.Internal.Buffers;
+
+/// <summary>Rents the chunks of one connection, and counts them against the memory budget until it's disposed.</summary>
+internal sealed class ChunkAccount(ChunkPool pool, MemoryBudget budget) : IDisposable
+{
+    private readonly MemoryAccount _memory = new(budget);
+
+    public Chunk Rent()
+    {
+        var chunk = pool.Rent();
+        _memory.Add(Chunk.Size);
+        return chunk;
+    }
+
+    public void Return(Chunk chunk)
+    {
+        _memory.Add(-Chunk.Size);
+        pool.Return(chunk);
+    }
+
+    public void Dispose() => _memory.Dispose();
+}
