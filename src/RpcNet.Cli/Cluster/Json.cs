@@ -77,6 +77,7 @@ internal static class Json
             Callers = traffic.Callers?.Select(Of),
             traffic.UnmeasuredCallers,
             summary.Capacity,
+            Memory = view.Members.Values.Where(static m => m.Memory is not null).ToDictionary(static m => m.Id, static m => m.Memory),
             summary.Canary,
             view.Last.Cluster,
             view.Last.Environment,

@@ -100,14 +100,15 @@ internal static class TopCommand
     private static Table ByMember(ClusterView view, Traffic traffic)
     {
         var (total, byMember) = (new CallTotals(traffic.Methods).Calls, traffic.Methods.ToLookup(static m => m.Member, StringComparer.Ordinal));
-        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT", "ROLE");
+        var table = new Table("MEMBER", "STATE", "CALLS/S", "SHARE", "ERRORS/S", "P50", "P99", "IN FLIGHT", "ROLE", "MEMORY");
         foreach (var (member, row) in view.Members.Values.Where(static m => m.State != MemberState.Failed).Select(m => (Member: m, Row: new CallTotals(byMember[m.Id])))
             .OrderByDescending(static m => m.Row.Calls).ThenBy(static m => m.Member.Name, StringComparer.Ordinal))
         {
             var share = total == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{100 * row.Calls / total:0} %");
             table.Add(
                 member.Name, Words.StateOf(member), Words.Rate(row.Calls), share, Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99),
-                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?", MemberConditions.RoleOf(member.Tags));
+                member.InFlight?.ToString(CultureInfo.InvariantCulture) ?? "?", MemberConditions.RoleOf(member.Tags),
+                member.Memory is { } memory ? $"{memory.UsedMiB}/{memory.BudgetMiB} MiB" : null);
         }
 
         return table;

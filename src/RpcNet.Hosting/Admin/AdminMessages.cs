@@ -197,6 +197,10 @@ internal sealed record MemberInfo
     public string? Zone => TagText.Find(Tags, "zone");
 
     public ExpectedMember Expect(string? cluster) => new(Id, cluster, NamesItself);
+
+    /// <summary>Null unless calls are being measured, and for members before 0.5.</summary>
+    [Key(25)]
+    public MemoryInfo? Memory { get; init; }
 }
 
 /// <summary>A method's <see cref="RpcNet.Server.Internal.MethodLoad"/> at one member.</summary>
@@ -206,6 +210,9 @@ internal sealed record LoadInfo(
     [property: Key(2)] int Waiting,
     [property: Key(3)] int? Slots,
     [property: Key(4)] bool IsOverloaded);
+
+/// <summary>The use of a memory budget. Whole mebibytes keep small changes from causing updates.</summary>
+internal sealed record MemoryInfo([property: Key(0)] long UsedMiB, [property: Key(1)] long BudgetMiB);
 
 internal sealed record CanaryInfo([property: Key(0)] string Tags, [property: Key(1)] double Percent);
 

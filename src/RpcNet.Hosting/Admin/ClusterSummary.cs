@@ -18,6 +18,9 @@ internal sealed class ClusterSummary(ClusterView view)
     [
         .. view.Failing.Describe(view.Last.Time, view.GetName).Take(MaxProblemsOfAKind),
         .. Capacity.Where(static c => c.OverloadedAt.Count > 0).Select(static c => c.DescribeOverload()).Take(MaxProblemsOfAKind),
+        .. view.Members.Values.Where(static m => m.Memory?.UsedMiB >= m.Memory?.BudgetMiB)
+            .Select(static m => $"{m.Name} refuses large calls, because its memory budget is full")
+            .Order(StringComparer.Ordinal).Take(MaxProblemsOfAKind),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
         .. Singletons.Select(static s => s.Problem).OfType<string>(),

@@ -28,6 +28,7 @@ internal static class AdminRegistration
             p.GetClock())
         {
             Singletons = p.GetRequiredService<HostedSingletons>().All,
+            Memory = p.GetRequiredService<RpcNetSettings>().Memory,
             FindCanary = p.GetRequiredService<CanarySetting>().Find,
             Hub = p.GetService<AgentHub>(),
             Topics = p.GetRequiredService<TopicServer>(),

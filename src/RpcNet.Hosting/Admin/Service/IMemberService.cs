@@ -102,6 +102,10 @@ internal sealed record MemberReport
 
     [Key(18)]
     public CanaryInfo? Canary { get; init; }
+
+    /// <inheritdoc cref="MemberInfo.Memory"/>
+    [Key(19)]
+    public MemoryInfo? Memory { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>

@@ -8,6 +8,7 @@ using RpcNet.Cluster.Leases;
 using RpcNet.Cluster.Topics;
 using RpcNet.Diagnostics;
 using RpcNet.Input;
+using RpcNet.Memory;
 
 namespace RpcNet.Hosting.Admin;
 
@@ -26,6 +27,8 @@ internal sealed class MemberService(
     public Func<CanaryRule?>? FindCanary { get; init; }
 
     public TopicServer? Topics { get; init; }
+
+    public required MemoryBudget Memory { get; init; }
 
     public AgentHub? Hub { get; init; }
 
@@ -63,6 +66,7 @@ internal sealed class MemberService(
             Loads = meter.ReadLoads(),
             MissedRoles = journal.History.FindMissedRoles(time.GetUtcNow() - Journal.Retention),
             Canary = FindCanary?.Invoke() is { } canary ? new CanaryInfo(canary.Tags, canary.Percent) : null,
+            Memory = request.Traffic ? new MemoryInfo(Memory.Used >> 20, Memory.Limit >> 20) : null,
             TopicProblem = Topics?.Problem,
             Singletons = Singletons.Count == 0 ? null
                 : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],

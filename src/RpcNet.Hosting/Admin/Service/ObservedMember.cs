@@ -73,6 +73,7 @@ internal sealed class ObservedMember(ClusterMember member)
             RpcNetVersion = report?.RpcNetVersion,
             Problem = Problem,
             Canary = live?.Canary,
+            Memory = live?.Memory,
             TopicProblem = live?.TopicProblem,
             Singletons = KeepIfEqual(Info.Singletons, report?.Singletons),
             Loads = KeepIfEqual(Info.Loads, live?.Loads),
