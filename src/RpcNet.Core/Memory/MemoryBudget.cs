@@ -13,7 +13,7 @@ internal sealed class MemoryBudget(long limit, long heapLimit, Func<long> measur
     public const int TightBufferBytes = 32 << 10;
 
     /// <summary>The default budget is this part of the heap. The application and the garbage collector need the rest.</summary>
-    private const int HeapPart = 3;
+    private const int HeapPart = 4;
 
     /// <summary>A method is light while all of its calls hold less than this part of the budget.</summary>
     private const int LightMethodPart = 64;
@@ -86,7 +86,7 @@ internal sealed class MemoryBudget(long limit, long heapLimit, Func<long> measur
     /// <param name="own">What the call holds.</param>
     /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
     public bool IsExhausted(long own = 0) =>
-        Used - own >= limit + (2 * Reserve) && measureHeap() + Volatile.Read(ref _native) >= heapLimit / 2;
+        Used - own >= limit + (2 * Reserve) && measureHeap() + Volatile.Read(ref _native) >= heapLimit / 8 * 3;
 
     /// <summary>Returns how far a stream's window may exceed the guaranteed one.</summary>
     /// <param name="own">How far it does now.</param>
