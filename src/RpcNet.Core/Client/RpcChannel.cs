@@ -17,6 +17,10 @@ namespace RpcNet.Client;
 /// balances the calls, avoids servers that fail, and retries a failed call on another server if that can't run the call twice.
 /// </para>
 /// <para>All members may be called concurrently. A process needs only one channel per target.</para>
+/// <para>
+/// Dispose the channel when you're done. Otherwise its connections stay open until a garbage collection finds that the channel, its
+/// clients and its calls are no longer in use.
+/// </para>
 /// </remarks>
 public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
 {
@@ -24,6 +28,10 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     private readonly ChannelInvoker _invoker;
     private readonly EndpointSelector _selector;
     private readonly SubchannelPool _subchannels;
+    private readonly Lock _gate = new();
+    private EventHandler<RpcChannelStateChange>? _stateChanged;
+    private bool _isSubscribed;
+    private bool _isClosed;
 
     /// <summary>Creates a channel. It doesn't connect yet.</summary>
     /// <param name="transport">The QUIC engine.</param>
@@ -47,10 +55,9 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         random ??= new Random(unchecked((int)time.GetTimestamp()));
         Target = options.Target;
         _subchannels = Target.Subchannels ?? CreateSubchannels(transport, options, logger, time, random);
-        _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateEndpoints(transport, options, logger, time, random).CreateSelector(Target.Name);
+        _selector = Target.CreateSelector?.Invoke(options.Balancing) ?? CreateSelector(transport, options, logger, time, random);
         _context = new ChannelContext(_selector, _subchannels, options, logger);
         _invoker = new ChannelInvoker(_context);
-        _subchannels.StateChanged += OnStateChanged;
         if (Target.Subchannels is null)
         {
             _subchannels.Follow(_selector.Pool);
@@ -58,7 +65,27 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     }
 
     /// <summary>Raised when a connection to one of the target's servers changes its state. Handlers must not block.</summary>
-    public event EventHandler<RpcChannelStateChange>? StateChanged;
+    /// <remarks>A connected channel that has a handler stays open until it's disposed.</remarks>
+    public event EventHandler<RpcChannelStateChange>? StateChanged
+    {
+        add
+        {
+            lock (_gate)
+            {
+                _stateChanged += value;
+                UpdateSubscription();
+            }
+        }
+
+        remove
+        {
+            lock (_gate)
+            {
+                _stateChanged -= value;
+                UpdateSubscription();
+            }
+        }
+    }
 
     /// <summary>Raised for each decision about the target's servers, while the call waits.</summary>
     internal event Action<RoutingDecision>? DecisionMade
@@ -180,14 +207,11 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
         return _selector.Pool.Resolved.WaitAsync(cancellationToken);
     }
 
-    private EndpointPool CreateEndpoints(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random)
+    private EndpointSelector CreateSelector(ITransport transport, RpcChannelOptions options, ILogger logger, TimeProvider time, Random random)
     {
         var endpoints = new EndpointPool(
             Target.Name, options.Balancing ?? new RpcBalancingOptions(), time, new RandomSource((ulong)random.NextInt64()), logger, localZone: () => options.Zone);
         endpoints.FindCanary = options.FindCanary;
-
-        // With subsets, callers would disagree about the owner of a key, and some would know no canary.
-        (Target.Resolver as ISubsetResolver)?.NeedsAll = () => _selector.HasStickyKeys || options.FindCanary?.Invoke() is not null;
         if (Target.EndPoint is IPEndPoint address)
         {
             endpoints.Fix(address);
@@ -207,39 +231,46 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
             endpoints.Follow(Target.Resolver ?? new DnsResolver((DnsEndPoint)Target.EndPoint!, transport, time), _subchannels.IsConnected);
         }
 
-        return endpoints;
+        var selector = endpoints.CreateSelector(Target.Name);
+
+        // With subsets, callers would disagree about the owner of a key, and some would know no canary.
+        // The delegate must not capture the channel, or the resolver would keep the channel alive.
+        (Target.Resolver as ISubsetResolver)?.NeedsAll = () => selector.HasStickyKeys || options.FindCanary?.Invoke() is not null;
+        return selector;
     }
 
     private void OnStateChanged(RpcEndpoint endpoint, RpcChannelStateChange change)
     {
-        _context.ConnectionsChanged.Raise();
-        if (StateChanged is { } handlers && Endpoints.Contains(endpoint))
+        if (_stateChanged is { } handlers && Endpoints.Contains(endpoint))
         {
             handlers(this, change);
         }
     }
 
-    private async ValueTask CloseAsync(string? reason)
+    private ValueTask CloseAsync(string? reason)
     {
-        if (_context.TryClose(reason))
+        lock (_gate)
         {
-            _context.ConnectionsChanged.Raise();
+            _isClosed = true;
+            UpdateSubscription();
+        }
+
+        return _context.Lifetime.CloseAsync(reason);
+    }
+
+    /// <summary>The subscription keeps the channel alive, so it exists only while there are handlers. Called under the lock.</summary>
+    private void UpdateSubscription()
+    {
+        var isNeeded = _stateChanged is not null && !_isClosed;
+        if (isNeeded && !_isSubscribed)
+        {
+            _subchannels.StateChanged += OnStateChanged;
+        }
+        else if (!isNeeded && _isSubscribed)
+        {
             _subchannels.StateChanged -= OnStateChanged;
-            _selector.Pool.Release(_selector);
         }
 
-        if (Target.Subchannels is null)
-        {
-            await _subchannels.CloseAsync(reason).ConfigureAwait(false);
-        }
-        else
-        {
-            _subchannels.Recall(static call => call.IsOrphaned, reason);
-        }
-
-        if (Target.CreateSelector is null)
-        {
-            await _selector.Pool.DisposeAsync().ConfigureAwait(false);
-        }
+        _isSubscribed = isNeeded;
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using RpcNet.Balancing;
+using RpcNet.Client.Internal;
 using RpcNet.Lifetime;
 using RpcNet.Memory;
 using RpcNet.Resolvers;
@@ -159,6 +160,9 @@ public sealed class RpcChannelOptions
 
     /// <summary>Null unless the target's servers are agents.</summary>
     internal AgentBorder? AgentBorder { get; init; }
+
+    /// <summary>Where the channel is counted.</summary>
+    internal OpenChannels OpenChannels { get; init; } = OpenChannels.OfProcess;
 
     /// <summary>The server, in options that <see cref="For"/> returned.</summary>
     internal EndPoint EndPoint { get; private set; } = null!;

@@ -57,6 +57,9 @@ internal sealed class EndpointPool : IAsyncDisposable
         All = new TargetHealth(this, name, filter: null, options, logger);
         _targets = [All];
         _resolution = new ResolverLoop(this, logger);
+
+        // The caller's context may refer to the channel, which the timer must not keep alive.
+        using var flow = ExecutionContext.SuppressFlow();
         _timer = time.CreateTimer(static pool => ((EndpointPool)pool!).OnTick(), this, Timeout.InfiniteTimeSpan, TickInterval);
     }
 

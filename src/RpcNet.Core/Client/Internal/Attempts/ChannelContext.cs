@@ -36,6 +36,7 @@ internal sealed class ChannelContext
         SlotLines = new SlotLines(this, subchannels);
         Picker = new ServerPicker(selector, subchannels, Recorder.Unimplemented, Recorder.Outage, SlotLines);
         Telemetry = new ClientTelemetry(options.Target.Name, options.Target.EndPoint, options.Host, Time, logger);
+        Lifetime = new ChannelLifetime(this, subchannels, options, logger);
     }
 
     /// <summary>The method of a call that only connects.</summary>
@@ -82,6 +83,8 @@ internal sealed class ChannelContext
     public Signal ConnectionsChanged { get; } = new();
 
     public ClientTelemetry Telemetry { get; }
+
+    public ChannelLifetime Lifetime { get; }
 
     public bool IsClosed => _closure is not null;
 

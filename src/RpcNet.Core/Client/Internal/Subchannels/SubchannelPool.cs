@@ -59,6 +59,9 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
 
     public bool IsConnected(RpcEndpoint endpoint) => Find(endpoint) is { IsConnected: true };
 
+    /// <summary>Whether a call is running on a connection that takes new calls.</summary>
+    public bool HasWaitingCalls() => _leases.Values.SelectMany(static l => l.Subchannel.Connections).Any(static c => c.HasWaitingCalls());
+
     /// <summary>Returns the subchannel of an endpoint, which stays open until the result is disposed.</summary>
     /// <exception cref="RpcFaultException">Unavailable, nothing was sent: the endpoint has been removed.</exception>
     /// <exception cref="ObjectDisposedException">The pool has been disposed.</exception>
@@ -112,6 +115,8 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
             var lease = _leases.GetOrAdd(endpoint, e => new SubchannelLease(create(e, change => StateChanged?.Invoke(e, change))));
             if (_leases.Count > 1)
             {
+                // The caller's context may refer to the channel, which the timer must not keep alive.
+                using var flow = ExecutionContext.SuppressFlow();
                 _timer ??= time.CreateTimer(_ => CloseIdle(), null, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1));
             }
 
