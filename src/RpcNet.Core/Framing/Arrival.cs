@@ -60,15 +60,10 @@ internal sealed class Arrival(ConnectionArrivals connection, ITransportStream st
     /// <summary>Why the server gave up on the message; null while it hasn't.</summary>
     public RpcFaultException? Refusal { get; set; }
 
-    /// <summary>Waits until there is memory for a frame. Does nothing if the frame has it already.</summary>
+    /// <summary>Waits until there is memory for a frame.</summary>
     /// <exception cref="RpcFaultException">ResourceExhausted: there is none.</exception>
     public ValueTask BeginAsync(int frameBytes, bool isRequest, CancellationToken cancellationToken)
     {
-        if (Bytes != 0)
-        {
-            return default;
-        }
-
         IsRequest = isRequest;
         return Connection.All.BeginAsync(this, frameBytes, cancellationToken);
     }

@@ -27,6 +27,9 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     private bool _reading;
     private Arrival? _arrival;
 
+    // What an arriving item will soon take, as a frame and as an object. It counts early, so that new calls leave room for it.
+    private long _expected;
+
     /// <summary>The largest payload of the next frames.</summary>
     public int MaxPayloadBytes { get; set; } = maxPayloadBytes;
 
@@ -114,9 +117,10 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         Frame frame;
         while (!TryRead(out frame))
         {
-            if (Arrivals is not null && FrameBytes is > BufferSize and var bytes)
+            if (Arrivals is not null && _arrival is not { Bytes: > 0 } && FrameBytes is > BufferSize and var bytes)
             {
                 _arrival ??= new Arrival(Arrivals, stream);
+                Memory?.Set(ref _expected, 2 * Math.Min(bytes, ReadAheadBufferSize));
                 await _arrival.BeginAsync(bytes, isRequest: false, cancellationToken).ConfigureAwait(false);
             }
 
@@ -133,27 +137,23 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             }
         }
 
+        Memory?.Set(ref _expected, 0);
         _arrival?.End();
         return frame;
     }
 
-    /// <summary>Waits until a call's request may be read. Returns whether it needs a large buffer.</summary>
+    /// <summary>Waits until a call's request, whose header has arrived, may be read.</summary>
     /// <exception cref="RpcFaultException">ResourceExhausted: too many messages are arriving.</exception>
-    public async ValueTask<bool> WaitForRequestTurnAsync(CancellationToken cancellationToken)
+    public ValueTask WaitForRequestTurnAsync(CancellationToken cancellationToken)
     {
-        if (!await WaitForHeaderAsync(cancellationToken).ConfigureAwait(false))
-        {
-            return false;
-        }
-
         Validate(FrameHeader.Read(_buffer.AsSpan(_start)));
-        if (Arrivals is not null && FrameBytes > Math.Max(BufferSize, _end - _start))
+        if (Arrivals is null || FrameBytes <= Math.Max(BufferSize, _end - _start))
         {
-            _arrival = new Arrival(Arrivals, stream);
-            await _arrival.BeginAsync(FrameBytes, isRequest: true, cancellationToken).ConfigureAwait(false);
+            return default;
         }
 
-        return FrameBytes > ReadAheadBufferSize;
+        _arrival = new Arrival(Arrivals, stream);
+        return _arrival.BeginAsync(FrameBytes, isRequest: true, cancellationToken);
     }
 
     /// <summary>Gives up a large buffer before user code gets its message, which may take long. The last frame becomes invalid.</summary>
@@ -238,8 +238,8 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         }
     }
 
-    /// <summary>The length of the next frame with its header; 0 until the header has arrived. <see cref="TryRead"/> has checked it.</summary>
-    private int FrameBytes => _end - _start < FrameHeader.Size
+    /// <summary>The length of the next frame with its header; 0 until the header has arrived. <see cref="TryRead"/> checks it.</summary>
+    public int FrameBytes => _end - _start < FrameHeader.Size
         ? 0
         : FrameHeader.LengthFieldSize + (int)FrameHeader.Read(_buffer.AsSpan(_start)).Length;
 

@@ -165,7 +165,7 @@ internal sealed class StreamFrameWriter(
                     // Before the first item, the source may be sending its metadata from this buffer.
                     if (hasBegun)
                     {
-                        _buffer.Reset(IdleBytes);
+                        _buffer.Reset(keep: 0);
                     }
 
                     more = await (abandonSource ? moving.WaitAsync(cancellationToken) : moving).ConfigureAwait(false);

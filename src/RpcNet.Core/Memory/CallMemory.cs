@@ -12,11 +12,17 @@ internal sealed class CallMemory : MemoryCounter
     private MemoryAccount _caller = null!;
     private MethodMemory? _method;
     private long _round;
+    private long _bytesAtStart;
+    private bool _isStarting;
+    private bool _isStream;
 
     public override MemoryBudget Budget => _caller.Budget;
 
     /// <summary>Whether the budget lets the call start. A call whose method isn't known yet counts as heavy.</summary>
     public bool IsAdmissible => !Budget.IsFull || Budget.Admits(Bytes, _caller.Bytes, MethodBytes);
+
+    /// <inheritdoc cref="MethodMemory.IsLarge"/>
+    public bool IsOfLargeMethod => _method!.IsLarge;
 
     private long MethodBytes => _method?.Bytes ?? long.MaxValue;
 
@@ -39,15 +45,18 @@ internal sealed class CallMemory : MemoryCounter
         }
     }
 
+    /// <summary>Starts a unary call that is expected to be small.</summary>
+    public void Start() => Start(round: 0, isStream: false);
+
     /// <inheritdoc cref="MethodMemory.TryStart"/>
-    public bool TryStartStream(long round)
+    public bool TryStart(long round, bool isStream)
     {
         if (!_method!.TryStart(round, Budget))
         {
             return false;
         }
 
-        _round = round;
+        Start(round, isStream);
         return true;
     }
 
@@ -55,7 +64,7 @@ internal sealed class CallMemory : MemoryCounter
     public void OnItem<T>(in T item)
     {
         // A Stream begins with an empty chunk, which says nothing.
-        if (_round != 0 && item is not RpcStreamChunk { Bytes.IsEmpty: true })
+        if (_isStarting && item is not RpcStreamChunk { Bytes.IsEmpty: true })
         {
             EndStart();
         }
@@ -73,11 +82,28 @@ internal sealed class CallMemory : MemoryCounter
     {
         _caller.Add(after - before);
         _method?.Add(after - before);
-        if (after == 0 && _round != 0)
+        var hasLargeResponse = !_isStream && after - _bytesAtStart >= MethodMemory.LargeBytes;
+        var hasEnded = after == 0;
+        if (_isStarting && (hasLargeResponse || hasEnded))
         {
             EndStart();
         }
     }
 
-    private void EndStart() => _method!.OnStarted(Interlocked.Exchange(ref _round, 0));
+    private void Start(long round, bool isStream)
+    {
+        _round = round;
+        _isStream = isStream;
+        _bytesAtStart = Bytes;
+        _isStarting = true;
+    }
+
+    private void EndStart()
+    {
+        // A stream's two directions can get here together.
+        if (Interlocked.Exchange(ref _isStarting, false))
+        {
+            _method!.OnSizeKnown(_round, growth: Bytes - _bytesAtStart);
+        }
+    }
 }

@@ -18,46 +18,56 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
     private readonly long _created = time.GetTimestamp();
 
     /// <summary>Returns why a new call can't start, or null. It runs no user code.</summary>
-    public RpcFaultException? FindRefusal(CallMemory call)
+    public RpcFaultException? FindRefusal(CallMemory call) => call.IsAdmissible ? null : Refuse(call.Budget);
+
+    /// <summary>
+    /// As <see cref="FindRefusal"/>, but a burst of calls that may be large starts in groups. A call holds almost nothing at
+    /// first, so thousands could otherwise be admitted before the first one fills its buffers.
+    /// </summary>
+    public ValueTask<RpcFaultException?> EnterAsync(CallMemory call, bool isStream, CancellationToken cancellationToken)
     {
-        if (call.IsAdmissible)
+        if (isStream || call.IsOfLargeMethod)
         {
-            return null;
+            return EnterInGroupsAsync(call, isStream, cancellationToken);
         }
 
+        call.Start();
+        return new(FindRefusal(call));
+    }
+
+    private async ValueTask<RpcFaultException?> EnterInGroupsAsync(CallMemory call, bool isStream, CancellationToken cancellationToken)
+    {
+        var arrived = time.GetTimestamp();
+        while (call.IsAdmissible)
+        {
+            var hasStarted = call.TryStart(round: 1 + (long)(time.GetElapsedTime(_created) / Round), isStream);
+            if (hasStarted)
+            {
+                return null;
+            }
+
+            if (time.GetElapsedTime(arrived) >= LongestWait)
+            {
+                return call.IsOfLargeMethod ? Refuse(call.Budget) : null;
+            }
+
+            await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+        }
+
+        return Refuse(call.Budget);
+    }
+
+    private RpcFaultException Refuse(MemoryBudget budget)
+    {
         if (_log.ShouldLog(out var suppressed))
         {
-            _ = LogAsync(call.Budget.Used, call.Budget.Limit, suppressed);
+            _ = LogAsync(budget.Used, budget.Limit, suppressed);
         }
 
         return new RpcFaultException(RpcStatusCode.ResourceExhausted, "The server's memory budget is full. Try again later.")
         {
             MayHaveExecuted = false,
         };
-    }
-
-    /// <summary>
-    /// As <see cref="FindRefusal"/>, but a burst of streams starts in groups. A stream holds almost nothing at first, so
-    /// thousands could otherwise be admitted before the first one fills its buffers.
-    /// </summary>
-    public async ValueTask<RpcFaultException?> EnterStreamAsync(CallMemory call, CancellationToken cancellationToken)
-    {
-        var arrived = time.GetTimestamp();
-        while (true)
-        {
-            if (FindRefusal(call) is { } refusal)
-            {
-                return refusal;
-            }
-
-            var hasStarted = call.TryStartStream(round: 1 + (long)(time.GetElapsedTime(_created) / Round));
-            if (hasStarted || time.GetElapsedTime(arrived) >= LongestWait)
-            {
-                return null;
-            }
-
-            await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
-        }
     }
 
     private async Task LogAsync(long used, long limit, long suppressed)
@@ -68,7 +78,7 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
     }
 
     [LoggerMessage(1137, LogLevel.Warning,
-        "Refused a call because RpcNet holds {Used} bytes, and its memory budget is {Limit} (RpcNet:MemoryBudgetBytes). Look for slow "
+        "Refused a call for lack of memory. Calls hold {Used} bytes of a budget of {Limit} (RpcNet:MemoryBudgetBytes). Look for slow "
         + "callers or handlers, or give the process more memory ({Suppressed} similar messages suppressed)")]
     private static partial void LogMemoryFull(ILogger logger, long used, long limit, long suppressed);
 }

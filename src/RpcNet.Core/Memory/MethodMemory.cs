@@ -1,25 +1,32 @@
 namespace RpcNet.Memory;
 
-/// <summary>What all calls of a method hold, and how many of its streams have yet to show their size. Thread-safe.</summary>
+/// <summary>What all calls of a method hold, and how many of them have yet to show their size. Thread-safe.</summary>
 internal sealed class MethodMemory
 {
-    /// <summary>What a stalled transfer holds while the budget is tight: a window, a frame and an item of 64 KiB each.</summary>
-    private const int ExpectedStreamBytes = 192 << 10;
+    /// <summary>A call is large if it grows by this much after its start.</summary>
+    public const int LargeBytes = 64 << 10;
 
-    /// <summary>Keeps light methods going when the budget is full.</summary>
-    private const int MinStarting = 32;
+    /// <summary>What a stalled transfer holds, rounded up: a window, a frame and an item of 64 KiB each.</summary>
+    private const int TransferBytes = 256 << 10;
+
+    /// <summary>Starting calls always get this part of the budget, which keeps light callers going when it's full.</summary>
+    private const int SmallestPart = 8;
 
     private readonly Lock _gate = new();
     private long _bytes;
+    private long _lastGrowth;
     private long _round;
     private int _starting;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>Whether the last call that has shown its size was large.</summary>
+    public bool IsLarge => Volatile.Read(ref _lastGrowth) >= LargeBytes;
+
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
-    /// <summary>Counts a stream as starting, unless the starting streams could fill the rest of the budget.</summary>
-    /// <param name="round">Grows with time, from 1. Streams of earlier rounds no longer count: they have turned out to be quiet.</param>
+    /// <summary>Counts a call as starting, unless the starting calls could fill the rest of the budget.</summary>
+    /// <param name="round">Grows with time, from 1. Calls of earlier rounds no longer count: they have turned out to be quiet.</param>
     public bool TryStart(long round, MemoryBudget budget)
     {
         lock (_gate)
@@ -30,7 +37,8 @@ internal sealed class MethodMemory
                 _starting = 0;
             }
 
-            if (_starting >= Math.Max(MinStarting, (budget.Limit - budget.Used) / ExpectedStreamBytes))
+            var room = Math.Max(budget.Limit / SmallestPart, budget.Limit - budget.Used);
+            if (_starting * Math.Max(TransferBytes, _lastGrowth) >= room)
             {
                 return false;
             }
@@ -40,11 +48,20 @@ internal sealed class MethodMemory
         }
     }
 
-    public void OnStarted(long round)
+    /// <summary>A call has shown its size.</summary>
+    /// <param name="round">In which it started; 0 if it didn't count as starting.</param>
+    /// <param name="growth">What it has added since its start.</param>
+    public void OnSizeKnown(long round, long growth)
     {
+        if (round == 0 && growth < LargeBytes)
+        {
+            return;
+        }
+
         lock (_gate)
         {
-            if (round == _round)
+            _lastGrowth = growth;
+            if (round != 0 && round == _round)
             {
                 _starting--;
             }

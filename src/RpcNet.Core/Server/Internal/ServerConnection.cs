@@ -15,7 +15,7 @@ namespace RpcNet.Server.Internal;
 /// <summary>One connection of a server, from its control stream to its end.</summary>
 internal sealed partial class ServerConnection : IMeasuredConnection
 {
-    /// <summary>An idle connection takes about 48 KiB from the heap, of which the budget is a third.</summary>
+    /// <summary>An idle connection takes about 48 KiB. Only a part counts, since the budget is only a part of the heap.</summary>
     private const int IdleBytes = 16 << 10;
 
     // Small, since every idle connection has them.

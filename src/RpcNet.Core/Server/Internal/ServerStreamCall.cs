@@ -50,11 +50,11 @@ internal sealed class ServerStreamCall : ServerCall
         Frame frame;
         try
         {
-            var isLarge = await reader.WaitForRequestTurnAsync(connection.CallsEnded).ConfigureAwait(false);
-            if (isLarge && connection.Server.Dispatcher.Memory.FindRefusal(memory) is { } full)
-            {
-                throw full;
-            }
+            // A large request is refused before its bytes are read. The budget can fill while it waits for its turn.
+            await reader.WaitForHeaderAsync(connection.CallsEnded).ConfigureAwait(false);
+            ThrowIfNoRoom(connection, reader, memory);
+            await reader.WaitForRequestTurnAsync(connection.CallsEnded).ConfigureAwait(false);
+            ThrowIfNoRoom(connection, reader, memory);
 
             frame = await reader.ReadAsync(connection.CallsEnded).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A call's stream ended before its request.");
@@ -242,11 +242,14 @@ internal sealed class ServerStreamCall : ServerCall
     {
         try
         {
-            await _writer.FlushAsync(endStream: true, Connection.CallsEnded).ConfigureAwait(false);
+            // The input is dropped at once, because the flush can take as long as the client likes.
+            var flushing = _writer.FlushAsync(endStream: true, Connection.CallsEnded);
             if (!_hasAllItems)
             {
                 _stream.AbortRead(RpcErrorCode.NoError);
             }
+
+            await flushing.ConfigureAwait(false);
         }
         catch (Exception e) when (e is TransportException or OperationCanceledException)
         {
@@ -289,6 +292,14 @@ internal sealed class ServerStreamCall : ServerCall
         catch (RpcProtocolException e)
         {
             throw ToInputFault(e);
+        }
+    }
+
+    private static void ThrowIfNoRoom(ServerConnection connection, FrameReader reader, CallMemory memory)
+    {
+        if (reader.FrameBytes > MethodMemory.LargeBytes && connection.Server.Dispatcher.Memory.FindRefusal(memory) is { } refusal)
+        {
+            throw refusal;
         }
     }
 

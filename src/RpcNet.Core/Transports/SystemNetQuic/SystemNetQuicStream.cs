@@ -11,8 +11,8 @@ internal sealed class SystemNetQuicStream : ITransportStream
     // msquic buffers a write of any size if its send buffer has room, so only small writes are ever delayed.
     private const int LargestWrite = 64 * 1024;
 
-    // What a stream with unread data can hold: 64 KiB in .NET, and a window in msquic that has doubled twice.
-    private const int UnreadBytes = 320 * 1024;
+    // What a stream with unread data can hold: 64 KiB in .NET, and a window in msquic that has doubled once.
+    private const int UnreadBytes = 192 * 1024;
 
     private readonly SystemNetQuicConnection _connection;
     private readonly QuicStream _native;

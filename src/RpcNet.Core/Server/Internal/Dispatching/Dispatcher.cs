@@ -239,9 +239,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             return default;
         }
 
-        return call.Method.Descriptor.Kind == RpcMethodKind.Unary
-            ? new(Memory.FindRefusal(call.Memory))
-            : Memory.EnterStreamAsync(call.Memory, call.CancellationToken);
+        return Memory.EnterAsync(call.Memory, isStream: call.Method.Descriptor.Kind != RpcMethodKind.Unary, call.CancellationToken);
     }
 
     /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>
