@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -5,7 +6,10 @@ namespace RpcNet.Testing.InMemory;
 
 internal sealed partial class InMemoryStream
 {
-    private readonly ByteQueue _received = new();
+    /// <summary>The simulated network isn't part of any host's budget.</summary>
+    private static readonly MemoryAccount s_uncounted = new(MemoryBudget.Create(limit: null));
+
+    private readonly ByteQueue _received = new(s_uncounted);
     private long _unreported;
     private bool _finReceived;
     private bool _finRead;
