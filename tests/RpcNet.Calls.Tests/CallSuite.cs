@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
+using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Transports;
@@ -93,7 +94,9 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
     /// <summary>Starts a server on any port, or on the one given.</summary>
     private async Task ServeAsync(RpcServerOptions? options = null, int port = 0)
     {
-        Server = new RpcServer(new RpcServiceMap().AddService<IExchange>(Exchange).AddService<IBlobs>(Blobs).AddService<IDeclaringExchange>(Exchange).AddBuiltInServices(), options ?? new RpcServerOptions());
+        var services = new RpcServiceMap().AddService<IExchange>(Exchange).AddService<IBlobs>(Blobs).AddService<IDepot>(Depot)
+            .AddService<IDeclaringExchange>(Exchange).AddBuiltInServices();
+        Server = new RpcServer(services, options ?? new RpcServerOptions());
         Listener = Own(await RpcListener.StartAsync(
             target == TargetKind.Agents ? new AgentTransport(ServerTransport) : ServerTransport,
             new IPEndPoint(Address, port),
@@ -111,6 +114,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
         TimeSpan? idleTimeout = null,
         TimeSpan? connectTimeout = null,
         TimeSpan? pauseTimeout = null,
+        MemoryBudget? memory = null,
         bool hasIdentity = true) => Own(Task.Run(() => Targets.ConnectAsync(target, ClientTransport, endPoint ?? EndPoint, found => new RpcChannelOptions
         {
             Target = CreateTarget(endPoint ?? EndPoint) ?? found,
@@ -121,6 +125,7 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
                 SelectIdentity = () => hasIdentity ? TestCertificates.Shared.Client : null,
             },
             Filters = filters ?? [],
+            Memory = memory ?? MemoryBudget.Process,
             Compression = compression ?? new RpcCompressionOptions(),
             IdleTimeout = idleTimeout ?? TimeSpan.FromSeconds(20),
             KeepAliveInterval = (idleTimeout ?? TimeSpan.FromSeconds(4)) / 4,
@@ -130,13 +135,14 @@ public abstract partial class CallSuite(TargetKind target) : IAsyncLifetime
         }, _owned.Push)).Result);
 
     /// <summary>A loaded machine may hold up a side for longer than the default idle timeout.</summary>
-    private static TransportListenerOptions ToleratePauses(TransportListenerOptions options) => new()
+    private TransportListenerOptions ToleratePauses(TransportListenerOptions options) => new()
     {
         EndPoint = options.EndPoint,
         Tls = options.Tls,
         ApplicationProtocols = options.ApplicationProtocols,
         DefaultStreamErrorCode = options.DefaultStreamErrorCode,
         DefaultCloseErrorCode = options.DefaultCloseErrorCode,
+        Memory = Server.Options.Memory,
         IdleTimeout = TimeSpan.FromSeconds(20),
     };
 

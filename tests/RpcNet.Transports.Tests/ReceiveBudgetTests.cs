@@ -1,4 +1,5 @@
 using System.Net;
+using RpcNet.Memory;
 
 namespace RpcNet.Transports.Tests;
 
@@ -8,14 +9,45 @@ public sealed class ReceiveBudgetTests
     private const int StreamWindow = 1 << 20;
     private const int ConnectionWindow = 16 << 20;
 
-    private static readonly TransportListenerOptions Options = new()
+    private TransportListenerOptions Options { get; } = new()
     {
+        Memory = MemoryBudget.Create(1L << 40),
         EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
         ApplicationProtocols = [new("test")],
         Tls = new TlsServerOptions { SelectIdentity = _ => null },
         StreamReceiveWindow = StreamWindow,
         ConnectionReceiveWindow = ConnectionWindow,
     };
+
+    [Fact]
+    public void Windows_OfAllConnections_ShareAQuarterOfTheMemoryBudget()
+    {
+        var memory = Options.Memory = MemoryBudget.Create(48 << 20);
+        List<ReceiveBudget> connections = [];
+
+        Grow(streams: 100, TimeSpan.FromSeconds(5));
+        Assert.Equal(StreamWindow, Grow(streams: 1, TimeSpan.Zero));
+        Assert.Equal(Share, Grow(streams: 100, TimeSpan.Zero));
+        Assert.InRange(memory.Windows, 11 << 20, 12 << 20);
+
+        connections.ForEach(static c => c.Close());
+        Assert.Equal(0, memory.Windows);
+        memory.Add(24 << 20);
+        Assert.Equal(Share, Grow(streams: 1, TimeSpan.Zero));
+
+        int Grow(int streams, TimeSpan elapsed)
+        {
+            var allowance = 0;
+            for (var i = 0; i < streams; i++)
+            {
+                allowance = Share;
+                connections.Add(new ReceiveBudget(Options));
+                connections[^1].Renew(ref allowance, Share, elapsed: elapsed);
+            }
+
+            return allowance;
+        }
+    }
 
     [Fact]
     public void Renew_FirstRead_GivesTheWholeStreamWindow()
