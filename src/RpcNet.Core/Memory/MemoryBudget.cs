@@ -1,8 +1,8 @@
 namespace RpcNet.Memory;
 
 /// <summary>
-/// The total of what RpcNet holds for calls and peers, and the decisions that depend on it. Nothing waits for the budget
-/// while it runs, so the budget can't cause a deadlock. docs/internals/memory.md explains the levels. Thread-safe.
+/// The total of what RpcNet holds for calls and peers, and the decisions that depend on it. No running call waits for
+/// the budget, so the budget can't cause a deadlock. docs/internals/memory.md explains the levels. Thread-safe.
 /// </summary>
 /// <param name="limit">The budget.</param>
 /// <param name="heapLimit">The memory that the runtime allows the managed heap.</param>

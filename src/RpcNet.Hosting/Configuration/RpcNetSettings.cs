@@ -46,7 +46,7 @@ internal sealed class RpcNetSettings
     public RpcNetOptions Options { get; }
 
     /// <summary>The budget of the process, unless the settings state one for this host.</summary>
-    public MemoryBudget Memory { get; init; }
+    public MemoryBudget Memory { get; }
 
     public SettingOrigins Origins { get; }
 
