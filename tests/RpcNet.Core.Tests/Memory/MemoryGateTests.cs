@@ -28,7 +28,7 @@ public sealed class MemoryGateTests
         Open(47 * MiB);
         Assert.Null(_gate.FindRefusal(Open()));
 
-        Open(MiB);
+        Open(2 * MiB);
 
         Assert.False(_gate.FindRefusal(Open())!.MayHaveExecuted);
         Assert.Null(_gate.FindRefusal(Open(method: new())));
