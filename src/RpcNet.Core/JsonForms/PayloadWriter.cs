@@ -16,6 +16,7 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
 
     private readonly List<(string? Name, int Index)> _path = [];
     private readonly List<(int[] Indexes, JsonInputException Doubt)> _warnings = [];
+    private Dictionary<string, DiscriminatorIndex>? _indexes;
 
     /// <inheritdoc cref="JsonForm.Read"/>
     public delegate void Reader(ref Utf8JsonReader json, PayloadWriter payload);
@@ -85,6 +86,26 @@ internal sealed class PayloadWriter(ReadOnlyMemory<byte> source, JsonDialect dia
         var start = (int)json.TokenStartIndex;
         json.Skip();
         return source[start..(int)json.BytesConsumed];
+    }
+
+    /// <summary>Returns a new reader for the value at a position.</summary>
+    public Utf8JsonReader ReadAt(int position)
+    {
+        var json = new Utf8JsonReader(source.Span[position..], dialect.ReaderOptions);
+        json.Read();
+        return json;
+    }
+
+    public DiscriminatorIndex IndexOf(string discriminator)
+    {
+        _indexes ??= [];
+        if (!_indexes.TryGetValue(discriminator, out var index))
+        {
+            index = new DiscriminatorIndex(discriminator);
+            _indexes.Add(discriminator, index);
+        }
+
+        return index;
     }
 
     /// <inheritdoc cref="Decode"/>

@@ -86,32 +86,41 @@ internal sealed class UnionForm(string discriminator) : JsonForm
         }
     }
 
-    /// <summary>Reads ahead with a copy of the reader. Returns null without the property.</summary>
+    /// <summary>Returns null without the property.</summary>
     /// <param name="hasNamesake">Whether another property has the same name in another case. That one is a member.</param>
-    private Case? FindCase(Utf8JsonReader json, PayloadWriter payload, out bool hasNamesake)
+    private Case? FindCase(in Utf8JsonReader json, PayloadWriter payload, out bool hasNamesake)
     {
         Case? found = null;
         hasNamesake = false;
-        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        foreach (var (_, position) in payload.IndexOf(discriminator).Find(json))
         {
-            var property = payload.GetText(json);
-            json.Read();
-            if (property == discriminator)
+            if (position == DiscriminatorIndex.Namesake)
             {
-                payload.Enter(discriminator);
-                var name = found is null ? payload.GetText(json) : throw payload.Error(json.TokenStartIndex, payload.Dialect.Twice);
-                found = Array.Find(Cases, c => c.Name == name) ?? throw payload.Unexpected(json, Names, reason: "");
-                payload.Leave();
-            }
-            else
-            {
-                hasNamesake |= property.Equals(discriminator, StringComparison.OrdinalIgnoreCase);
+                hasNamesake = true;
+                continue;
             }
 
-            json.Skip();
+            payload.Enter(discriminator);
+            found = found is null ? ReadCase(position, payload) : throw payload.Error(position, payload.Dialect.Twice);
+            payload.Leave();
         }
 
         return found;
+    }
+
+    private Case ReadCase(int position, PayloadWriter payload)
+    {
+        var json = payload.ReadAt(position);
+        try
+        {
+            var name = payload.GetText(json);
+            return Array.Find(Cases, c => c.Name == name) ?? throw payload.Unexpected(json, Names, reason: "");
+        }
+        catch (JsonInputException e)
+        {
+            // This reader counts from the value, not from the beginning of the text.
+            throw payload.Error(position, e.Message);
+        }
     }
 
     /// <param name="Mark">The text or number that names it in JSON; null for the base type.</param>
