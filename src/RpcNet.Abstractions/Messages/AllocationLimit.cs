@@ -47,6 +47,20 @@ internal readonly ref struct AllocationLimit
             _ceiling = _outer;
         }
     }
+
+    /// <summary>Gives back what the thread has allocated until it's disposed. A check's garbage isn't part of the message.</summary>
+    public readonly ref struct Exemption()
+    {
+        private readonly long _start = GC.GetAllocatedBytesForCurrentThread();
+
+        public void Dispose()
+        {
+            if (_ceiling > 0)
+            {
+                _ceiling += GC.GetAllocatedBytesForCurrentThread() - _start;
+            }
+        }
+    }
 }
 
 /// <summary>A message has grown beyond a limit while it was converted.</summary>

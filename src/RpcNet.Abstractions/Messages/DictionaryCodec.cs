@@ -56,6 +56,10 @@ internal sealed class DictionaryCodec<T, TKey, TValue, TComparer>(
         var buckets = (target as Dictionary<TKey, TValue>)?.EnsureCapacity(items.Length)
             ?? (target as OrderedDictionary<TKey, TValue>)?.EnsureCapacity(items.Length);
         KeyComparer<TKey>.CheckCollisions<KeyValuePair<TKey, TValue>>(items, static p => p.Key, ComparerOf(target), buckets);
+        if (buckets is null)
+        {
+            KeyComparer<TKey>.CheckHiddenTable<KeyValuePair<TKey, TValue>>(items, static p => p.Key, ComparerOf(target));
+        }
     }
 
     private static Comparison<KeyValuePair<TKey, TValue>> ByKey(IComparer<TKey> comparer) => (a, b) => comparer.Compare(a.Key, b.Key);

@@ -5,9 +5,6 @@ namespace RpcNet.Messages;
 /// <summary>Compares the keys of received collections as their type does, and resists hash flooding.</summary>
 internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<T>
 {
-    /// <summary>The limit for the average number of keys with which a new key must be compared.</summary>
-    private const int MaxCollisions = 256;
-
     public bool Equals(T? x, T? y) => EqualityComparer<T>.Default.Equals(x, y);
 
     public int GetHashCode(T obj) => obj is null ? 0 : codec.Hash(obj);
@@ -15,7 +12,7 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
     /// <summary>Refuses keys that collide where no secret helps: in a type's own GetHashCode, or in a collection that the application made.</summary>
     public static void CheckCollisions<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, object? comparer, int? buckets)
     {
-        if (items.Length <= 2 * MaxCollisions || comparer is not IEqualityComparer<T> hashed || IsKeyed(hashed))
+        if (items.Length <= KeyLimits.HarmlessCount || comparer is not IEqualityComparer<T> hashed || IsKeyed(hashed))
         {
             return;
         }
@@ -36,10 +33,39 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
         }
 
         ArrayPool<int>.Shared.Return(buffer);
-        if (collisions > (long)MaxCollisions * items.Length)
+        if (collisions > (long)KeyLimits.MaxCollisions * items.Length)
         {
-            throw new InvalidDataException("Too many keys have the same hash code");
+            throw KeyLimits.TooManyCollisions();
         }
+    }
+
+    /// <summary>Refuses keys that collide in a collection that doesn't show the size of its table.</summary>
+    /// <param name="comparer">Null if the collection doesn't show its comparer either.</param>
+    public static void CheckHiddenTable<TItem>(ReadOnlySpan<TItem> items, Func<TItem, T> keyOf, object? comparer)
+    {
+        if (items.Length <= KeyLimits.HarmlessCount)
+        {
+            return;
+        }
+
+        if (comparer is null && KeyLimits.IsBuiltIn(typeof(T)))
+        {
+            comparer = EqualityComparer<T>.Default;
+        }
+
+        if (comparer is not IEqualityComparer<T> hashed || IsKeyed(hashed))
+        {
+            return;
+        }
+
+        using var exemption = new AllocationLimit.Exemption();
+        var counter = new CollisionCounter<T>(hashed, items.Length);
+        foreach (var item in items)
+        {
+            counter.Add(keyOf(item));
+        }
+
+        counter.Check();
     }
 
     private static bool IsKeyed(IEqualityComparer<T> comparer) => comparer is KeyComparer<T>

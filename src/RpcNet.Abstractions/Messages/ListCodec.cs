@@ -105,6 +105,10 @@ internal sealed class ListCodec<T, TItem, TComparer>(Func<MessageCodec<TItem>> i
         {
             KeyComparer<TItem>.CheckCollisions<TItem>(items, static i => i, set.Comparer, set.EnsureCapacity(items.Length));
         }
+        else if (target is ISet<TItem> and not SortedSet<TItem>)
+        {
+            KeyComparer<TItem>.CheckHiddenTable<TItem>(items, static i => i, comparer: null);
+        }
     }
 
     private static object? ComparerOf(T value) => value switch
