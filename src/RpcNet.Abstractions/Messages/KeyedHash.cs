@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 
 namespace RpcNet.Messages;
@@ -10,6 +11,17 @@ internal static class KeyedHash
 
     /// <summary>0.0 equals -0.0, and each NaN equals the others.</summary>
     public static int OfDouble(double value) => Of(value == 0 ? 0 : double.IsNaN(value) ? double.NaN : value);
+
+    /// <summary>Its own hash code has a seed, but some numbers collide with every seed.</summary>
+    public static int OfBigInteger(BigInteger value)
+    {
+        const int MaxOnStack = 64;
+        var length = (value.GetByteCount() + 1) / sizeof(char);
+        var chars = length <= MaxOnStack ? stackalloc char[length] : new char[length];
+        chars.Clear();
+        value.TryWriteBytes(MemoryMarshal.AsBytes(chars), out _);
+        return string.GetHashCode(chars);
+    }
 
     /// <summary>1.0 equals 1.00.</summary>
     public static int OfDecimal(decimal value)

@@ -146,6 +146,7 @@ internal sealed class ScalarCodec<T> : MessageCodec<T>
         ulong number => KeyedHash.Of(number),
         Int128 number => KeyedHash.Of(number),
         UInt128 number => KeyedHash.Of(number),
+        BigInteger number => KeyedHash.OfBigInteger(number),
         double number => KeyedHash.OfDouble(number),
         decimal number => KeyedHash.OfDecimal(number),
         Guid id => KeyedHash.Of(id),

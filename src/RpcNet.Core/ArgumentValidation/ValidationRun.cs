@@ -1,6 +1,7 @@
 using System.Collections;
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
+using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
@@ -211,7 +212,10 @@ internal sealed class ValidationRun(RuleCatalog catalog, IServiceProvider? servi
     /// <summary>A part of a path: a member, a dictionary's key, or an index.</summary>
     private readonly record struct PathStep(string? Member = null, object? Key = null, long Index = 0)
     {
+        /// <summary>The time to write a number's digits grows faster than its length, so the index stands for a huge key.</summary>
+        private object Shown => Key is BigInteger number && number.GetByteCount() > MaxKeyLength ? Index : Key ?? Index;
+
         public override string ToString() =>
-            Member is null ? $"[{Shorten(Convert.ToString(Key ?? Index, CultureInfo.InvariantCulture) ?? "", MaxKeyLength)}]" : "." + Member;
+            Member is null ? $"[{Shorten(Convert.ToString(Shown, CultureInfo.InvariantCulture) ?? "", MaxKeyLength)}]" : "." + Member;
     }
 }
