@@ -35,6 +35,8 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         MaxDepth = MessagePath.MaxDepth,
     }.GetTypeInfo(typeof(T));
 
+    private JsonKeyCheck KeyCheck => field ??= JsonKeyCheck.Create(Info);
+
     public override void Write(ref MessageWriter writer, T value)
     {
         if (value is null)
@@ -62,7 +64,7 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         }
 
         return reader.NextType == MessagePackType.Extension
-            ? Parse(JsonFormat.ReadText(ref reader))
+            ? Parse(KeyCheck.Prepare(JsonFormat.ReadText(ref reader)))
             : throw reader.Unexpected("JSON text, because the type has [RpcJson] here");
     }
 
@@ -106,12 +108,24 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         && (type.GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Length > 0
             || (type.IsValueType ? RuntimeHelpers.SizeOf(type.TypeHandle) > 1 : HasFields(type.BaseType)));
 
-    private static string? FindDifference(JsonElement sent, JsonElement read) =>
-        JsonElement.DeepEquals(sent, read) ? null
-        : sent.ValueKind != JsonValueKind.Object || read.ValueKind != JsonValueKind.Object ? ""
-        : sent.EnumerateObject()
-            .Select(p => (p.Name, Below: read.TryGetProperty(p.Name, out var other) ? FindDifference(p.Value, other) : ""))
+    private static string? FindDifference(JsonElement sent, JsonElement read)
+    {
+        if (JsonElement.DeepEquals(sent, read))
+        {
+            return null;
+        }
+
+        if (sent.ValueKind != JsonValueKind.Object || read.ValueKind != JsonValueKind.Object)
+        {
+            return "";
+        }
+
+        // TryGetProperty would search the whole object for each name.
+        var others = read.EnumerateObject().ToLookup(static p => p.Name, static p => p.Value);
+        return sent.EnumerateObject()
+            .Select(p => (p.Name, Below: others.Contains(p.Name) ? FindDifference(p.Value, others[p.Name].Last()) : ""))
             .Where(static p => p.Below is not null).Select(static p => $".{p.Name}{p.Below}").FirstOrDefault("");
+    }
 
     private T Parse(ReadOnlySpan<byte> text) =>
         JsonSerializer.Deserialize(text, Info) ?? throw new InvalidDataException($"The JSON of a {typeof(T).Name} is read as null");

@@ -51,6 +51,8 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
 
     private JsonConverter<T>? KeyConverter => _info.Converter is IGuardedConverter { HasKeys: true } and JsonConverter<T> own ? own : null;
 
+    private JsonKeyCheck KeyCheck => field ??= JsonKeyCheck.Create(_info);
+
     public override JsonObject Describe() => LibraryOptions.Describe(_info);
 
     public override bool NeedsRawText(string text) =>
@@ -64,7 +66,7 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
         try
         {
             using var limit = new AllocationLimit(payload.MaxObjectBytes);
-            value = isKey ? ReadKey(payload.GetText(json), payload) : JsonSerializer.Deserialize(ref json, _info);
+            value = isKey ? ReadKey(payload.GetText(json), payload) : ReadValue(ref json, payload);
         }
         catch (Exception e) when (e is not (OutOfMemoryException or JsonInputException) && e.GetBaseException() is not ExpansionException)
         {
@@ -115,6 +117,10 @@ internal sealed class LibraryForm<T>(JsonConverter? converter) : LibraryForm
             json.WritePropertyName(dialect.KeyOf(value));
         }
     }
+
+    private T? ReadValue(ref Utf8JsonReader json, PayloadWriter payload) => KeyCheck.IsNeeded
+        ? JsonSerializer.Deserialize(KeyCheck.Prepare(payload.TakeValue(ref json).Span), _info)
+        : JsonSerializer.Deserialize(ref json, _info);
 
     private T? Deserialize(ref MessageReader payload)
     {

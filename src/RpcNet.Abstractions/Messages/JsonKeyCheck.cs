@@ -1,0 +1,177 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RpcNet.Messages;
+
+/// <summary>
+/// Finds the sets and dictionaries in a text before System.Text.Json reads it, and passes them to <see cref="JsonKeys"/>. An instance
+/// stands for one place in a message, with all the types that the value there can have. It can be used concurrently.
+/// </summary>
+/// <remarks>Converters for the collections would turn off references, populating and number handling.</remarks>
+internal sealed class JsonKeyCheck
+{
+    private readonly Dictionary<string, JsonKeyCheck> _members = new(StringComparer.OrdinalIgnoreCase);
+    private JsonKeyCheck? _elements;
+    private JsonKeys[] _keys = [];
+
+    /// <summary>False if the message has no collection that needs a check.</summary>
+    public bool IsNeeded { get; private set; }
+
+    public static JsonKeyCheck Create(JsonTypeInfo type)
+    {
+        // Only then do the options return one instance for each type. The first read would lock them too.
+        type.Options.MakeReadOnly();
+        var builder = new Builder(type.Options);
+        var root = builder.Build(type.Kind == JsonTypeInfoKind.None ? [] : [type.Type]) ?? new JsonKeyCheck();
+        root.IsNeeded = builder.AddKeys();
+        return root;
+    }
+
+    /// <summary>Returns the text to read, in which the entries of each large SortedList are in order.</summary>
+    /// <exception cref="InvalidDataException">Too many keys collide.</exception>
+    public ReadOnlySpan<byte> Prepare(ReadOnlySpan<byte> text)
+    {
+        if (!IsNeeded || text.Length <= KeyLimits.HarmlessBytes)
+        {
+            return text;
+        }
+
+        using var exemption = new AllocationLimit.Exemption();
+        var json = new Utf8JsonReader(text);
+        var scan = new JsonScan(text);
+        json.Read();
+        Visit(this, ref json, ref scan);
+        return scan.Text;
+    }
+
+    private static void Visit(JsonKeyCheck? place, ref Utf8JsonReader json, ref JsonScan scan)
+    {
+        if (place is null || json.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
+        {
+            json.Skip();
+            return;
+        }
+
+        var state = json.CurrentState;
+        var isObject = json.TokenType == JsonTokenType.StartObject;
+        var start = json.TokenStartIndex;
+        var first = scan.Entries.Count;
+        while (json.Read() && json.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray))
+        {
+            var entry = (int)json.TokenStartIndex;
+            Visit(isObject ? place.ReadName(ref json) : place._elements, ref json, ref scan);
+            if (place._keys.Length > 0)
+            {
+                scan.Entries.Add(entry..(int)json.BytesConsumed);
+            }
+        }
+
+        var count = scan.Entries.Count - first;
+        if (count > KeyLimits.HarmlessCount && json.BytesConsumed - start > KeyLimits.HarmlessBytes)
+        {
+            foreach (var keys in place._keys)
+            {
+                keys.Prepare(ref scan, first, state, isObject);
+            }
+        }
+
+        scan.Entries.RemoveRange(first, count);
+    }
+
+    /// <summary>Moves the reader to a property's value, and returns its place.</summary>
+    private JsonKeyCheck? ReadName(ref Utf8JsonReader json)
+    {
+        var place = _elements;
+        if (_members.Count > 0)
+        {
+            // System.Text.Json ignores unknown names that aren't UTF-8, but GetString would throw.
+            var name = json.ValueIsEscaped ? json.GetString()! : Encoding.UTF8.GetString(json.ValueSpan);
+            place = _members.GetValueOrDefault(name) ?? place;
+        }
+
+        json.Read();
+        return place;
+    }
+
+    private sealed class Builder(JsonSerializerOptions options)
+    {
+        private readonly Dictionary<HashSet<JsonTypeInfo>, JsonKeyCheck> _places = new(HashSet<JsonTypeInfo>.CreateSetComparer());
+
+        public JsonKeyCheck? Build(IEnumerable<Type> declared)
+        {
+            HashSet<JsonTypeInfo> types = [];
+            foreach (var type in declared)
+            {
+                AddWithDerived(type, types);
+            }
+
+            if (_places.TryGetValue(types, out var place) || types.Count == 0)
+            {
+                return place;
+            }
+
+            place = new JsonKeyCheck();
+            _places.Add(types, place);
+            place._elements = Build(types.Select(static t => t.ElementType).OfType<Type>());
+            var values = types.Where(static t => t.Kind == JsonTypeInfoKind.Dictionary).Select(static t => t.ElementType!);
+            var byName = types.SelectMany(ListMembers).GroupBy(static m => m.Name, static m => m.Type, place._members.Comparer);
+            foreach (var namesakes in byName)
+            {
+                if (Build(namesakes.Concat(values)) is { } member)
+                {
+                    place._members.Add(namesakes.Key, member);
+                }
+            }
+
+            return place;
+        }
+
+        /// <summary>Returns whether any place has keys to check.</summary>
+        public bool AddKeys()
+        {
+            // References depend on the order of the text, and a populated SortedList can have any comparer.
+            var maySort = (options.ReferenceHandler ?? ReferenceHandler.IgnoreCycles) == ReferenceHandler.IgnoreCycles
+                && !_places.Keys.SelectMany(static types => types).Any(Populates);
+            foreach (var (types, place) in _places)
+            {
+                place._keys = [.. types.Select(t => JsonKeys.Create(t, maySort && types.Count == 1)).OfType<JsonKeys>()];
+            }
+
+            return _places.Values.Any(static place => place._keys.Length > 0);
+        }
+
+        private static IEnumerable<(string Name, Type Type)> ListMembers(JsonTypeInfo type)
+        {
+            if (type.Kind == JsonTypeInfoKind.Enumerable)
+            {
+                // With an id or a discriminator, an object wraps the array.
+                return [("$values", type.Type)];
+            }
+
+            return type.Properties
+                .Where(static p => p is { CustomConverter: null } and not { Get: null, Set: null })
+                .Select(static p => (p.Name, p.PropertyType));
+        }
+
+        private bool Populates(JsonTypeInfo type) => type.Properties.Any(p => JsonObjectCreationHandling.Populate
+            == (p.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling ?? options.PreferredObjectCreationHandling));
+
+        private void AddWithDerived(Type type, HashSet<JsonTypeInfo> types)
+        {
+            if (!options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var info) || info.Kind == JsonTypeInfoKind.None)
+            {
+                return;
+            }
+
+            if (types.Add(info))
+            {
+                foreach (var derived in info.PolymorphismOptions?.DerivedTypes ?? [])
+                {
+                    AddWithDerived(derived.DerivedType, types);
+                }
+            }
+        }
+    }
+}
