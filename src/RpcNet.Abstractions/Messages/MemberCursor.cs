@@ -77,7 +77,7 @@ public ref struct MemberCursor
     public bool Has(int index) => IsSeen(Position = index);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private readonly bool IsSeen(int index) => index < _inOrder || (index < Bits ? (_seen & (1UL << index)) != 0 : _seenBeyond?[index] == true);
+    internal readonly bool IsSeen(int index) => index < _inOrder || (index < Bits ? (_seen & (1UL << index)) != 0 : _seenBeyond?[index] == true);
 
     private int Search(scoped ref MessageReader reader)
     {

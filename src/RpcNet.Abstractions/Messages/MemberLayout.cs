@@ -56,6 +56,9 @@ internal sealed class MemberLayout
     /// <summary>The length of the map or array that's written.</summary>
     public int Count { get; }
 
+    /// <summary>Null for most types.</summary>
+    public IMemberCheck? Check { get; set; }
+
     public bool HasKeys => _byKey is not null;
 
     public int Find(int key) => (uint)key < (uint)Members.Length && Members[key].Key == key ? key : _byKey?.GetValueOrDefault(key, -1) ?? -1;
@@ -72,6 +75,7 @@ internal sealed class MemberLayout
             }
         }
 
+        Check?.CheckUnknown(name);
         return -1;
     }
 

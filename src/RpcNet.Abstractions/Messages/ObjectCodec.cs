@@ -25,6 +25,8 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
         _omissible = [.. Enumerable.Range(0, members.Length).Where(i => members[i].Traits.HasFlag(MemberTraits.OmitsNull))];
     }
 
+    internal MemberLayout Layout => _layout;
+
     /// <inheritdoc/>
     public sealed override void Write(ref MessageWriter writer, T value)
     {
@@ -71,6 +73,12 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
         try
         {
             var value = ReadMembers(ref reader, ref members);
+            if (_layout.Check is { } check)
+            {
+                members.Position = -1;
+                check.CheckPresent(members);
+            }
+
             reader.Leave();
             return value;
         }

@@ -1,17 +1,15 @@
 using System.Buffers;
 using System.Text;
 using RpcNet.Messages;
+using static RpcNet.Messages.ProtobufWire;
 
 namespace RpcNet.JsonForms;
 
 /// <summary>
 /// Converts the bytes of a protobuf message to the map of its members, so that both have the same JSON. Messages within it stay bytes.
-/// The encoding: https://protobuf.dev/programming-guides/encoding/.
 /// </summary>
 internal static class ProtobufMap
 {
-    private const int Varint = 0, Fixed64 = 1, Delimited = 2, StartGroup = 3, EndGroup = 4, Fixed32 = 5;
-
     public static ReadOnlyMemory<byte> Convert(ReadOnlyMemory<byte> message, ProtobufField[] fields)
     {
         var values = Split(message);
@@ -95,17 +93,8 @@ internal static class ProtobufMap
         }
     }
 
-    private static int WireTypeOf(string type) => type switch
-    {
-        "string" or "bytes" or "message" or [.., '?'] => Delimited,
-        "double" or "fixed64" or "sfixed64" => Fixed64,
-        "float" or "fixed32" or "sfixed32" => Fixed32,
-        "group" => StartGroup,
-        _ => Varint,
-    };
-
     private static ILookup<int, Value> Split(ReadOnlyMemory<byte> message) =>
-        Unpack(message, wireType: null).ToLookup(static v => v.Number);
+        Unpack(message, wireType: null).ToLookup(static v => v.Number, Numbers);
 
     /// <summary>Reads the fields of a message or, with a wire type, the items of a packed field, which have no tags.</summary>
     private static IEnumerable<Value> Unpack(ReadOnlyMemory<byte> rest, int? wireType)
@@ -123,36 +112,4 @@ internal static class ProtobufMap
             yield return value;
         }
     }
-
-    private static Value Read(ref ReadOnlyMemory<byte> rest, ulong tag)
-    {
-        var wireType = (int)(tag & 7);
-        var bits = wireType is Varint or Delimited ? ReadVarint(ref rest) : 0;
-        var length = wireType switch { Fixed32 => 4UL, Fixed64 => 8UL, Delimited => bits, > Fixed32 => throw Invalid(), _ => 0UL };
-        var bytes = length <= (ulong)rest.Length ? rest[..(int)length] : throw Invalid();
-        rest = rest[bytes.Length..];
-        for (var i = 0; wireType != Delimited && i < bytes.Length; i++)
-        {
-            bits |= (ulong)bytes.Span[i] << (8 * i);
-        }
-
-        return new((int)(tag >> 3), wireType, bits, bytes);
-    }
-
-    private static ulong ReadVarint(ref ReadOnlyMemory<byte> rest)
-    {
-        var last = rest.Span.IndexOfAnyInRange((byte)0, (byte)0x7F);
-        var value = last is >= 0 and < 10 ? 0UL : throw Invalid();
-        for (var i = 0; i <= last; i++)
-        {
-            value |= (rest.Span[i] & 0x7FUL) << (7 * i);
-        }
-
-        rest = rest[(last + 1)..];
-        return value;
-    }
-
-    private static InvalidDataException Invalid() => new("The bytes aren't a protobuf message");
-
-    private readonly record struct Value(int Number, int WireType, ulong Bits, ReadOnlyMemory<byte> Bytes);
 }

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using RpcNet.Descriptions.Internal;
+using RpcNet.Serialization;
 
 namespace RpcNet.Grpc.Methods;
 
@@ -12,6 +13,8 @@ namespace RpcNet.Grpc.Methods;
 /// <param name="isRequest">Whether it's the request of a method that takes no stream.</param>
 internal sealed class GrpcMarshaller<T>(Marshaller<T> marshaller, MessageDescriptor? message, bool isRequest = false) : RpcMarshaller<T>
 {
+    private readonly Action<ReadOnlyMemory<byte>>? _checkCost = message is null ? null : ProtobufCosts.CreateCheck(message, ListFields);
+
     private ProtoJson Json => field ??= new ProtoJson(message ?? throw new RpcSerializationException($"{typeof(T).Name} isn't a protobuf message, so only a gRPC client can use it."));
 
     public override void Write(IRpcSerializer serializer, IBufferWriter<byte> writer, in T value)
@@ -37,7 +40,13 @@ internal sealed class GrpcMarshaller<T>(Marshaller<T> marshaller, MessageDescrip
     {
         try
         {
-            return serializer is GrpcCodec ? marshaller.ContextualDeserializer(new Input(payload)) : (T)Json.Read(payload);
+            if (serializer is not GrpcCodec)
+            {
+                return (T)Json.Read(payload);
+            }
+
+            _checkCost?.Invoke(payload);
+            return marshaller.ContextualDeserializer(new Input(payload));
         }
         catch (Exception e) when (e is not (OutOfMemoryException or RpcSerializationException))
         {
@@ -54,6 +63,27 @@ internal sealed class GrpcMarshaller<T>(Marshaller<T> marshaller, MessageDescrip
 
         schemas.Add(new ProtoSchemas(schemas.Definitions).Describe(message, isOptional: isRequest));
         return true;
+    }
+
+    private static IEnumerable<(string Layout, MessageDescriptor? Message)> ListFields(MessageDescriptor type)
+    {
+        foreach (var field in type.Fields.InFieldNumberOrder())
+        {
+            var value = field;
+            var layout = $"{(field.IsRepeated ? "repeated" : "optional")} {field.FieldType}";
+            if (field.IsMap)
+            {
+                value = field.MessageType.Fields[2];
+                layout = $"map {value.FieldType} {field.MessageType.Fields[1].FieldType}";
+            }
+            else if (field.RealContainingOneof is not null)
+            {
+                layout = $"oneof {field.FieldType}";
+            }
+
+            var inner = value.FieldType is FieldType.Message or FieldType.Group ? value.MessageType : null;
+            yield return (FormattableString.Invariant($"{field.FieldNumber} {layout.ToLowerInvariant()}"), inner);
+        }
     }
 
     private sealed class Output(IBufferWriter<byte> writer) : SerializationContext

@@ -39,6 +39,9 @@ internal sealed class Parcels : IParcels
     {
         var untyped = new Dictionary<string, decimal[]> { ["a"] = [1.5m] };
         var sent = new Parcel(new() { Fields = { ["a"] = Value.ForNumber(1) } }, new("here", (1, 2)), new(3), untyped);
+
+        // Only large protobuf messages are scanned before they're parsed.
+        sent.Protobuf.Fields["b"] = Value.ForString(new string('b', 20_000));
         var copy = await client.EchoAsync(sent, default);
         check("protobuf and JSON", copy with { Untyped = untyped } == sent);
         check("object", copy.Untyped is Dictionary<string, decimal[]> map && map["a"] is [1.5m]);

@@ -1,0 +1,11 @@
+using RpcNet.Messages;
+
+namespace RpcNet.Serialization;
+
+/// <summary>Gives RpcNet.Grpc, which can't see the internals of RpcNet.Abstractions, the check that contracts use.</summary>
+internal static class ProtobufCosts
+{
+    /// <inheritdoc cref="ProtobufCostCheck{TType}"/>
+    public static Action<ReadOnlyMemory<byte>> CreateCheck<TType>(TType type, Func<TType, IEnumerable<(string, TType?)>> describe)
+        where TType : class => new ProtobufCostCheck<TType>(type, describe).Check;
+}
