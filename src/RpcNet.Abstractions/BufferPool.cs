@@ -15,10 +15,16 @@ internal static class BufferPool
     private static readonly ConcurrentQueue<byte[]> s_spares =
         new(Enumerable.Range(0, SpareCount).Select(static _ => GC.AllocateUninitializedArray<byte>(MaxSmallBytes)));
 
+    /// <summary>Created early, because a type whose initializer has run out of memory stays unusable.</summary>
+    private static readonly LargeBuffers s_large = LargeBuffers.Shared;
+
     private static int s_missingSpares;
 
     /// <summary>Gets the size of each buffer before it's rented or allocated. Tests throw from it.</summary>
     public static Action<int>? Allocating { get; set; }
+
+    /// <summary>Tests turn this off to see what happens when the spares are used up.</summary>
+    public static bool UsesSpares { get; set; } = true;
 
     /// <summary>Returns a buffer of at least that size. A buffer that is never returned is simply collected.</summary>
     public static byte[] Rent(int size)
@@ -26,12 +32,12 @@ internal static class BufferPool
         try
         {
             Allocating?.Invoke(size);
-            return size <= MaxSmallBytes ? ArrayPool<byte>.Shared.Rent(size) : LargeBuffers.Shared.Rent(size);
+            return size <= MaxSmallBytes ? ArrayPool<byte>.Shared.Rent(size) : s_large.Rent(size);
         }
         catch (OutOfMemoryException)
         {
-            LargeBuffers.Shared.Clear();
-            if (size > MaxSmallBytes || !s_spares.TryDequeue(out var spare))
+            s_large.Clear();
+            if (size > MaxSmallBytes || !UsesSpares || !s_spares.TryDequeue(out var spare))
             {
                 throw;
             }
@@ -45,7 +51,7 @@ internal static class BufferPool
     {
         if (buffer.Length > MaxSmallBytes)
         {
-            LargeBuffers.Shared.Return(buffer);
+            s_large.Return(buffer);
         }
         else if (buffer.Length == MaxSmallBytes && Volatile.Read(ref s_missingSpares) > 0)
         {

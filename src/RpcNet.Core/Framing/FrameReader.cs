@@ -292,13 +292,23 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             Memory?.ThrowIfExhausted();
         }
 
-        var other = BufferPool.Rent(size);
+        _smallReads = 0;
+        byte[] other;
+        try
+        {
+            other = BufferPool.Rent(size);
+        }
+        catch (OutOfMemoryException) when (size < _buffer.Length)
+        {
+            // The larger buffer still works.
+            return;
+        }
+
         _buffer.AsSpan(_start, _end - _start).CopyTo(other);
         _end -= _start;
         _start = 0;
         Memory?.Add(other.Length - _buffer.Length);
         BufferPool.Return(_buffer);
         _buffer = other;
-        _smallReads = 0;
     }
 }

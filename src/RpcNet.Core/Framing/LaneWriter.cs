@@ -37,6 +37,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
 {
     private const int MaxWriteBytes = 64 * 1024;
     private const int InitialBytes = 4 * 1024;
+    private const int UrgentBytes = 256;
 
     private readonly ITransportStream _stream;
     private readonly int _maxQueuedBytes;
@@ -45,7 +46,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     private readonly Lock _gate = new();
     private PooledBufferWriter _pending;
     private PooledBufferWriter _sending;
-    private readonly PooledBufferWriter _urgent = new(256);
+    private PooledBufferWriter _urgent;
     private int _lastBatchBytes;
     private long _batch;
     private volatile int _queuedBytes;
@@ -60,6 +61,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
         _budget = memory.Budget;
         _pending = new(InitialBytes) { Memory = memory };
         _sending = new(InitialBytes) { Memory = memory };
+        _urgent = new(UrgentBytes) { Memory = memory };
         stream.Prioritize();
         stream.AllowInlineWrites();
         _maxQueuedBytes = maxQueuedBytes;
@@ -92,6 +94,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     /// Whether an idle writer sends on the calling thread, which has the lowest latency. Otherwise it sends a moment later, so that frames of
     /// other calls can join the batch.
     /// </param>
+    /// <exception cref="OutOfMemoryException">Nothing was appended, and the ticket wasn't set. The lane still works.</exception>
     public bool Append(
         in FrameHeader header, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload, bool inline, out FrameTicket ticket)
     {
@@ -105,8 +108,8 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
                 return false;
             }
 
-            ticket = new FrameTicket(_batch, _pending.Count);
             var span = _pending.GetSpan(size);
+            ticket = new FrameTicket(_batch, _pending.Count);
             header.Write(span);
             extension.CopyTo(span[FrameHeader.Size..]);
             payload.CopyTo(span[(FrameHeader.Size + extension.Length)..]);
@@ -121,6 +124,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     }
 
     /// <summary>Sends a frame without extension and payload before all other unsent frames.</summary>
+    /// <remarks>Without memory for the frame, the lane fails, because the peer would wait for the frame forever.</remarks>
     public void AppendUrgent(in FrameHeader header)
     {
         bool start;
@@ -131,7 +135,17 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
                 return;
             }
 
-            header.Write(_urgent.GetSpan(FrameHeader.Size));
+            try
+            {
+                header.Write(_urgent.GetSpan(FrameHeader.Size));
+            }
+            catch (OutOfMemoryException e)
+            {
+                Abort(e);
+                Report(e);
+                return;
+            }
+
             _urgent.Advance(FrameHeader.Size);
             _queuedBytes += FrameHeader.Size;
             start = !_active;
@@ -303,8 +317,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
 
             if (_urgent.Count > 0)
             {
-                _sending.Write(_urgent.WrittenSpan);
-                _urgent.Clear();
+                (_urgent, _sending) = (_sending, _urgent);
                 return true;
             }
 
@@ -346,7 +359,20 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
             ReturnBuffers();
         }
 
-        _onFailed(exception);
+        Report(exception);
+    }
+
+    private void Report(Exception failure)
+    {
+        if (failure.IsOutOfMemory())
+        {
+            // Memory can run out under a lock or on an engine's thread, and the end of a connection runs user code.
+            ThreadPool.UnsafeQueueUserWorkItem(_onFailed, failure, preferLocal: false);
+        }
+        else
+        {
+            _onFailed(failure);
+        }
     }
 
     private void End(Exception reason)

@@ -54,7 +54,13 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
 
     public void Write(ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(GetSpan(bytes.Length));
+        // Unlike GetSpan(0), writing nothing to a full buffer must not allocate: callers rely on room that they reserved.
+        if (bytes.Length > _buffer.Length - _count)
+        {
+            EnsureCapacity(bytes.Length);
+        }
+
+        bytes.CopyTo(_buffer.AsSpan(_count));
         _count += bytes.Length;
     }
 

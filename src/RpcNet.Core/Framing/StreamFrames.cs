@@ -60,9 +60,9 @@ internal sealed class StreamFrameWriter(
 
         var header = _buffer.GetSpan(FrameHeader.Size + extension.Length);
         FrameHeader.Create(type, flags | message.Flags, extension.Length, message.Payload.Length, 0, 0).Write(header);
+        _last = message.Detach(memory);
         _buffer.Advance(FrameHeader.Size);
         _buffer.Write(extension);
-        _last = message.Detach(memory);
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>

@@ -14,6 +14,16 @@ internal static class StreamMemory
     /// <summary>A lane or a relay carries many calls. Its reader only falls this far behind if a peer has stopped reading.</summary>
     private const int SparedSharedBytes = 256 << 10;
 
+    /// <inheritdoc cref="BufferPool.UsesSpares"/>
+    public static bool UsesSpares => BufferPool.UsesSpares;
+
+    /// <summary>Lets tests fail a buffer that an engine doesn't get from <see cref="BufferPool"/>.</summary>
+    public static void OnAllocating(int size) => BufferPool.Allocating?.Invoke(size);
+
+    /// <summary>Whether the peer has given up the stream for lack of memory, or at another limit.</summary>
+    public static bool IsDroppedByPeer(TransportException e) =>
+        e is { Error: TransportError.StreamAborted, ApplicationErrorCode: ErrorCode };
+
     /// <summary>Whether a stream with this much unread data must fail. A window that was granted can't be taken back.</summary>
     /// <param name="readsInline">See <see cref="ITransportStream.AllowInlineReads"/>.</param>
     public static bool MustDrop(MemoryBudget budget, long unread, bool isBidirectional, bool readsInline)

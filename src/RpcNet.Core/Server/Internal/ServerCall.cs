@@ -24,6 +24,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     private FrameFlags _requestFlags;
     private long _requestBytes;
     private bool _isForwarded;
+    private bool _holdsLimits;
     private volatile bool _hasReturned;
 
     public ServerConnection Connection { get; protected set; } = null!;
@@ -103,6 +104,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time, ArrivedAt)
             : default;
         Delay = extension.Sent is { } sent ? Connection.ClientClock?.MeasureDelay(sent, ArrivedAt) ?? 0 : 0;
+        _holdsLimits = true;
         _hasReturned = false;
         Progress = CallProgress.Admitting;
         return true;
@@ -127,27 +129,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         Connection.Server.Dispatcher.CountRefusal(method, this, refusal);
         WriteFault(refusal, FrameFlags.NotExecuted | (refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.SendLater : FrameFlags.None));
-    }
-
-    /// <summary>Returns why there's no memory for the request, or null. Requests can pile up before they reach the dispatcher.</summary>
-    private RpcFaultException? TryKeepRequest(ServerMethod? method, ReadOnlyMemory<byte> payload)
-    {
-        if (method is null)
-        {
-            return null;
-        }
-
-        Memory.SetMethod(method.Memory);
-        try
-        {
-            _request = KeepRequest(payload);
-        }
-        catch (OutOfMemoryException e)
-        {
-            return Faults.OutOfMemory(atServer: true, e);
-        }
-
-        return method.IsBuiltIn ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
     }
 
     private RpcFaultException? GetRefusal(ServerMethod? method, string name, byte codec, out IRpcSerializer? serializer)
@@ -186,8 +167,18 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         try
         {
-            OnStarting();
-            var fault = await Connection.Server.Dispatcher.DispatchAsync(this).ConfigureAwait(false);
+            RpcFaultException? fault;
+            try
+            {
+                OnStarting();
+                fault = await Connection.Server.Dispatcher.DispatchAsync(this).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e.IsOutOfMemory())
+            {
+                // The dispatcher needs a buffer to turn a declared error into a fault.
+                fault = Connection.Server.Dispatcher.ToFault(this, Faults.OutOfMemory(atServer: true, e));
+            }
+
             _hasReturned = true;
             if (fault is null)
             {
@@ -235,6 +226,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             new FrameExtension { Metadata = Context!.ResponseExtension.Metadata }.Write(buffer);
             Connection.CheckMetadata(buffer.Count);
             WriteFrame(FrameType.Headers, FrameFlags.None, 0, buffer.WrittenSpan, []);
+        }
+        catch (OutOfMemoryException e)
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         finally
         {
@@ -284,6 +279,13 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
             WriteFrame(FrameType.Fault, flags, (uint)fault.Status, buffer.WrittenSpan, []);
         }
+        catch (OutOfMemoryException e)
+        {
+            WriteOutOfMemory(flags & FrameFlags.NotExecuted);
+
+            // A refusal is written on the engine's thread, where a logger must not run.
+            ThreadPool.UnsafeQueueUserWorkItem(Connection.Server.Dispatcher.LogOutOfMemory, e, preferLocal: false);
+        }
         finally
         {
             Scratch.Return(buffer);
@@ -292,9 +294,16 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     /// <summary>
     /// Stops counting the call against the limits. This comes before the last frame is written: a client that has received that frame
-    /// may start its next call.
+    /// may start its next call. If a fault has to replace that frame, the second release does nothing.
     /// </summary>
-    protected virtual void ReleaseLimits() => Connection.Calls.Release(Method, isInLane);
+    protected virtual void ReleaseLimits()
+    {
+        if (_holdsLimits)
+        {
+            _holdsLimits = false;
+            Connection.Calls.Release(Method, isInLane);
+        }
+    }
 
     protected sealed override void Reset()
     {
@@ -350,11 +359,35 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     protected abstract void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload);
 
+    /// <summary>Ends the call with ResourceExhausted when there's no memory for its fault.</summary>
+    protected abstract void WriteOutOfMemory(FrameFlags flags);
+
     /// <summary>Waits until the transport has taken what was written, unless the lane does it. Doesn't fail when the client has gone.</summary>
     protected abstract ValueTask FlushAsync();
 
     /// <summary>Frees the call's memory, or returns the call to its pool.</summary>
     public abstract void Free();
+
+    /// <summary>Returns why there's no memory for the request, or null. Requests can pile up before they reach the dispatcher.</summary>
+    private RpcFaultException? TryKeepRequest(ServerMethod? method, ReadOnlyMemory<byte> payload)
+    {
+        if (method is null)
+        {
+            return null;
+        }
+
+        Memory.SetMethod(method.Memory);
+        try
+        {
+            _request = KeepRequest(payload);
+        }
+        catch (OutOfMemoryException e)
+        {
+            return Faults.OutOfMemory(atServer: true, e);
+        }
+
+        return method.IsBuiltIn ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
+    }
 
     [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
     private static partial void LogErrorTooLarge(ILogger logger, string error, string method, int limit);

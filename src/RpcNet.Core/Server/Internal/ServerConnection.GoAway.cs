@@ -75,6 +75,10 @@ internal sealed partial class ServerConnection
                 await control.SendGoAwayAsync(reason, cancellationToken).ConfigureAwait(false);
             }
         }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            await CloseForLackOfMemoryAsync(e).ConfigureAwait(false);
+        }
         catch (Exception e) when (e is TransportException or ObjectDisposedException)
         {
             // The connection has already ended.

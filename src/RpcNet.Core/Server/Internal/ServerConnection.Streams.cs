@@ -43,6 +43,10 @@ internal sealed partial class ServerConnection
                 stream.AbortRead(RpcErrorCode.LimitExceeded);
                 stream.AbortWrite(RpcErrorCode.LimitExceeded);
             }
+            catch (Exception e) when (e.IsOutOfMemory())
+            {
+                await CloseForLackOfMemoryAsync(e).ConfigureAwait(false);
+            }
             catch (RpcProtocolException e) when (stream.CanWrite)
             {
                 if (Server.ViolationLog.ShouldLog(out var suppressed))
@@ -56,6 +60,10 @@ internal sealed partial class ServerConnection
             catch (RpcProtocolException e)
             {
                 await FailAsync(e).ConfigureAwait(false);
+            }
+            catch (TransportException e) when (StreamMemory.IsDroppedByPeer(e) && !stream.CanWrite)
+            {
+                await Transport.CloseAsync(RpcErrorCode.LimitExceeded, CancellationToken.None).ConfigureAwait(false);
             }
             catch (TransportException e) when (e.Error == TransportError.StreamAborted && !stream.CanWrite)
             {

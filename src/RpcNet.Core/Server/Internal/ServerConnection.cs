@@ -194,6 +194,12 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
     public void OnLaneFailed(Exception error)
     {
+        if (error.IsOutOfMemory())
+        {
+            _ = CloseForLackOfMemoryAsync(error);
+            return;
+        }
+
         if (error is not TransportException)
         {
             LogLaneFailed(Logger, Transport.RemoteEndPoint, error);
@@ -236,6 +242,10 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         {
             // The connection has ended.
         }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            await CloseForLackOfMemoryAsync(e).ConfigureAwait(false);
+        }
         catch (Exception e)
         {
             if (e is not TransportException)
@@ -245,6 +255,13 @@ internal sealed partial class ServerConnection : IMeasuredConnection
 
             await Transport.CloseAsync(RpcErrorCode.InternalError, CancellationToken.None).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A lane or a control stream has lost data, and nobody knows which calls wait for it.</summary>
+    private async Task CloseForLackOfMemoryAsync(Exception cause)
+    {
+        await Transport.CloseAsync(RpcErrorCode.LimitExceeded, CancellationToken.None).ConfigureAwait(false);
+        LogStreamFailed(Logger, Transport.RemoteEndPoint, cause);
     }
 
     private void Track(Task serving) => _streams.Add(serving);

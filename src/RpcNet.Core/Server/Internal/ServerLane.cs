@@ -56,7 +56,7 @@ internal sealed class ServerLane : IAsyncDisposable
             }
             while (await reader.FillAsync(cancellationToken).ConfigureAwait(false));
         }
-        catch (RpcProtocolException)
+        catch (Exception e) when (e is RpcProtocolException || e.IsOutOfMemory())
         {
             // The end of a connection runs user code, which mustn't block the transport's thread.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

@@ -166,6 +166,10 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         _lane.Writer.Append(FrameHeader.Create(type, flags, extension.Length, payload.Length, _callId, argument), extension, payload, sendNow, out _);
     }
 
+    /// <remarks>Urgent frames have a small buffer of their own, however long the lane's queue is.</remarks>
+    protected override void WriteOutOfMemory(FrameFlags flags) => _lane.Writer.AppendUrgent(
+        FrameHeader.Create(FrameType.Fault, flags, 0, 0, _callId, (uint)RpcStatusCode.ResourceExhausted));
+
     protected override ValueTask FlushAsync() => ValueTask.CompletedTask;
 
     private RpcFaultException NeedsStream() =>
@@ -195,6 +199,10 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
                     // A cancelled flush resets the stream, so the rest isn't sent to a client that no longer waits for it.
                     await writer.FlushAsync(endStream: true, CancellationToken).ConfigureAwait(false);
                 }
+            }
+            catch (TransportException e) when (StreamMemory.IsDroppedByPeer(e))
+            {
+                throw Faults.OutOfMemory(atServer: false, e);
             }
             catch (TransportException e) when (!e.IsOutOfMemory())
             {

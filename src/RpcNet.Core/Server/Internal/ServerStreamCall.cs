@@ -112,6 +112,10 @@ internal sealed class ServerStreamCall : ServerCall
             WriteFrame(FrameType.Accepted, FrameFlags.None, 0, [], []);
             await _writer.FlushAsync(endStream: false, Connection.CallsEnded).ConfigureAwait(false);
         }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
+        }
         catch (Exception e) when (e is TransportException or OperationCanceledException)
         {
             Cancel();
@@ -168,7 +172,7 @@ internal sealed class ServerStreamCall : ServerCall
                 UntilExpired(items), marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
                 beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
         }
-        catch (TransportException e) when (e.IsOutOfMemory())
+        catch (Exception e) when (e.IsOutOfMemory())
         {
             throw Faults.OutOfMemory(atServer: true, e);
         }
@@ -187,6 +191,10 @@ internal sealed class ServerStreamCall : ServerCall
             WriteHeaders();
             Context!.ResponseMetadata = new RpcMetadata();
             await _writer.FlushAsync(endStream: false, CancellationToken).ConfigureAwait(false);
+        }
+        catch (TransportException e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         catch (TransportException e) when (e.Error != TransportError.Internal)
         {
@@ -237,6 +245,8 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload) =>
         _writer.Append(type, flags, argument, extension, payload);
+
+    protected override void WriteOutOfMemory(FrameFlags flags) => _stream.AbortWrite(RpcErrorCode.LimitExceeded);
 
     protected override async ValueTask FlushAsync()
     {

@@ -21,6 +21,7 @@ internal sealed class ByteQueue(MemoryAccount memory)
         {
             if (_last is null || _endOfLast == _last.Length)
             {
+                _segments.EnsureCapacity(_segments.Count + 1);
                 _last = memory.Rent(Math.Clamp(bytes.Length, SmallestSegment, BufferPool.MaxSmallBytes));
                 _endOfLast = 0;
                 _segments.Enqueue(_last);

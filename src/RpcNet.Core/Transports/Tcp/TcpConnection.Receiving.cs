@@ -13,9 +13,10 @@ internal sealed partial class TcpConnection
 
     private async Task ReceiveAsync()
     {
-        var buffer = BufferPool.Rent(ReceiveBytes);
+        byte[]? buffer = null;
         try
         {
+            buffer = BufferPool.Rent(ReceiveBytes);
             var kept = 0;
             while (await _tls.ReadAsync(buffer.AsMemory(kept), CancellationToken.None).ConfigureAwait(false) is var read and > 0)
             {
@@ -34,7 +35,10 @@ internal sealed partial class TcpConnection
         }
         finally
         {
-            BufferPool.Return(buffer);
+            if (buffer is not null)
+            {
+                BufferPool.Return(buffer);
+            }
         }
     }
 

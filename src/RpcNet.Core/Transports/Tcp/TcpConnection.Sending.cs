@@ -177,6 +177,13 @@ internal sealed partial class TcpConnection : IValueTaskSource, IThreadPoolWorkI
                 }
             }
         }
+        catch (OutOfMemoryException e) when (Volatile.Read(ref _end) is null)
+        {
+            // The thread may be a writer's, which must not run a logger. The socket still works, so the peer can be told.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            EndAfter(e);
+            await SendAsync().ConfigureAwait(false);
+        }
         catch (Exception e)
         {
             // The peer may have closed the connection. The receiver is about to read why, or that there's no reason.

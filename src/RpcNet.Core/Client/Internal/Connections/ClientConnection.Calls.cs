@@ -45,6 +45,7 @@ internal sealed partial class ClientConnection
 
         var buffer = Scratch.Rent();
         LaneAttempt<TRequest, TResponse>? call = null;
+        var ticket = FrameTicket.None;
         try
         {
             var serializer = SerializerOf(method);
@@ -83,7 +84,7 @@ internal sealed partial class ClientConnection
                 FrameType.Request, flags, extensionLength, payloadLength, call.CallId, methodId);
             var span = buffer.WrittenSpan;
             var appended = lane.Writer.Append(
-                header, span[..extensionLength], span[extensionLength..], inline: _calls.Used <= 2, out var ticket);
+                header, span[..extensionLength], span[extensionLength..], inline: _calls.Used <= 2, out ticket);
             call.Ticket = ticket;
             if (!appended || _failure is not null)
             {
@@ -93,6 +94,12 @@ internal sealed partial class ClientConnection
             OnStarted(setup);
             _deadlines.Arm(deadline);
             call.RegisterCancellation();
+            response = call.Task;
+            return true;
+        }
+        catch (OutOfMemoryException e) when (call is not null && ticket == FrameTicket.None)
+        {
+            FailUnsent(call, e);
             response = call.Task;
             return true;
         }
@@ -282,6 +289,14 @@ internal sealed partial class ClientConnection
         }
     }
 
+    /// <summary>No terminal frame will come for the call, so its slot is freed even if another party has taken it.</summary>
+    private void FailUnsent(LaneAttempt call, OutOfMemoryException cause)
+    {
+        var taken = _calls.TryTake(call.CallId);
+        ReleaseSlot(call.CallId);
+        taken?.CompleteWith(Faults.RequestFailure(call.Method, cause));
+    }
+
     private void OnLaneFrame(in Frame frame, long receivedAt)
     {
         var callId = frame.Header.CallId;
@@ -353,7 +368,7 @@ internal sealed partial class ClientConnection
         }
         catch (Exception e) when (e.IsOutOfMemory() && named is { } callId)
         {
-            // Only this call is lost, not its connection.
+            // Only this call is lost. Before its id is known, the connection must end, or the call would wait forever.
             (call ?? TakeLarge(callId))?.CompleteWith(Faults.OutOfMemory(atServer: false, e));
             OnCallEnded();
             stream.AbortRead(RpcErrorCode.NoError);

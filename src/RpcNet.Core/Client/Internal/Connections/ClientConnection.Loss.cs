@@ -49,6 +49,7 @@ internal sealed partial class ClientConnection
 
     private string DescribeLoss(Exception? error) => error switch
     {
+        not null when error.IsOutOfMemory() => $"The connection to {_options.EndPoint} was closed: the client ran out of memory.",
         TransportException e => $"The connection to {_options.EndPoint} was lost: {Faults.Describe(e)}.",
         null => $"The connection to {_options.EndPoint} was lost.",
         _ => $"The connection to {_options.EndPoint} failed: {error.Message}",

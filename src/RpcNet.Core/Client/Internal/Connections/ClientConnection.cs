@@ -411,7 +411,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             }
             catch (Exception e)
             {
-                var isReset = e is TransportException { Error: TransportError.StreamAborted };
+                var isReset = e is TransportException { Error: TransportError.StreamAborted } reset
+                    && !StreamMemory.IsDroppedByPeer(reset);
                 Interlocked.CompareExchange(
                     ref _closeCode, isReset ? RpcErrorCode.ProtocolViolation : RpcErrorCode.InternalError, RpcErrorCode.NoError);
                 FailTransport(e);
@@ -475,7 +476,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             }
             while (await reader.FillAsync(CancellationToken.None).ConfigureAwait(false));
         }
-        catch (RpcProtocolException)
+        catch (Exception e) when (e is RpcProtocolException || e.IsOutOfMemory())
         {
             // Ending the connection runs user code, which must not run on the QUIC engine's thread.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

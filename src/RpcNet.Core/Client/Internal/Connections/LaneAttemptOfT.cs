@@ -32,7 +32,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
         }
         catch (Exception e)
         {
-            _completion.SetException(e);
+            _completion.SetException(e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: false, e) : e);
             return;
         }
 

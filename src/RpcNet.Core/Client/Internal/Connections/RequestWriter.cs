@@ -41,4 +41,15 @@ internal static class RequestWriter
             throw SlotTickets.CreateFault("The call asks for a slot before it's sent.", new SlotTicket(SlotTickets.AskFirst));
         }
     }
+
+    /// <summary>Returns what the caller gets when its stream of items can't be sent.</summary>
+    public static Exception TranslateInputFailure(RpcMethod method, Exception e) => e switch
+    {
+        _ when e.IsOutOfMemory() => Faults.OutOfMemory(atServer: false, e),
+        RpcSerializationException => new RpcFaultException(
+            RpcStatusCode.InvalidArgument,
+            RpcSerializationException.Explain(e, $"An item of {method.FullName} cannot be written"),
+            innerException: e),
+        _ => e,
+    };
 }

@@ -1,5 +1,6 @@
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
@@ -54,5 +55,22 @@ internal static class ResponseReader
             throw new RpcFaultException(
                 RpcStatusCode.Internal, RpcSerializationException.Explain(e, $"The response of {method.FullName} cannot be read"), innerException: e);
         }
+    }
+
+    /// <summary>
+    /// Creates the fault for a stream that the server reset. The error code replaces the FAULT that the server couldn't send.
+    /// </summary>
+    public static RpcFaultException CreateAbortedFault(RpcMethod method, TransportException e)
+    {
+        var status = e.ApplicationErrorCode switch
+        {
+            RpcErrorCode.Cancelled => RpcStatusCode.Cancelled,
+            RpcErrorCode.DeadlineExceeded => RpcStatusCode.DeadlineExceeded,
+            RpcErrorCode.Unauthorized => RpcStatusCode.Unauthenticated,
+            RpcErrorCode.LimitExceeded => RpcStatusCode.ResourceExhausted,
+            RpcErrorCode.ProtocolViolation or RpcErrorCode.InternalError => RpcStatusCode.Internal,
+            _ => RpcStatusCode.Unavailable,
+        };
+        return new RpcFaultException(status, $"The server aborted {method.FullName} (code {e.ApplicationErrorCode}).", innerException: e);
     }
 }

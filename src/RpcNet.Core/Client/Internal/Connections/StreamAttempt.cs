@@ -35,10 +35,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _method = method;
         _setup = setup;
         _lifetime = lifetime;
-        _onConnectionEnded = lifetime.EndWith(connection.Ended);
         _memory = new CallMemory().Open(connection.Memory);
         _writer = new StreamFrameWriter(stream, connection.Compression, _memory);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes) { Memory = _memory };
+        _onConnectionEnded = lifetime.EndWith(connection.Ended);
         connection.Streams.Add(this);
         connection.OnStarted(setup);
     }
@@ -69,6 +69,10 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 await probe.WriteRequestAsync(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput)
                     .ConfigureAwait(false);
                 await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is OutOfMemoryException || e.InnerException?.IsOutOfMemory() == true)
+            {
+                throw Faults.RequestFailure(method, e);
             }
             catch (RpcFaultException fault)
             {
@@ -107,6 +111,11 @@ internal sealed class StreamAttempt : IAsyncDisposable
             lifetime.Dispose();
             connection.ExitStreamCall();
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
+            if (e is OutOfMemoryException)
+            {
+                throw Faults.RequestFailure(method, e);
+            }
+
             throw e is OperationCanceledException or TransportException
                 ? connection.CreateLostFault(e as TransportException, mayHaveExecuted: false)
                 : e;
@@ -293,12 +302,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private async ValueTask WriteRequestAsync(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
     {
         RequestWriter.ThrowIfUninvited(_connection, _method, _setup, message.Payload.Length);
-        using var extension = new PooledBufferWriter();
-        _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
-        _writer.AppendVarInt(StreamType.Call);
         flags |= _setup.Flags;
         try
         {
+            using var extension = new PooledBufferWriter();
+            _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
+            _writer.AppendVarInt(StreamType.Call);
             _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
         }
         catch (Exception e) when (e.IsOutOfMemory())
@@ -336,7 +345,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _writer.Append(FrameType.End, FrameFlags.None, 0, [], []);
             await _writer.FlushAsync(endStream: true, _lifetime.Token).ConfigureAwait(false);
         }
-        catch (TransportException)
+        catch (TransportException e) when (!e.IsOutOfMemory())
         {
             // The server needs no more input, or the connection is lost. The reading side finds out which.
         }
@@ -346,9 +355,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _failure = e is RpcSerializationException
-                ? new RpcFaultException(RpcStatusCode.InvalidArgument, RpcSerializationException.Explain(e, $"An item of {_method.FullName} cannot be written"), innerException: e)
-                : e;
+            _failure = RequestWriter.TranslateInputFailure(_method, e);
             _stream.AbortWrite(RpcErrorCode.Cancelled);
             await _lifetime.EndAsync().ConfigureAwait(false);
         }
@@ -397,6 +404,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 var fault = Fault(frame);
 
                 // If the input failed or the caller cancelled, the server only reports the cancellation that followed.
+                NoteDroppedInput();
                 if (_failure is null)
                 {
                     _lifetime.ThrowIfEnded(fault.MayHaveExecuted);
@@ -449,25 +457,18 @@ internal sealed class StreamAttempt : IAsyncDisposable
         return DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
     }
 
-    /// <summary>
-    /// Creates the fault for a stream that the server reset. The error code replaces the FAULT that the server couldn't send.
-    /// </summary>
-    private RpcFaultException CreateAbortedFault(TransportException e)
+    /// <summary>An engine without memory resets the stream. The server may react before the sending task has noticed.</summary>
+    private void NoteDroppedInput()
     {
-        var status = e.ApplicationErrorCode switch
+        if (!_sending.IsCompleted && _stream.WritesClosed.Exception?.InnerException is { } e && e.IsOutOfMemory())
         {
-            RpcErrorCode.Cancelled => RpcStatusCode.Cancelled,
-            RpcErrorCode.DeadlineExceeded => RpcStatusCode.DeadlineExceeded,
-            RpcErrorCode.Unauthorized => RpcStatusCode.Unauthenticated,
-            RpcErrorCode.LimitExceeded => RpcStatusCode.ResourceExhausted,
-            RpcErrorCode.ProtocolViolation or RpcErrorCode.InternalError => RpcStatusCode.Internal,
-            _ => RpcStatusCode.Unavailable,
-        };
-        return new RpcFaultException(status, $"The server aborted {_method.FullName} (code {e.ApplicationErrorCode}).", innerException: e);
+            _failure ??= Faults.OutOfMemory(atServer: false, e);
+        }
     }
 
     private Exception Translate(Exception e)
     {
+        NoteDroppedInput();
         if (_failure is not null)
         {
             return _failure;
@@ -480,7 +481,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             RpcProtocolException { ErrorCode: RpcErrorCode.LimitExceeded } =>
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
             RpcProtocolException => new RpcFaultException(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", innerException: e),
-            TransportException { Error: TransportError.StreamAborted } t => CreateAbortedFault(t),
+            TransportException { Error: TransportError.StreamAborted } t => ResponseReader.CreateAbortedFault(_method, t),
             TransportException t => _connection.CreateLostFault(t, mayHaveExecuted: true),
             _ => _connection.Ended.IsCancellationRequested ? _connection.CreateLostFault(e, mayHaveExecuted: true) : e,
         };

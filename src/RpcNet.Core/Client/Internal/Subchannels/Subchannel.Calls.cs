@@ -82,6 +82,7 @@ internal sealed partial class Subchannel
     {
         using var scope = new DeadlineScope(method, setup.Deadline, cancellationToken);
         ClientConnection? awaited = null;
+        var hasStarted = false;
         try
         {
             while (true)
@@ -91,6 +92,7 @@ internal sealed partial class Subchannel
                 var rest = setup.Deadline.Remaining;
                 if (TryStart(connection, method, request, setup, rest, cancellationToken, out var response, out var tookSlot))
                 {
+                    hasStarted = true;
                     awaited = tookSlot && ReferenceEquals(awaited, connection) ? null : awaited;
                     return await response.ConfigureAwait(false);
                 }
@@ -105,6 +107,10 @@ internal sealed partial class Subchannel
         catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
         {
             throw scope.Explain($"waiting for room on the connection to {_options.EndPoint}");
+        }
+        catch (Exception e) when (hasStarted && e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: false, e);
         }
         catch (Exception e) when (e is RpcSerializationException || e.IsOutOfMemory())
         {
