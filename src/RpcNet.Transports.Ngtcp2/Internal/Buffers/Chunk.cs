@@ -49,9 +49,16 @@ internal sealed class ChunkPool
 
     public ChunkPool()
     {
-        for (var i = 0; i < Spares; i++)
+        try
         {
-            Return(new Chunk());
+            for (var i = 0; i < Spares; i++)
+            {
+                Return(new Chunk());
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // The first chunks that are returned become the spares.
         }
     }
 
@@ -59,11 +66,12 @@ internal sealed class ChunkPool
     {
         try
         {
+            StreamMemory.OnAllocating(Chunk.Size);
             return TryTake(keep: Spares) ?? new Chunk();
         }
         catch (OutOfMemoryException)
         {
-            if (TryTake(keep: 0) is { } spare)
+            if (StreamMemory.UsesSpares && TryTake(keep: 0) is { } spare)
             {
                 return spare;
             }

@@ -16,6 +16,7 @@ internal sealed unsafe class ClosePacket
 
     private ClosePacket(ReadOnlySpan<byte> packet, ConnectionPath path)
     {
+        StreamMemory.OnAllocating(packet.Length);
         _packet = packet.ToArray();
         _path = path;
     }

@@ -19,9 +19,13 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// </remarks>
 internal sealed class Connection : LoopMember, ITransportConnection, IWatchedConnection, IMeasuredPath, IStreamLossReporter
 {
+    // In nanoseconds. Each failed allocation costs a full garbage collection.
+    private const ulong AbortRetryDelay = 100_000_000;
+
     private readonly ConnectionOwner _owner;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PeerCertificates? _peerCertificates;
+    private OutOfMemoryException? _abortCause;
     private int _requested;
     private bool _isHalfOpen;
 
@@ -205,60 +209,45 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     /// <summary>Processes one received packet.</summary>
     public unsafe void Receive(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
     {
-        if (!IsLive)
+        try
         {
-            if (State == ConnectionState.Closing)
-            {
-                Closer.OnLatePacket();
-            }
-
-            return;
+            ReadPacket(in local, in remote, ecn, data, length);
         }
-
-        if (PeerIds.IsResetOfRetiredId(data, length))
+        catch (OutOfMemoryException e)
         {
-            return;
+            Abort(e);
         }
-
-        var info = new NgPacketInfo { Ecn = ecn };
-        var unacknowledged = KeepAlive.IsStalled ? Native.BytesInFlight : 0;
-        int result;
-        ConnectionCallbacks.SetReading(this);
-        fixed (SockAddr* from = &local, to = &remote)
-        {
-            var path = ConnectionPath.Of(from, to);
-            result = NgApi.ReadPacket(Native.Handle, &path, NgApi.PacketInfoVersion, &info, data, (nuint)length, Native.Clock.Now);
-        }
-
-        ConnectionCallbacks.SetReading(null);
-        if (result != 0)
-        {
-            Closer.OnReadFailed(result);
-            return;
-        }
-
-        if (KeepAlive.IsStalled && Native.BytesInFlight < unacknowledged)
-        {
-            KeepAlive.EndStall();
-        }
-
-        Sender.OnReceived(length);
-        Handshake.FreeSessionIfDone();
-        Streams.ReportStopped();
-        if (State == ConnectionState.Handshaking && Handshake.IsCompleted)
-        {
-            State = ConnectionState.Validating;
-            Handshake.ValidatePeer();
-        }
-
-        Loop.ScheduleWrite(this);
     }
 
     /// <summary>Processes one packet from a connected socket, whose addresses are known.</summary>
     public unsafe void ReceiveConnected(byte ecn, byte* data, int length) => Receive(in Path.Local, in Path.Remote, ecn, data, length);
 
+    public override void Abort(OutOfMemoryException cause)
+    {
+        _abortCause = cause;
+        try
+        {
+            Closer.Abort(cause);
+        }
+        catch (OutOfMemoryException)
+        {
+            // Telling the application needs memory too.
+            if (State != ConnectionState.Freed)
+            {
+                State = ConnectionState.Draining;
+                Loop.SetTimer(this, Loop.Now + AbortRetryDelay);
+            }
+        }
+    }
+
     public override void OnTimer()
     {
+        if (_abortCause is { } cause)
+        {
+            Abort(cause);
+            return;
+        }
+
         if (!IsLive)
         {
             Free();
@@ -382,7 +371,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Loop.SetTimer(this, Loop.Now + (3 * NgApi.GetPto(Native.Handle)));
     }
 
-    /// <summary>The connection has ended: fails everything that waits for it. Called once, by <see cref="ConnectionCloser"/>.</summary>
+    /// <summary>The connection has ended: fails everything that waits for it. Called again only if it has thrown.</summary>
     public void OnFinished(TransportException reason)
     {
         EndHalfOpen();
@@ -411,6 +400,57 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         FlowControl.Budget.Close();
         Handshake.Free();
         _owner.OnFreed(this, Path.Socket);
+    }
+
+    private unsafe void ReadPacket(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+    {
+        if (!IsLive)
+        {
+            if (State == ConnectionState.Closing)
+            {
+                Closer.OnLatePacket();
+            }
+
+            return;
+        }
+
+        if (PeerIds.IsResetOfRetiredId(data, length))
+        {
+            return;
+        }
+
+        var info = new NgPacketInfo { Ecn = ecn };
+        var unacknowledged = KeepAlive.IsStalled ? Native.BytesInFlight : 0;
+        int result;
+        ConnectionCallbacks.SetReading(this);
+        fixed (SockAddr* from = &local, to = &remote)
+        {
+            var path = ConnectionPath.Of(from, to);
+            result = NgApi.ReadPacket(Native.Handle, &path, NgApi.PacketInfoVersion, &info, data, (nuint)length, Native.Clock.Now);
+        }
+
+        ConnectionCallbacks.SetReading(null);
+        if (result != 0)
+        {
+            Closer.OnReadFailed(result);
+            return;
+        }
+
+        if (KeepAlive.IsStalled && Native.BytesInFlight < unacknowledged)
+        {
+            KeepAlive.EndStall();
+        }
+
+        Sender.OnReceived(length);
+        Handshake.FreeSessionIfDone();
+        Streams.ReportStopped();
+        if (State == ConnectionState.Handshaking && Handshake.IsCompleted)
+        {
+            State = ConnectionState.Validating;
+            Handshake.ValidatePeer();
+        }
+
+        Loop.ScheduleWrite(this);
     }
 
     // A client's connection is ready when the server has accepted the client too, which HANDSHAKE_DONE tells.

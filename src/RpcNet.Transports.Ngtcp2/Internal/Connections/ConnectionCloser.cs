@@ -90,6 +90,15 @@ internal sealed unsafe class ConnectionCloser(Connection connection)
         connection.Free();
     }
 
+    /// <summary>Ends and frees the connection for lack of memory. If that throws, it can be repeated.</summary>
+    public void Abort(OutOfMemoryException cause)
+    {
+        var reason = new TransportException(
+            TransportError.Internal, "This process has no memory for the connection.", innerException: cause);
+        CloseWithTransportCode(reason, QuicError.InternalError);
+        EndSilently(reason);
+    }
+
     /// <summary>Ends the connection as libngtcp2's result of reading a packet requires.</summary>
     public void OnReadFailed(int result)
     {
@@ -175,11 +184,11 @@ internal sealed unsafe class ConnectionCloser(Connection connection)
 
     private void Finish(TransportException reason)
     {
-        if (_reason is null)
+        if (!Closed.IsCompleted)
         {
-            _reason = reason;
-            connection.OnFinished(reason);
-            _closed.TrySetResult(reason);
+            _reason ??= reason;
+            connection.OnFinished(_reason);
+            _closed.TrySetResult(_reason);
 
             // A connection that ends by itself has nothing left to tell the peer at a later request.
             _closeSent.TrySetResult();

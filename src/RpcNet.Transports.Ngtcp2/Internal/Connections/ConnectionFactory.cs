@@ -96,9 +96,17 @@ internal static unsafe class ConnectionFactory
         parameters.StatelessResetTokenPresent = 1;
         connection.LocalIds.WriteResetToken(&scid, parameters.StatelessResetToken);
         connection.Start(session, &header->Scid, &scid, header->Version, &settings, &parameters);
-        connection.LocalIds.Add(CidKey.From(&scid));
-        connection.LocalIds.Add(CidKey.From(&header->Dcid));
-        return connection;
+        try
+        {
+            connection.LocalIds.Add(CidKey.From(&scid));
+            connection.LocalIds.Add(CidKey.From(&header->Dcid));
+            return connection;
+        }
+        catch (OutOfMemoryException)
+        {
+            connection.Free();
+            throw;
+        }
     }
 
     private static NgSettings Settings(Connection connection)

@@ -178,7 +178,16 @@ internal sealed class ConnectionStreams
             }
 
             stream.IsOpen = true;
-            _streams.Add(stream.Id, stream);
+            try
+            {
+                _streams.Add(stream.Id, stream);
+            }
+            catch (OutOfMemoryException e)
+            {
+                // The end of the connection wouldn't find these streams.
+                FailUnopened(stream, StreamMemory.CreateFailure(e));
+                throw;
+            }
         }
     }
 
@@ -283,11 +292,11 @@ internal sealed class ConnectionStreams
         }
     }
 
-    private void FailUnopened(Stream? first)
+    private void FailUnopened(Stream? first, TransportException? reason = null)
     {
         for (var stream = first; stream is not null; stream = stream.TakeNextOpen())
         {
-            stream.Fail(_connection.Closer.Reason!);
+            stream.Fail(reason ?? _connection.Closer.Reason ?? StreamMemory.CreateFailure());
         }
     }
 }

@@ -95,32 +95,6 @@ internal sealed partial class Stream
         AbortRead(errorCode, reason: null);
     }
 
-    private void AbortRead(long errorCode, TransportException? reason)
-    {
-        int dropped;
-        bool pending;
-        lock (_gate)
-        {
-            if (!CanRead || _readEnd is not null || _finDelivered)
-            {
-                return;
-            }
-
-            _readEnd = reason ?? Failures.Disposed("The stream's read side");
-            _abortRead = errorCode;
-            dropped = _received.Clear(_connection.Chunks);
-            pending = TakePendingRead();
-        }
-
-        if (pending)
-        {
-            _read!.SetException(_readEnd.Again());
-        }
-
-        AddConnectionCredit(dropped);
-        RequestAttention();
-    }
-
     /// <summary>The next data of the stream has arrived. I/O thread, within a callback of libngtcp2.</summary>
     public void OnData(ReadOnlySpan<byte> data, bool fin)
     {
@@ -213,6 +187,32 @@ internal sealed partial class Stream
 
     // The window is extended in a few steps, since each step costs a frame.
     private static int CreditStep(int allowance) => allowance / 4;
+
+    private void AbortRead(long errorCode, TransportException? reason)
+    {
+        int dropped;
+        bool pending;
+        lock (_gate)
+        {
+            if (!CanRead || _readEnd is not null || _finDelivered)
+            {
+                return;
+            }
+
+            _readEnd = reason ?? Failures.Disposed("The stream's read side");
+            _abortRead = errorCode;
+            dropped = _received.Clear(_connection.Chunks);
+            pending = TakePendingRead();
+        }
+
+        if (pending)
+        {
+            _read!.SetException(_readEnd.Again());
+        }
+
+        AddConnectionCredit(dropped);
+        RequestAttention();
+    }
 
     // Returns why the stream must fail, or null.
     private TransportException? Keep(ReadOnlySpan<byte> data)

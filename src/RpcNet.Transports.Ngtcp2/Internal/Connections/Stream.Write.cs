@@ -116,7 +116,12 @@ internal sealed partial class Stream
             _writeRest = buffer;
             _writeRestEnds = endStream;
             pending = !TakeBytes(out failure);
-            if (pending)
+            if (failure is not null)
+            {
+                // Not left pending: an acknowledgement could complete the write right before the reset.
+                _writeRest = default;
+            }
+            else if (pending)
             {
                 _write ??= new OperationSource<bool>();
                 _writePending = true;
@@ -128,6 +133,7 @@ internal sealed partial class Stream
         if (failure is not null)
         {
             AbortWrite(StreamMemory.ErrorCode, failure);
+            return ValueTask.FromException(failure.Again());
         }
 
         RequestAttention();
@@ -144,22 +150,6 @@ internal sealed partial class Stream
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
         AbortWrite(errorCode, reason: null);
-    }
-
-    private void AbortWrite(long errorCode, TransportException? reason)
-    {
-        lock (_gate)
-        {
-            if (!CanWrite || _writesDone || _writeEnd is not null)
-            {
-                return;
-            }
-
-            _abortWrite = errorCode;
-        }
-
-        FailWriting(reason ?? Failures.Disposed("The stream's write side"));
-        RequestAttention();
     }
 
     /// <summary>Gets the next data to send. I/O thread.</summary>
@@ -286,6 +276,22 @@ internal sealed partial class Stream
         {
             _send.Clear(_connection.Chunks);
         }
+    }
+
+    private void AbortWrite(long errorCode, TransportException? reason)
+    {
+        lock (_gate)
+        {
+            if (!CanWrite || _writesDone || _writeEnd is not null)
+            {
+                return;
+            }
+
+            _abortWrite = errorCode;
+        }
+
+        FailWriting(reason ?? Failures.Disposed("The stream's write side"));
+        RequestAttention();
     }
 
     // Borrows what a waiting writer lacks, and returns what a finished one no longer needs, so that other streams can have it.

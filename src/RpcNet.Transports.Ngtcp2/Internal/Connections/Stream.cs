@@ -44,6 +44,8 @@ internal sealed partial class Stream : ITransportStream, ICompletion
 
     public long Id { get; }
 
+    LoopMember ICompletion.Owner => _connection;
+
     public bool CanRead { get; }
 
     public bool CanWrite { get; }

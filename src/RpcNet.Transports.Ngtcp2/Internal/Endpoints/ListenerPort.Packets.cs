@@ -119,10 +119,11 @@ internal sealed unsafe partial class ListenerPort
             return;
         }
 
+        Connection? connection = null;
         try
         {
             listener.HalfOpen++;
-            var connection = ConnectionFactory.Accept(
+            connection = ConnectionFactory.Accept(
                 Loop, _socket, listener, listener.TicketKeys, listener.Options, in local, in remote, &header, proof, &originalDcid);
             listener.Add(connection);
             if (client is not null)
@@ -133,8 +134,9 @@ internal sealed unsafe partial class ListenerPort
 
             connection.Receive(in local, in remote, ecn, data, length);
         }
-        catch (TransportException e)
+        catch (Exception e) when (e is TransportException or OutOfMemoryException)
         {
+            connection?.Free();
             listener.HalfOpen--;
             if (client is not null)
             {

@@ -99,6 +99,18 @@ internal sealed partial class ListenerPort : IPacketSink
         }
 
         Interlocked.Increment(ref _forwardedPackets);
+        try
+        {
+            PostCopy(owner, in local, in remote, ecn, data, length);
+        }
+        catch (OutOfMemoryException)
+        {
+            Interlocked.Decrement(ref owner._pendingPackets);
+        }
+    }
+
+    private static unsafe void PostCopy(ListenerPort owner, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+    {
         var copy = ArrayPool<byte>.Shared.Rent(length);
         new ReadOnlySpan<byte>(data, length).CopyTo(copy);
         var (from, to) = (local, remote);

@@ -165,7 +165,17 @@ internal sealed class ListenerShard : ConnectionOwner
     private Task<bool> OnLoopAsync(Func<bool> work)
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _port.Loop.Post(() => done.SetResult(work()));
+        _port.Loop.Post(() =>
+        {
+            try
+            {
+                done.SetResult(work());
+            }
+            catch (OutOfMemoryException e)
+            {
+                done.SetException(e);
+            }
+        });
         return done.Task;
     }
 }

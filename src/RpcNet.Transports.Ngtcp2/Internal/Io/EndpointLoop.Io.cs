@@ -196,7 +196,14 @@ internal sealed unsafe partial class EndpointLoop
             var error = Marshal.GetLastPInvokeError();
             if (error is not (LibC.ErrNo_Again or LibC.ErrNo_Intr))
             {
-                socket.Sink.OnSocketError(error);
+                try
+                {
+                    socket.Sink.OnSocketError(error);
+                }
+                catch (OutOfMemoryException)
+                {
+                    // The next packet causes the error again.
+                }
             }
 
             return false;
@@ -263,7 +270,14 @@ internal sealed unsafe partial class EndpointLoop
         var data = _receiveData + (index * MessageBuffer);
         for (var offset = 0; offset < length && socket.Fd >= 0; offset += segment)
         {
-            socket.Sink.OnPacket(socket, in local, in remote, ecn, data + offset, Math.Min(segment, length - offset));
+            try
+            {
+                socket.Sink.OnPacket(socket, in local, in remote, ecn, data + offset, Math.Min(segment, length - offset));
+            }
+            catch (OutOfMemoryException)
+            {
+                // The packet hasn't reached a connection. It's lost, and the peer sends its content again.
+            }
         }
     }
 

@@ -154,7 +154,11 @@ internal sealed unsafe partial class EndpointLoop
     /// <summary>The number of connections that are not freed. I/O thread.</summary>
     public int ConnectionCount => _connections;
 
-    public void AddConnection() => _connections++;
+    public void AddConnection()
+    {
+        _timers.Reserve(_connections + 1);
+        _connections++;
+    }
 
     public void RemoveConnection(LoopMember connection)
     {
@@ -170,8 +174,8 @@ internal sealed unsafe partial class EndpointLoop
     {
         if (!connection.WriteScheduled)
         {
-            connection.WriteScheduled = true;
             _writes.Enqueue(connection);
+            connection.WriteScheduled = true;
         }
     }
 
@@ -327,7 +331,14 @@ internal sealed unsafe partial class EndpointLoop
         // Commands that are posted meanwhile wait for the next turn, so that this loop ends even if a thread posts all the time.
         for (var count = _commands.Count; count > 0 && _commands.TryDequeue(out var command); count--)
         {
-            command();
+            try
+            {
+                command();
+            }
+            catch (OutOfMemoryException)
+            {
+                // The other connections need the loop. A handshake that depends on the command times out.
+            }
         }
     }
 
@@ -353,7 +364,14 @@ internal sealed unsafe partial class EndpointLoop
             var connection = ordered;
             ordered = connection.NextReady;
             connection.NextReady = null;
-            connection.ProcessRequests();
+            try
+            {
+                connection.ProcessRequests();
+            }
+            catch (OutOfMemoryException e)
+            {
+                connection.Abort(e);
+            }
         }
     }
 
@@ -364,7 +382,14 @@ internal sealed unsafe partial class EndpointLoop
             var entry = _timers.First;
             _timers.Remove(entry);
             entry.Deadline = ulong.MaxValue;
-            ((LoopMember)entry).OnTimer();
+            try
+            {
+                ((LoopMember)entry).OnTimer();
+            }
+            catch (OutOfMemoryException e)
+            {
+                ((LoopMember)entry).Abort(e);
+            }
         }
     }
 
@@ -372,7 +397,14 @@ internal sealed unsafe partial class EndpointLoop
     {
         for (var i = 0; i < _completions.Count; i++)
         {
-            _completions[i].Complete();
+            try
+            {
+                _completions[i].Complete();
+            }
+            catch (OutOfMemoryException e)
+            {
+                _completions[i].Owner.Abort(e);
+            }
         }
 
         _completions.Clear();
@@ -385,7 +417,14 @@ internal sealed unsafe partial class EndpointLoop
         {
             var connection = _writes.Dequeue();
             connection.WriteScheduled = false;
-            connection.Write();
+            try
+            {
+                connection.Write();
+            }
+            catch (OutOfMemoryException e)
+            {
+                connection.Abort(e);
+            }
         }
     }
 
@@ -417,5 +456,7 @@ internal sealed unsafe partial class EndpointLoop
 /// <summary>A pending operation of the application that a loop completes at the end of a turn.</summary>
 internal interface ICompletion
 {
+    LoopMember Owner { get; }
+
     void Complete();
 }

@@ -20,4 +20,7 @@ internal abstract class LoopMember : TimerEntry
 
     /// <summary>Sends packets, after <see cref="EndpointLoop.ScheduleWrite"/>.</summary>
     public abstract void Write();
+
+    /// <summary>Ends the member, because memory ran out in the middle of its work. Doesn't throw.</summary>
+    public abstract void Abort(OutOfMemoryException cause);
 }

@@ -53,13 +53,18 @@ internal sealed class TimerHeap
             return;
         }
 
-        if (_count == _entries.Length)
-        {
-            Array.Resize(ref _entries, _count * 2);
-        }
-
+        Reserve(_count + 1);
         Place(entry, _count++);
         Up(entry.HeapIndex);
+    }
+
+    /// <summary>Makes room, so that <see cref="Set"/> doesn't allocate for up to this many entries.</summary>
+    public void Reserve(int count)
+    {
+        if (count > _entries.Length)
+        {
+            Array.Resize(ref _entries, count * 2);
+        }
     }
 
     public void Remove(TimerEntry entry)
