@@ -20,9 +20,10 @@ internal sealed class Link(ITransportStream stream, LinkConnection? connection =
 
     public int FrameLimit { get; init; } = MaxFrameBytes;
 
-    /// <summary>Whether the network or the peer caused an exception.</summary>
+    /// <summary>Whether the network, the peer or a lack of memory for a frame caused an exception.</summary>
     public static bool IsFailure(Exception e) =>
-        e is TransportException or IOException or InvalidDataException or FormatException or OverflowException or OperationCanceledException or ObjectDisposedException;
+        e is TransportException or IOException or InvalidDataException or FormatException or OverflowException
+            or OperationCanceledException or ObjectDisposedException or OutOfMemoryException;
 
     /// <summary>Awaits work that ends when its stream or connection does.</summary>
     public static async Task IgnoreFailureAsync(Task work)

@@ -140,10 +140,11 @@ internal sealed class GossipReceiver(
     {
         await using (stream.ConfigureAwait(true))
         {
-            var buffer = ArrayPool<byte>.Shared.Rent(2048);
+            byte[] buffer = [];
             var length = 0;
             try
             {
+                buffer = ArrayPool<byte>.Shared.Rent(2048);
                 while (await stream.ReadAsync(buffer.AsMemory(length), cancellationToken).ConfigureAwait(true) is var read and > 0)
                 {
                     length += read;
@@ -176,7 +177,7 @@ internal sealed class GossipReceiver(
                     Deliver(message, connection, peer);
                 }
             }
-            catch (TransportException e)
+            catch (Exception e) when (e is TransportException or OutOfMemoryException)
             {
                 ClusterLog.StreamFailed(logger, peer, e.Message);
             }
