@@ -19,4 +19,4 @@ internal static class MemoryFailures
 }
 
 /// <summary>Ends a call before the process runs out of memory. It's handled like a failed allocation.</summary>
-internal sealed class MemoryExhaustedException() : Exception("Running calls hold far more than RpcNet's memory budget.");
+internal sealed class MemoryExhaustedException() : Exception("Calls hold more than RpcNet's memory budget.");

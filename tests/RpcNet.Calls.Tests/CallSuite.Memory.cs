@@ -9,7 +9,7 @@ public abstract partial class CallSuite
     private const int Budget = 2 << 20;
 
     /// <summary>What two idle connections count as, at most.</summary>
-    private const int IdleMemory = 48 << 10;
+    private const int IdleMemory = 64 << 10;
 
     public static TheoryData<Transfer> Transfers { get; } = new(Enum.GetValues<Transfer>());
 
@@ -74,15 +74,17 @@ public abstract partial class CallSuite
         Assert.Equal(1, await client.PingAsync());
     }
 
-    [Fact(Timeout = Limit)]
-    public async Task Memory_OfTheClientFull_RefusesLargeCallsUntilOthersAreCancelled()
+    [Theory(Timeout = Limit)]
+    [InlineData(Transfer.Request)]
+    [InlineData(Transfer.OutputItems)]
+    public async Task Memory_OfTheClientFull_RefusesLargeCallsUntilOthersAreCancelled(Transfer kind)
     {
         var budget = CreateBudget(isHeapFull: false);
         await ServeAsync();
         var client = Connect(memory: budget).CreateClient<IDepot>();
         using var cancellation = new CancellationTokenSource();
 
-        var (running, refusal) = await FillAsync(client, Transfer.Request, cancellation.Token);
+        var (running, refusal) = await FillAsync(client, kind, cancellation.Token);
 
         Assert.Equal((RpcStatusCode.ResourceExhausted, false), (refusal.Status, refusal.MayHaveExecuted));
         Assert.Contains("client's memory budget", refusal.Message);

@@ -3,7 +3,7 @@ using RpcNet.Diagnostics;
 
 namespace RpcNet.Memory;
 
-/// <summary>Applies the memory budget to the new calls of a server or a door. Thread-safe.</summary>
+/// <summary>Applies the memory budget to the new calls of a server, a door or a client. Thread-safe.</summary>
 internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
 {
     /// <summary>A transfer shows its size within a few round trips.</summary>
@@ -15,7 +15,6 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
 
     private readonly LogLimiter _log = LogLimiter.ForCalls(time);
-    private readonly long _created = time.GetTimestamp();
 
     /// <summary>Returns why a new call can't start, or null. It runs no user code.</summary>
     public RpcFaultException? FindRefusal(CallMemory call) => call.IsAdmissible ? null : Refuse(call.Budget);
@@ -40,7 +39,7 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
         var arrived = time.GetTimestamp();
         while (call.IsAdmissible)
         {
-            var hasStarted = call.TryStart(round: 1 + (long)(time.GetElapsedTime(_created) / Round), isStream);
+            var hasStarted = call.TryStart(round: 1 + (long)(time.GetElapsedTime(startingTimestamp: 0) / Round), isStream);
             if (hasStarted)
             {
                 return null;

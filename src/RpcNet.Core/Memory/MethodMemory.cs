@@ -31,7 +31,7 @@ internal sealed class MethodMemory
     {
         lock (_gate)
         {
-            if (round > _round)
+            if (round != _round)
             {
                 _round = round;
                 _starting = 0;

@@ -21,13 +21,7 @@ internal sealed class OutgoingMemory(MemoryBudget budget)
 
         if (budget.IsFull && !Admits(bytes))
         {
-            throw new RpcFaultException(
-                RpcStatusCode.ResourceExhausted,
-                $"The client's memory budget of {budget.Limit} bytes is full. Make fewer large calls at a time, or give it more memory.")
-            {
-                MayHaveExecuted = false,
-                Origin = FaultOrigin.Local,
-            };
+            throw StreamAdmission.CreateRefusal(budget);
         }
 
         _arguments.Add(bytes);
@@ -44,7 +38,6 @@ internal sealed class OutgoingMemory(MemoryBudget budget)
             return true;
         }
 
-        // A handler's call is part of a call that was admitted, and that must be able to finish.
-        return RpcContextAccessor.Current is { HasEnded: false } && !budget.IsExhausted();
+        return StreamAdmission.IsInHandler && !budget.IsExhausted();
     }
 }

@@ -28,14 +28,15 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private bool _completed;
     private bool _disposed;
 
-    private StreamAttempt(ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime)
+    private StreamAttempt(
+        ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime, CallMemory memory)
     {
         _connection = connection;
         _stream = stream;
         _method = method;
         _setup = setup;
         _lifetime = lifetime;
-        _memory = new CallMemory().Open(connection.Memory);
+        _memory = memory;
         _writer = new StreamFrameWriter(stream, connection.Compression, _memory);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes) { Memory = _memory };
         _onConnectionEnded = lifetime.EndWith(connection.Ended);
@@ -94,20 +95,23 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
 
         var lifetime = new DeadlineScope(method, setup.Deadline, cancellationToken);
+        var memory = new CallMemory().Open(connection.Memory);
         Task<ITransportStream>? opening = null;
         try
         {
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
+            await connection.Admission.EnterAsync(memory, method, setup, either.Token).ConfigureAwait(false);
             opening = connection.Transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
             using var warning = opening.IsCompleted ? null : setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
-            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime);
+            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime, memory);
         }
         catch (Exception e)
         {
             _ = opening?.ContinueWith(
                 static late => late.Exception is null ? late.Result.DisposeAsync().AsTask() : Task.CompletedTask,
                 CancellationToken.None, TaskContinuationOptions.NotOnCanceled, TaskScheduler.Default);
+            memory.Dispose();
             lifetime.Dispose();
             connection.ExitStreamCall();
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
@@ -192,7 +196,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
                 if (frame.Header.Type == FrameType.Item)
                 {
-                    yield return ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
+                    var item = ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
+                    call._memory.OnItem(item);
+                    yield return item;
                 }
                 else if (call.HandleControlFrame(frame))
                 {
