@@ -6,10 +6,11 @@ namespace RpcNet.AspNetCore.Services;
 /// <param name="http">The request.</param>
 /// <param name="model">The method.</param>
 /// <param name="limits">What the request may use.</param>
+/// <param name="memory">Where it counts.</param>
 /// <param name="time">The clock.</param>
 /// <param name="stopped">Cancelled when the host has waited long enough for streams.</param>
 internal sealed class HttpExchange(
-    HttpContext http, HttpMethodModel model, RequestLimits limits, TimeProvider time, CancellationToken stopped)
+    HttpContext http, HttpMethodModel model, RequestLimits limits, RequestMemory memory, TimeProvider time, CancellationToken stopped)
     : IDisposable
 {
     private readonly CancellationTokenSource? _ofStream =
@@ -17,9 +18,11 @@ internal sealed class HttpExchange(
 
     public HttpContext Http => http;
 
-    public RequestSide Request { get; } = new(http, model, limits);
+    public RequestMemory Memory => memory;
 
-    public ResponseSide Response { get; } = new(http, model, time);
+    public RequestSide Request { get; } = new(http, model, limits, memory);
+
+    public ResponseSide Response { get; } = new(http, model, memory, time);
 
     /// <summary>The authentication schemes that a local method asks for; none for the default.</summary>
     public IReadOnlyList<string> Schemes { get; set; } = [];

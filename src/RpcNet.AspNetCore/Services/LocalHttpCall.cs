@@ -14,14 +14,7 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 {
     public override IPEndPoint RemoteEndPoint => field ??= new(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None, exchange.Http.Connection.RemotePort);
 
-    public override CallMemory Memory => field ??= OpenMemory();
-
-    private CallMemory OpenMemory()
-    {
-        var memory = new CallMemory().Open(new MemoryAccount(MemoryBudget.Process));
-        memory.SetMethod(Method.Memory);
-        return memory;
-    }
+    public override CallMemory Memory => exchange.Memory.Call;
 
     public override bool HasUser => exchange.Http.User.Identities.Any(static i => i.IsAuthenticated);
 
@@ -65,7 +58,16 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
         try
         {
             Context!.WriteResponse(Serializer, payload);
+            if (payload.Count > OutsideMemory.SmallBytes)
+            {
+                Context.DropMessages();
+            }
+
             exchange.Response.SetResult(payload.WrittenMemory);
+        }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         finally
         {

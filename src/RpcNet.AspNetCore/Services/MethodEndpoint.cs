@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RpcNet.AspNetCore.Access;
 using RpcNet.AspNetCore.Problems;
+using RpcNet.Memory;
 using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 
 namespace RpcNet.AspNetCore.Services;
@@ -11,13 +12,16 @@ namespace RpcNet.AspNetCore.Services;
 internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backend, TimeProvider time, ILogger logger)
 {
     private readonly ProblemLog _log = new(logger, time);
+    private MethodMemory? _methodMemory;
 
     /// <exception cref="OperationCanceledException">
     /// The request was aborted. Only the one who did that knows why: the web server if the caller has gone, or middleware after a timeout.
     /// </exception>
     public async Task HandleAsync(HttpContext http)
     {
-        using var exchange = new HttpExchange(http, model, backend.Limits, time, backend.Doors.Stopped);
+        _methodMemory ??= backend.GetMemory(model.Method);
+        using var memory = new RequestMemory(backend.Limits.Memory, http.Connection.RemoteIpAddress, http.Connection.Id, _methodMemory);
+        using var exchange = new HttpExchange(http, model, backend.Limits, memory, time, backend.Doors.Stopped);
         try
         {
             await RespondAsync(exchange).ConfigureAwait(false);
@@ -36,6 +40,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
     private static BadHttpRequestException? FindLimit(RpcFaultException? fault) =>
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null }
+        && !RequestMemory.IsShortage(fault)
             ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal)
                 ? StatusCodes.Status431RequestHeaderFieldsTooLarge
                 : StatusCodes.Status413PayloadTooLarge)

@@ -4,17 +4,15 @@ using RpcNet.Messages;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>
-/// Creates the arguments of one request within the memory for outside callers. The length of JSON says little about the size of its
+/// Creates the arguments of one request within the memory budget. The length of JSON says little about the size of its
 /// objects. So a request first gets a small allowance, and starts again in a turn if it needs more.
 /// </summary>
-internal sealed class RequestArguments(HttpMethodModel model, RequestLimits limits) : IDisposable
+internal sealed class RequestArguments(HttpMethodModel model, RequestLimits limits, RequestMemory memory)
 {
     /// <summary>What any request can have without a turn. Longer JSON always waits for one.</summary>
     private const int Allowance = 1 << 20;
 
     private const int AllowancePerByte = 4;
-
-    private IDisposable? _held;
 
     public object? Value { get; private set; }
 
@@ -27,7 +25,11 @@ internal sealed class RequestArguments(HttpMethodModel model, RequestLimits limi
         }
     }
 
-    public void Dispose() => _held?.Dispose();
+    public void Release()
+    {
+        Value = null;
+        memory.ReleaseArguments();
+    }
 
     private static long AllowanceOf(ReadOnlyMemory<byte> json) => Allowance + (AllowancePerByte * (long)json.Length);
 
@@ -35,10 +37,8 @@ internal sealed class RequestArguments(HttpMethodModel model, RequestLimits limi
         limits.Memory.RunInTurnAsync(
             () =>
             {
-                if (!TryCreate(json, isForwarded, isForwarded ? limits.Memory.RoomToHold : long.MaxValue))
-                {
-                    throw limits.Memory.Refuse(OutsideMemory.TooManyForwarded);
-                }
+                memory.ThrowIfNoRoom();
+                TryCreate(json, isForwarded, room: long.MaxValue);
             },
             cancellationToken);
 
@@ -51,7 +51,7 @@ internal sealed class RequestArguments(HttpMethodModel model, RequestLimits limi
         try
         {
             var arguments = model.ReadArguments(json, limit, isForwarded);
-            _held = isForwarded ? limits.Memory.Hold(arguments.Bytes) : null;
+            memory.HoldArguments(arguments.Bytes);
             Value = arguments.Value;
             return true;
         }

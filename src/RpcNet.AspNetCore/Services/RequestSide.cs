@@ -6,11 +6,12 @@ using RpcNet.Framing;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Turns an HTTP request into the metadata, the arguments and the Stream of a call.</summary>
-internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits) : IDisposable
+internal sealed class RequestSide(HttpContext http, HttpMethodModel model, RequestLimits limits, RequestMemory memory) : IDisposable
 {
-    private readonly RequestArguments _arguments = new(model, limits);
+    private readonly RequestArguments _arguments = new(model, limits, memory);
     private readonly OutsideReads _reads = new();
     private ArrivingBody? _upload;
+    private UnreadUpload? _unread;
 
     /// <summary>Why the body can't be received. The caller gets that, whatever the handler makes of it.</summary>
     public BadHttpRequestException? Failure { get; private set; }
@@ -30,6 +31,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         using var copy = new PooledBufferWriter();
         if (model.TakesBytes)
         {
+            BeginUpload(isForwarded);
             model.Forms.Arguments.WriteQuery(http.Request.Query, copy);
             await _arguments.CreateAsync(copy.WrittenMemory, isForwarded, cancellationToken).ConfigureAwait(false);
             return;
@@ -39,8 +41,7 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
         // Middleware that decompresses the body leaves its Content-Length as it was.
         long? GetLength(ReadOnlySequence<byte> received) => request.ContentLength > received.Length ? request.ContentLength : null;
-        using var reader =
-            new ArrivingBody(request.BodyReader, http.Connection.Id, limits.Memory, limits.MaxBytes, GetLength, hasSeveral: false);
+        using var reader = new ArrivingBody(request.BodyReader, memory, limits.MaxBytes, GetLength, hasSeveral: false);
         try
         {
             var result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
@@ -86,21 +87,37 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     /// <summary>Stops reading the body.</summary>
     public ValueTask EndAsync() => _reads.EndAsync(static request => request._upload!.CancelPendingRead(), this);
 
-    public void Dispose()
+    /// <summary>Lets go of the arguments, so that a caller that reads slowly doesn't keep them alive.</summary>
+    public void ReleaseArguments() => _arguments.Release();
+
+    public void Dispose() => _upload?.Dispose();
+
+    private void BeginUpload(bool isForwarded)
     {
-        _upload?.Dispose();
-        _arguments.Dispose();
+        var isLarge = http.Request.ContentLength is null or > OutsideMemory.SmallBytes;
+        _unread = memory.BeginUpload(http.Request.ContentLength, isLarge);
+        if (!isForwarded)
+        {
+            // The buffer for the chunks. A channel counts it for a forwarded call.
+            memory.Call.Add(ChunkSource.ChunkBytes);
+        }
+
+        if (isLarge)
+        {
+            memory.ThrowIfNoRoom();
+        }
     }
 
     private async IAsyncEnumerable<RpcStreamChunk> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         // Any bytes are a whole message here.
-        _upload = new ArrivingBody(http.Request.BodyReader, http.Connection.Id, limits.Memory, 0, static _ => 0, hasSeveral: true);
+        _upload = new ArrivingBody(http.Request.BodyReader, memory, 0, static _ => 0, hasSeveral: true);
         var chunks = RpcByteStreams.SendArgument(_upload.AsStream(leaveOpen: true), "body").GetAsyncEnumerator(cancellationToken);
         await using (chunks.ConfigureAwait(false))
         {
             while (await MoveNextAsync(chunks).ConfigureAwait(false))
             {
+                _unread!.OnRead(chunks.Current.Bytes.Length);
                 yield return chunks.Current;
             }
         }
@@ -110,7 +127,12 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     {
         try
         {
+            _unread!.OnReading();
             return await _reads.StartAsync(() => chunks.MoveNextAsync().AsTask()).ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException e)
+        {
+            throw Faults.OutOfMemory(atServer: true, e);
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {

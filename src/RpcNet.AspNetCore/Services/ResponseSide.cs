@@ -11,14 +11,21 @@ using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Turns the outcome of a call into an HTTP response. A stream begins with its first item, so that an earlier fault has its status code.</summary>
-internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, TimeProvider time) : IDisposable
+internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, RequestMemory memory, TimeProvider time) : IDisposable
 {
     private const int FlushThreshold = 32 * 1024;
+
+    /// <summary>What a channel holds of a stalled download: a window, a buffer for two frames, and a chunk.</summary>
+    private const int ChannelBytes = 4 * ChunkSource.ChunkBytes;
 
     /// <summary>Proxies close quiet connections, and a caller that has gone is only noticed by writing.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(5);
 
-    private readonly PooledBufferWriter _unsent = new();
+    private readonly UnsentBytes _unsent = new(http, memory);
+
+    /// <summary>The source of a stream keeps its last item alive. A channel counts that itself.</summary>
+    private long _itemBytes;
+    private bool _isForwarded;
 
     /// <summary>Called before a stream begins, to add the metadata that the handler has set so far.</summary>
     public Action? OnBeginning { get; set; }
@@ -68,11 +75,23 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
         }
     }
 
+    /// <summary>A download can't report a lack of memory once it has begun, so its buffers count before they exist.</summary>
+    public void OnForwarding()
+    {
+        _isForwarded = true;
+        if (model.Response == ResponseKind.Bytes)
+        {
+            memory.HoldDownload(ChannelBytes);
+        }
+    }
+
     /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
+    /// <exception cref="RpcFaultException">ResourceExhausted: there's no memory for it.</exception>
     public void SetResult(ReadOnlyMemory<byte> payload)
     {
         if (model.Response == ResponseKind.Json)
         {
+            memory.CheckOutput(payload.Length);
             model.Forms.Result!.Write(payload, _unsent, JsonDialect.Http);
         }
     }
@@ -94,12 +113,12 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
                     return;
                 }
 
-                Begin();
-                Append(enumerator.Current, marshaller);
-                if (_unsent.Count >= FlushThreshold)
-                {
-                    await FlushAsync(cancellationToken).ConfigureAwait(false);
-                }
+                var item = enumerator.Current;
+                var writing = item is RpcStreamChunk chunk
+                    ? WriteChunkAsync(chunk.Bytes, cancellationToken)
+                    : WriteEventAsync(item, marshaller, cancellationToken);
+                memory.Call.OnItem(item);
+                await writing.ConfigureAwait(false);
             }
         }
         finally
@@ -151,6 +170,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
 
         if (!HasBegun)
         {
+            _unsent.Truncate(0);
             await FaultProblems.WriteAsync(http, problem, cause).ConfigureAwait(false);
         }
         else if (model.Response == ResponseKind.Events)
@@ -216,43 +236,64 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Time
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
     }
 
-    private void Append<T>(T item, RpcMarshaller<T> marshaller)
+    private ValueTask WriteChunkAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        if (item is RpcStreamChunk chunk)
+        if (!HasBegun)
         {
-            _unsent.Write(chunk.Bytes.Span);
-            return;
+            // A later failure could only break the connection.
+            memory.ThrowIfExhausted();
+            Begin();
         }
 
+        if (!_isForwarded)
+        {
+            memory.HoldDownload(ChunkSource.ChunkBytes);
+        }
+        else if (!bytes.IsEmpty)
+        {
+            // The channel now counts its own buffers.
+            memory.HoldDownload(otherBytes: 0);
+        }
+
+        if (_unsent.Count + bytes.Length >= FlushThreshold)
+        {
+            return _unsent.FlushAsync(bytes, cancellationToken);
+        }
+
+        _unsent.Write(bytes.Span);
+        return default;
+    }
+
+    private ValueTask WriteEventAsync<T>(T item, RpcMarshaller<T> marshaller, CancellationToken cancellationToken)
+    {
+        Begin();
         var (start, payload) = (_unsent.Count, Scratch.Rent());
         try
         {
             marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
+            memory.CheckOutput(payload.Count);
+            memory.Call.Set(ref _itemBytes, _isForwarded ? 0 : payload.Count);
             _unsent.Write("data: "u8);
             model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
             _unsent.Write("\n\n"u8);
         }
-        catch
+        catch (Exception e)
         {
             _unsent.Truncate(start);
+            if (e.IsOutOfMemory())
+            {
+                throw Faults.OutOfMemory(atServer: true, e);
+            }
+
             throw;
         }
         finally
         {
             Scratch.Return(payload);
         }
+
+        return _unsent.Count >= FlushThreshold ? FlushAsync(cancellationToken) : default;
     }
 
-    private async ValueTask FlushAsync(CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        try
-        {
-            await http.Response.BodyWriter.WriteAsync(_unsent.WrittenMemory, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            _unsent.Clear();
-        }
-    }
+    private ValueTask FlushAsync(CancellationToken cancellationToken) => _unsent.FlushAsync(more: default, cancellationToken);
 }

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using RpcNet.Framing;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Memory;
 using RpcNet.Serialization;
 using RpcNet.Server;
 
@@ -47,6 +49,10 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             services);
     }
 
+    /// <summary>Returns what all calls of a method hold. A local method's calls count together, through whichever door they come.</summary>
+    public MethodMemory GetMemory(RpcMethod method) =>
+        client is null && Server.Services.TryGet(method.FullName, out var local) ? local!.Memory : Limits.Memory.GetForwarded(method);
+
     /// <summary>Returns the fault of a call that has failed. Its trailers are among the headers already.</summary>
     /// <exception cref="OperationCanceledException">The request was aborted.</exception>
     public async ValueTask<RpcFaultException?> CallAsync(HttpExchange exchange, HttpMethodModel model)
@@ -74,15 +80,29 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
         {
             return fault;
         }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            return Faults.OutOfMemory(atServer: true, e);
+        }
         catch (RpcSerializationException e)
         {
             return new RpcFaultException(RpcStatusCode.Internal, e.Message, innerException: e);
+        }
+        finally
+        {
+            exchange.Request.ReleaseArguments();
         }
     }
 
     private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
     {
         await exchange.Request.ReceiveAsync(isForwarded: true, exchange.Aborted).ConfigureAwait(false);
+        if (await exchange.Memory.EnterAsync(model.Method.Kind, exchange.Aborted).ConfigureAwait(false) is { } refusal)
+        {
+            throw refusal;
+        }
+
+        exchange.Response.OnForwarding();
         Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
         var options = new RpcCallOptions
         {

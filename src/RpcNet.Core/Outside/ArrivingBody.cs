@@ -9,22 +9,22 @@ namespace RpcNet;
 /// advances. A message over the limit is returned early, so that its reader can refuse it.
 /// </summary>
 /// <param name="body">The web server's reader.</param>
-/// <param name="connection">The id of its connection.</param>
-/// <param name="memory">The application's memory for outside callers.</param>
+/// <param name="memory">The request's memory.</param>
 /// <param name="maxBytes">The length of the largest message.</param>
 /// <param name="getLength">Returns the announced length of the message at the start of a buffer; null if it's unknown.</param>
 /// <param name="hasSeveral">Whether more messages can follow. Otherwise a message is whole only when the body has ended.</param>
 internal sealed class ArrivingBody(
-    PipeReader body, string connection, OutsideMemory memory, long maxBytes, Func<ReadOnlySequence<byte>, long?> getLength, bool hasSeveral)
+    PipeReader body, RequestMemory memory, long maxBytes, Func<ReadOnlySequence<byte>, long?> getLength, bool hasSeveral)
     : PipeReader, IDisposable
 {
     /// <summary>A message of unknown length reserves this much at once. Many small reservations would all wait for each other.</summary>
     private const long Step = 4 << 20;
 
-    private readonly PooledBufferWriter _copy = new() { MaxPooledBytes = 1 << 20 };
+    private readonly PooledBufferWriter _copy = new();
 
     /// <summary>Not null while a message is in the copy, so that the body has advanced already.</summary>
     private OutsideMemory.Reservation? _reservation;
+    private long _counted;
 
     /// <summary>Creates the exception that the door's reader understands; null to throw the fault itself.</summary>
     public Func<RpcFaultException, Exception>? ConvertFault { get; init; }
@@ -121,7 +121,7 @@ internal sealed class ArrivingBody(
     /// </summary>
     private async ValueTask<ReadResult> CollectAsync(ReadResult result, long? announced, CancellationToken cancellationToken)
     {
-        _reservation = new OutsideMemory.Reservation(connection);
+        _reservation = new OutsideMemory.Reservation(memory.Connection);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _reservation.Ending.Token);
         while (true)
         {
@@ -154,7 +154,9 @@ internal sealed class ArrivingBody(
             if (received > Math.Max(OutsideMemory.SmallBytes, reservation.Bytes))
             {
                 var bytes = announced >= received ? announced.Value : Math.Min(maxBytes, Math.Max(Step, 2 * received));
-                await memory.ReserveAsync(reservation, bytes, cancellationToken).ConfigureAwait(false);
+                ThrowIfNoRoom();
+                await memory.Shared.ReserveAsync(reservation, bytes, cancellationToken).ConfigureAwait(false);
+                ThrowIfNoRoom();
                 _copy.InitialCapacity = (int)Math.Min(announced ?? 0, Array.MaxLength);
             }
 
@@ -164,7 +166,8 @@ internal sealed class ArrivingBody(
                 _copy.Advance((int)part.Length);
             }
 
-            memory.OnProgress(reservation, received);
+            memory.Call.Set(ref _counted, Math.Max(received, _copy.InitialCapacity));
+            memory.Shared.OnProgress(reservation, received);
         }
         finally
         {
@@ -187,10 +190,19 @@ internal sealed class ArrivingBody(
         return result;
     }
 
+    private void ThrowIfNoRoom()
+    {
+        // The messages of a stream belong to a running call, which must be able to finish.
+        if (!hasSeveral)
+        {
+            memory.ThrowIfNoRoom();
+        }
+    }
+
     private Exception Refuse(string reason)
     {
         Release();
-        var refusal = memory.Refuse(reason);
+        var refusal = memory.Shared.Refuse(reason);
         return ConvertFault?.Invoke(refusal) ?? refusal;
     }
 
@@ -201,7 +213,8 @@ internal sealed class ArrivingBody(
             _reservation = null;
             _copy.Dispose();
             _copy.InitialCapacity = 0;
-            memory.Release(reservation);
+            memory.Call.Set(ref _counted, 0);
+            memory.Shared.Release(reservation);
         }
     }
 }

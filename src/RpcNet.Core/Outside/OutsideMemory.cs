@@ -1,21 +1,26 @@
+using System.Net;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Memory;
 
 namespace RpcNet;
 
 /// <summary>
-/// The memory that a web application spends on the requests of outside callers, for all its doors together: on bodies that are arriving,
-/// and on requests that it has forwarded. Small requests don't count, because a connection costs as much.
+/// What the requests of outside callers share, for all doors of a web application together: their accounts in the memory budget, and
+/// the room for bodies that are arriving. Small bodies need no room, because a connection costs as much.
 /// </summary>
 /// <remarks>
-/// Callers behind a proxy share an address, so there are no shares. Instead, a body that has stalled gives way to one that waits.
+/// Callers behind a proxy share an address, so that room has no shares. Instead, a body that has stalled gives way to one that waits.
 /// All members can be called concurrently.
 /// </remarks>
+/// <param name="budget">The host's memory budget.</param>
 /// <param name="maxArrivingBytes">The setting MaxArrivingBytes.</param>
 /// <param name="processBytes">The memory that the process can have.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Where to log.</param>
-internal sealed partial class OutsideMemory(long maxArrivingBytes, long processBytes, TimeProvider time, ILogger logger)
+internal sealed partial class OutsideMemory(
+    MemoryBudget budget, long maxArrivingBytes, long processBytes, TimeProvider time, ILogger logger)
 {
     /// <summary>A body up to this length needs no reservation.</summary>
     public const int SmallBytes = 32 << 10;
@@ -23,11 +28,8 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     /// <summary>A reason for a refusal. The web server's buffers can take the memory that the limits have counted on.</summary>
     public const string Exhausted = "the process is out of memory";
 
-    /// <summary>A reason for a refusal.</summary>
-    public const string TooManyForwarded = "too many large requests are waiting for their answers";
-
     /// <summary>What Kestrel reads of a body that waits.</summary>
-    private const long WaitingBytes = 1 << 20;
+    public const long WaitingBytes = 1 << 20;
 
     private const long BytesPerTurn = 256 << 20;
 
@@ -38,21 +40,28 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
-    private readonly long _maxArriving = Math.Min(maxArrivingBytes, processBytes / 8);
-    private readonly long _maxForwarded = processBytes / 4;
+    /// <summary>Stalled bodies must not fill the budget, or the requests that they'd give way to would be refused first.</summary>
+    private readonly long _maxArriving = Math.Min(maxArrivingBytes, Math.Min(processBytes / 8, budget.Limit / 2));
+    private readonly ConditionalWeakTable<RpcMethod, MethodMemory> _forwardedMethods = [];
     private readonly SemaphoreSlim _turns = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, Environment.ProcessorCount));
     private readonly Lock _gate = new();
     private readonly HashSet<Reservation> _granted = [];
     private readonly List<Waiter> _waiting = [];
     private readonly LogLimiter _log = LogLimiter.ForCalls(time);
     private long _arriving;
-    private long _forwarded;
 
     /// <summary>What one request to forward may expand to. Sending it takes buffers of several times that size.</summary>
-    public long MaxExpansion => _maxForwarded / 2;
+    public long MaxExpansion { get; } = processBytes / 8;
 
-    /// <summary>The most that <see cref="Hold"/> can accept now.</summary>
-    public long RoomToHold => Interlocked.Read(ref _forwarded) is > 0 and var held ? Math.Max(0, _maxForwarded - held) : long.MaxValue;
+    /// <summary>Admits forwarded calls.</summary>
+    public MemoryGate Gate { get; } = new(time, logger);
+
+    public SharedValues<IPAddress, MemoryAccount> Callers { get; } = new(() => new MemoryAccount(budget));
+
+    public SharedValues<string, StrongBox<int>> UploadsByConnection { get; } = new(static () => new());
+
+    /// <summary>Returns what the forwarded calls of a method hold.</summary>
+    public MethodMemory GetForwarded(RpcMethod method) => _forwardedMethods.GetValue(method, static _ => new());
 
     /// <summary>Runs a conversion that may need much memory, once few enough others are running.</summary>
     /// <remarks>It gets its own thread. The array pool keeps a buffer of each size for as long as a thread lives.</remarks>
@@ -126,35 +135,10 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
         }
     }
 
-    /// <summary>
-    /// Counts the objects of a request that is forwarded, until the result is disposed. Returns null for a small request.
-    /// </summary>
-    /// <exception cref="RpcFaultException">Unavailable: other requests have the memory.</exception>
-    public IDisposable? Hold(long bytes)
-    {
-        // Texts take twice their length, and reading them takes some more.
-        if (bytes <= 4 * SmallBytes)
-        {
-            return null;
-        }
-
-        // The largest requests leave a part to the others, even one that's only accepted because it's alone.
-        var limit = bytes > _maxForwarded / 16 ? _maxForwarded / 4 * 3 : _maxForwarded;
-        var counted = Math.Min(bytes, limit);
-        var held = new Held(this, counted);
-        if (Interlocked.Add(ref _forwarded, counted) > limit)
-        {
-            held.Dispose();
-            throw Refuse(TooManyForwarded);
-        }
-
-        return held;
-    }
-
     /// <summary>Returns the fault for a request that gets no memory. Its message is meant for the caller.</summary>
     public RpcFaultException Refuse(string reason)
     {
-        _log.Log(count => LogRefused(logger, reason, _maxArriving, _maxForwarded, count));
+        _log.Log(count => LogRefused(logger, reason, _maxArriving, budget.Limit, count));
         return new RpcFaultException(RpcStatusCode.Unavailable, $"The server has no room for the request: {reason}. Try again later.")
         {
             MayHaveExecuted = false,
@@ -232,9 +216,9 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
 
     [LoggerMessage(1114, LogLevel.Warning,
         "Refused a request from outside: {Reason}. Arriving bodies can have {MaxArriving} bytes together "
-        + "(RpcNet:Server:MaxArrivingBytes, at most an eighth of the process's memory), and forwarded requests {MaxForwarded} "
-        + "({Suppressed} similar messages suppressed)")]
-    private static partial void LogRefused(ILogger logger, string reason, long maxArriving, long maxForwarded, long suppressed);
+        + "(RpcNet:Server:MaxArrivingBytes, at most an eighth of the process's memory and half of the budget). "
+        + "The memory budget is {Budget} bytes (RpcNet:MemoryBudgetBytes) ({Suppressed} similar messages suppressed)")]
+    private static partial void LogRefused(ILogger logger, string reason, long maxArriving, long budget, long suppressed);
 
     /// <summary>The memory of one arriving body. Only <see cref="OutsideMemory"/> changes it.</summary>
     internal sealed class Reservation(string connection)
@@ -257,12 +241,5 @@ internal sealed partial class OutsideMemory(long maxArrivingBytes, long processB
     private sealed record Waiter(Reservation Body, long Bytes)
     {
         public TaskCompletionSource<bool> IsGranted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    }
-
-    private sealed class Held(OutsideMemory memory, long bytes) : IDisposable
-    {
-        private long _bytes = bytes;
-
-        public void Dispose() => Interlocked.Add(ref memory._forwarded, -Interlocked.Exchange(ref _bytes, 0));
     }
 }

@@ -7,7 +7,7 @@ using Payload = System.ReadOnlyMemory<byte>;
 namespace RpcNet.Grpc.Gateway;
 
 /// <summary>Passes the messages, headers, trailers and status of one call between an outside caller and a server, without reading the messages.</summary>
-internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallContext context, Forwarder forwarder)
+internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallContext context, RequestMemory memory, Forwarder forwarder)
 {
     private readonly OutsideReads _reads = new();
 
@@ -33,19 +33,36 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
         .. metadata.Where(static e => !OutsideHeaders.IsReserved(e.Key)).Select(static e => e.IsBinary ? e : new Metadata.Entry(e.Key, OutsideHeaders.ToHeaderValue(e.Value))),
     ];
 
-    private async IAsyncEnumerable<Payload> ReadAsync(IAsyncStreamReader<byte[]> input)
+    /// <summary>Many streams of messages are quiet, so they aren't expected to be large.</summary>
+    private IAsyncEnumerable<Payload> ReadAsync(IAsyncStreamReader<byte[]> input) =>
+        ReadAsync(input, memory.BeginUpload(length: null, isLarge: false));
+
+    private async IAsyncEnumerable<Payload> ReadAsync(IAsyncStreamReader<byte[]> input, UnreadUpload unread)
     {
         var read = () => input.MoveNext(_inputEnd.Token);
         while (await _reads.StartAsync(read).ConfigureAwait(false))
         {
+            unread.OnRead(input.Current.Length);
             yield return input.Current;
+            unread.OnReading();
         }
     }
 
     private async Task<byte[]> RespondAsync(Task<Payload> response)
     {
         await FinishAsync(response, SendHeadersAsync()).ConfigureAwait(false);
-        return ToArray(await response.ConfigureAwait(false));
+        var message = await response.ConfigureAwait(false);
+        try
+        {
+            memory.CheckOutput(message.Length);
+        }
+        catch (RpcFaultException e)
+        {
+            throw new RpcException(forwarder.ToOutside(method, new Status(StatusCode.ResourceExhausted, e.Message, e)));
+        }
+
+        memory.Call.Add(message.Length);
+        return ToArray(message);
     }
 
     private Task StreamAsync<TRequest, TInput>(
@@ -57,7 +74,10 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
         async Task WriteAsync(Payload message)
         {
             await headers.ConfigureAwait(false);
-            await output.WriteAsync(ToArray(message)).ConfigureAwait(false);
+            memory.CheckOutput(message.Length);
+            var writing = memory.WaitForWriteAsync(output.WriteAsync(ToArray(message)), message.Length);
+            memory.Call.OnItem(message);
+            await writing.ConfigureAwait(false);
         }
     }
 

@@ -17,10 +17,12 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
     /// <summary>Cancelled when the host has waited long enough for calls.</summary>
     public CancellationToken Stopped => stopped;
 
+    public static Status NoMemory => new(StatusCode.ResourceExhausted, "The gateway has no memory for the call. Try again later.");
+
     public static RpcException CreateUnavailable() => new(new Status(StatusCode.Unavailable, "The service is unavailable."));
 
     /// <exception cref="RpcException">InvalidArgument: a header is malformed.</exception>
-    public ForwardedCall Start(RpcMethod method, ServerCallContext context)
+    public ForwardedCall Start(RpcMethod method, ServerCallContext context, RequestMemory memory)
     {
         var http = context.GetHttpContext();
         var metadata = OutsideHeaders.CreateMetadata(http.Connection.RemoteIpAddress);
@@ -42,7 +44,8 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
 
         var timeout = GrpcCall.ToTimeout(context.Deadline, TimeProvider.System);
         var options = AdaptedCalls.Forwarded(metadata, timeout, CallerScope.Of(http.RequestServices));
-        return new ForwardedCall(new GrpcCall(channel, options, authentication: null, context.CancellationToken), method, context, this);
+        var call = new GrpcCall(channel, options, authentication: null, context.CancellationToken);
+        return new ForwardedCall(call, method, context, memory, this);
     }
 
     /// <summary>The messages of a service and about limits pass. RpcNet's other ones name servers and addresses, so they go to the log.</summary>
@@ -52,6 +55,9 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
         {
             case OperationCanceledException when Stopped.IsCancellationRequested:
                 return CreateUnavailable().Status;
+            case RpcFaultException shortage when RequestMemory.IsShortage(shortage):
+                _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
+                return NoMemory;
             case null or OperationCanceledException:
             case RpcFaultException { MayHaveExecuted: true } fault when Faults.IsAnswer(fault):
             case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:

@@ -10,14 +10,14 @@ namespace RpcNet.Grpc.Gateway;
 /// <summary>
 /// The body of a request to the gateway. It reads messages before a worker has authorized their caller, so their total is limited.
 /// </summary>
-internal sealed class GatewayBody(HttpContext http, OutsideMemory memory, long maxMessageBytes, bool hasSeveral)
+internal sealed class GatewayBody(HttpContext http, RequestMemory memory, long maxMessageBytes, bool hasSeveral)
     : IRequestBodyPipeFeature, IDisposable
 {
     /// <summary>A flag for compression, and the length.</summary>
     private const int PrefixBytes = 5;
 
     private readonly ArrivingBody _reader =
-        new(http.Request.BodyReader, http.Connection.Id, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral)
+        new(http.Request.BodyReader, memory, PrefixBytes + maxMessageBytes, GetLength, hasSeveral)
         {
             ConvertFault = ToOutside,
         };

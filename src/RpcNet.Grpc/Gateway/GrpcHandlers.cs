@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RpcNet.Memory;
 
 namespace RpcNet.Grpc.Gateway;
 
@@ -28,13 +29,14 @@ internal sealed class GrpcHandlers
             context.GetBufferWriter().Write(bytes);
             context.Complete();
         },
-        static context => context.PayloadAsNewBuffer());
+        ReadMessage);
 
     private readonly Dictionary<string, RequestDelegate> _standard;
     private readonly RequestDelegate[] _byKind;
     private readonly RequestDelegate _refuse;
     private readonly GatewayRoutes _routes;
     private readonly OutsideMemory _memory;
+    private readonly MethodMemory _standardMemory = new();
     private readonly int _maxMessageBytes;
 
     public GrpcHandlers(IServiceProvider application, GatewayRoutes routes, TimeProvider time)
@@ -78,20 +80,57 @@ internal sealed class GrpcHandlers
             http.Features.Set(unavailable);
         }
 
-        var hasSeveral = http.Features.Get<Destination>() is { Method.Kind: var kind }
+        var destination = http.Features.Get<Destination>();
+        var hasSeveral = destination is { Method.Kind: var kind }
             ? kind is RpcMethodKind.ClientStreaming or RpcMethodKind.Bidirectional
             : service != Health.Descriptor.FullName;
-        using var body = new GatewayBody(http, _memory, _maxMessageBytes, hasSeveral);
+        var methodMemory = destination is null ? _standardMemory : _memory.GetForwarded(destination.Method);
+        using var memory = new RequestMemory(_memory, http.Connection.RemoteIpAddress, http.Connection.Id, methodMemory);
+        http.Features.Set(memory);
+        using var body = new GatewayBody(http, memory, _maxMessageBytes, hasSeveral);
         await body.RunAsync(handler ?? _refuse).ConfigureAwait(false);
+        memory.ReleaseArguments();
+        if (http.Response.HasStarted && memory.Call.Bytes > RequestMemory.ResponseBufferBytes)
+        {
+            await WaitUntilSentAsync(http).ConfigureAwait(false);
+        }
     }
 
-    private ServerServiceDefinition DefineForwarding()
+    /// <summary>Grpc.AspNetCore leaves a single response in the web server's buffer. It must count for as long as it's there.</summary>
+    private static async Task WaitUntilSentAsync(HttpContext http)
     {
-        UnaryServerMethod<byte[], byte[]> unary = (request, context) => CallOf(context, request).UnaryAsync(request);
-        ServerStreamingServerMethod<byte[], byte[]> download = (request, output, context) =>
-            CallOf(context, request).ServerStreamingAsync(request, output);
-        ClientStreamingServerMethod<byte[], byte[]> upload = static (input, context) => CallOf(context).ClientStreamingAsync(input);
-        DuplexStreamingServerMethod<byte[], byte[]> duplex = static (input, output, context) => CallOf(context).DuplexAsync(input, output);
+        try
+        {
+            await http.Response.BodyWriter.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            // The deadline has ended the response.
+        }
+    }
+
+    private static byte[] ReadMessage(DeserializationContext context)
+    {
+        try
+        {
+            return context.PayloadAsNewBuffer();
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new RpcException(Forwarder.NoMemory);
+        }
+    }
+
+    private static ServerServiceDefinition DefineForwarding()
+    {
+        UnaryServerMethod<byte[], byte[]> unary = static async (request, context) =>
+            await (await StartAsync(context, request).ConfigureAwait(false)).UnaryAsync(request).ConfigureAwait(false);
+        ServerStreamingServerMethod<byte[], byte[]> download = static async (request, output, context) =>
+            await (await StartAsync(context, request).ConfigureAwait(false)).ServerStreamingAsync(request, output).ConfigureAwait(false);
+        ClientStreamingServerMethod<byte[], byte[]> upload = static async (input, context) =>
+            await (await StartAsync(context, []).ConfigureAwait(false)).ClientStreamingAsync(input).ConfigureAwait(false);
+        DuplexStreamingServerMethod<byte[], byte[]> duplex = static async (input, output, context) =>
+            await (await StartAsync(context, []).ConfigureAwait(false)).DuplexAsync(input, output).ConfigureAwait(false);
         DuplexStreamingServerMethod<byte[], byte[]> refuse = static (_, _, context) => throw context.GetHttpContext().Features.Get<RpcException>()!;
         return ServerServiceDefinition.CreateBuilder()
             .AddMethod(Describe(MethodType.Unary, nameof(RpcMethodKind.Unary)), unary)
@@ -104,28 +143,27 @@ internal sealed class GrpcHandlers
 
     private static Method<byte[], byte[]> Describe(MethodType type, string name) => new(type, Own, name, Bytes, Bytes);
 
-    private static ForwardedCall CallOf(ServerCallContext context)
+    /// <summary>Starts a call if the memory budget admits it.</summary>
+    private static async ValueTask<ForwardedCall> StartAsync(ServerCallContext context, byte[] request)
     {
-        var (forwarder, method) = context.GetHttpContext().Features.Get<Destination>()!;
-        return forwarder.Start(method, context);
-    }
-
-    /// <summary>Counts the request, and its copy on the way to the server, until the call ends.</summary>
-    private ForwardedCall CallOf(ServerCallContext context, byte[] request)
-    {
+        var features = context.GetHttpContext().Features;
+        var (forwarder, method) = features.Get<Destination>()!;
+        var memory = features.Get<RequestMemory>()!;
         try
         {
-            if (_memory.Hold(2L * request.Length) is { } held)
-            {
-                context.GetHttpContext().Response.RegisterForDispose(held);
-            }
+            memory.HoldArguments(request.Length);
         }
-        catch (RpcFaultException refusal)
+        catch (RpcFaultException noRoom)
+        {
+            throw GatewayBody.ToOutside(noRoom);
+        }
+
+        if (await memory.EnterAsync(method.Kind, context.CancellationToken).ConfigureAwait(false) is { } refusal)
         {
             throw GatewayBody.ToOutside(refusal);
         }
 
-        return CallOf(context);
+        return forwarder.Start(method, context, memory);
     }
 
     private static ServiceProvider CreateContainer(IServiceProvider application)

@@ -34,6 +34,7 @@ internal static class LifecycleRegistration
         services.AddSingleton<LocalHost>();
         services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetClock())));
         services.AddSingleton(static provider => new OutsideMemory(
+            provider.GetRequiredService<RpcNetSettings>().Memory,
             provider.GetRequiredService<RpcNetSettings>().Options.Server.MaxArrivingBytes,
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
             provider.GetClock(),

@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using RpcNet.Memory;
 
 namespace RpcNet.Core.Tests.Outside;
 
@@ -9,10 +11,12 @@ public sealed class OutsideMemoryTests
     private const long Total = 2 << 20;
 
     private readonly FakeTimeProvider _time = new();
+    private readonly MemoryBudget _budget = MemoryBudget.Create(16 << 20);
+    private readonly MethodMemory _method = new();
     private readonly OutsideMemory _memory;
     private readonly OutsideMemory.Reservation _first = new("first");
 
-    public OutsideMemoryTests() => _memory = new OutsideMemory(Total, processBytes: 64 << 20, _time, NullLogger.Instance);
+    public OutsideMemoryTests() => _memory = new OutsideMemory(_budget, Total, processBytes: 64 << 20, _time, NullLogger.Instance);
 
     [Fact(Timeout = Limit)]
     public async Task Body_LargerThanTheTotal_IsGrantedAlone_AndTheNextOneWaitsForIt()
@@ -77,25 +81,46 @@ public sealed class OutsideMemoryTests
     }
 
     [Fact]
-    public void ForwardedRequests_HaveAQuarterOfTheMemory_BesidesSmallOnes()
+    public void LargeRequests_LeaveAQuarterOfTheBudget_ToSmallOnesAndOtherCallers()
     {
-        var held = Enumerable.Range(0, 16).Select(_ => _memory.Hold(1 << 20)!).ToList();
+        using var huge = Open();
+        using var large = Open();
+        using var small = Open();
+        using var ofAnother = Open(IPAddress.IPv6Loopback);
+        huge.HoldArguments(12 << 20);
 
-        Assert.Throws<RpcFaultException>(() => _memory.Hold(1 << 20));
-        Assert.Null(_memory.Hold(1000));
-        held.ForEach(static h => h.Dispose());
-        Assert.NotNull(_memory.Hold(16 << 20));
+        Assert.Throws<RpcFaultException>(() => large.HoldArguments(1 << 20));
+        small.HoldArguments(1000);
+        ofAnother.HoldArguments(1 << 20);
     }
 
     [Fact]
-    public void ForwardedRequest_ThatIsHuge_LeavesRoomForModerateOnes()
+    public void Uploads_OnOneConnection_ShareItsWindow()
     {
-        using var huge = _memory.Hold(100 << 20);
+        using var first = Open();
+        using var second = Open();
+        var upload = first.BeginUpload(length: null, isLarge: true);
+        second.BeginUpload(length: null, isLarge: true);
 
-        Assert.Throws<RpcFaultException>(() => _memory.Hold(2 << 20));
-        Assert.All(Enumerable.Range(0, 4), _ => Assert.NotNull(_memory.Hold(1 << 20)));
-        Assert.Throws<RpcFaultException>(() => _memory.Hold(1 << 20));
+        upload.OnRead(1);
+
+        Assert.Equal(OutsideMemory.WaitingBytes + (2 * CallMemory.StreamCallBytes), _method.Bytes);
     }
+
+    [Fact]
+    public void Account_LivesAsLongAsARequestUsesIt()
+    {
+        var account = _memory.Callers.Acquire(IPAddress.Loopback);
+        using (Open())
+        {
+            _memory.Callers.Release(IPAddress.Loopback);
+            Assert.Equal(CallMemory.StreamCallBytes, account.Bytes);
+        }
+
+        Assert.NotSame(account, _memory.Callers.Acquire(IPAddress.Loopback));
+    }
+
+    private RequestMemory Open(IPAddress? address = null) => new(_memory, address ?? IPAddress.Loopback, "connection", _method);
 
     private Task ReserveAsync(OutsideMemory.Reservation body, long bytes) =>
         _memory.ReserveAsync(body, bytes, CancellationToken.None).AsTask();

@@ -50,7 +50,7 @@ internal abstract class LocalCall : IncomingCall
 
         Leave();
         await receiving.ConfigureAwait(false);
-        if (TryEnter() is { } refusal)
+        if ((_dispatcher.Memory.FindRefusal(Memory) ?? TryEnter()) is { } refusal)
         {
             throw refusal.Restate(refusal.Message, mayHaveExecuted: false);
         }
