@@ -31,7 +31,6 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         using var copy = new PooledBufferWriter();
         if (model.TakesBytes)
         {
-            BeginUpload(isForwarded);
             model.Forms.Arguments.WriteQuery(http.Request.Query, copy);
             await _arguments.CreateAsync(copy.WrittenMemory, isForwarded, cancellationToken).ConfigureAwait(false);
             return;
@@ -92,7 +91,9 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     public void Dispose() => _upload?.Dispose();
 
-    private void BeginUpload(bool isForwarded)
+    /// <summary>Counts a Stream argument. Call it before the request waits anywhere, because the web server reads on meanwhile.</summary>
+    /// <inheritdoc cref="RequestMemory.ThrowIfNoRoom"/>
+    public void BeginUpload(bool isForwarded)
     {
         var isLarge = http.Request.ContentLength is null or > OutsideMemory.SmallBytes;
         _unread = memory.BeginUpload(http.Request.ContentLength, isLarge);

@@ -61,6 +61,11 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
         {
             var metadata = exchange.Request.ReadMetadata();
             exchange.Response.LimitCaching(metadata, KnowsUser);
+            if (model.TakesBytes)
+            {
+                exchange.Request.BeginUpload(isForwarded: client is not null);
+            }
+
             if (client is not null)
             {
                 await ForwardAsync(exchange, model, metadata).ConfigureAwait(false);

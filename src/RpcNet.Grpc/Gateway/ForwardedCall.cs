@@ -40,9 +40,13 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     private async IAsyncEnumerable<Payload> ReadAsync(IAsyncStreamReader<byte[]> input, UnreadUpload unread)
     {
         var read = () => input.MoveNext(_inputEnd.Token);
+        var lastBytes = 0L;
         while (await _reads.StartAsync(read).ConfigureAwait(false))
         {
             unread.OnRead(input.Current.Length);
+
+            // The enumerators keep a message alive until the next one arrives.
+            memory.Call.Set(ref lastBytes, input.Current.Length);
             yield return input.Current;
             unread.OnReading();
         }
