@@ -31,6 +31,12 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
         using var copy = new PooledBufferWriter();
         if (model.TakesBytes)
         {
+            if (!isForwarded)
+            {
+                // The buffer for the chunks. A channel counts it for a forwarded call.
+                memory.Call.Add(ChunkSource.ChunkBytes);
+            }
+
             model.Forms.Arguments.WriteQuery(http.Request.Query, copy);
             await _arguments.CreateAsync(copy.WrittenMemory, isForwarded, cancellationToken).ConfigureAwait(false);
             return;
@@ -93,16 +99,10 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
 
     /// <summary>Counts a Stream argument. Call it before the request waits anywhere, because the web server reads on meanwhile.</summary>
     /// <inheritdoc cref="RequestMemory.ThrowIfNoRoom"/>
-    public void BeginUpload(bool isForwarded)
+    public void BeginUpload()
     {
         var isLarge = http.Request.ContentLength is null or > OutsideMemory.SmallBytes;
         _unread = memory.BeginUpload(http.Request.ContentLength, isLarge);
-        if (!isForwarded)
-        {
-            // The buffer for the chunks. A channel counts it for a forwarded call.
-            memory.Call.Add(ChunkSource.ChunkBytes);
-        }
-
         if (isLarge)
         {
             memory.ThrowIfNoRoom();

@@ -63,7 +63,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
             exchange.Response.LimitCaching(metadata, KnowsUser);
             if (model.TakesBytes)
             {
-                exchange.Request.BeginUpload(isForwarded: client is not null);
+                exchange.Request.BeginUpload();
             }
 
             if (client is not null)
