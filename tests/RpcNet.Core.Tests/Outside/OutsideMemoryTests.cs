@@ -87,7 +87,7 @@ public sealed class OutsideMemoryTests
         using var large = Open();
         using var small = Open();
         using var ofAnother = Open(IPAddress.IPv6Loopback);
-        huge.HoldArguments(12 << 20);
+        huge.HoldArguments(13 << 20);
 
         Assert.Throws<RpcFaultException>(() => large.HoldArguments(1 << 20));
         small.HoldArguments(1000);
