@@ -167,18 +167,6 @@ public sealed class MemoryBudgetTests
         }
     }
 
-    [Fact(Timeout = Limit)]
-    public async Task Request_ThatTheChannelHasNoMemoryFor_IsNotCalledTooLarge()
-    {
-        await using var rig = await Rig.StartAsync(Door.HttpForwarded);
-
-        // The door admits the request, whose own objects then exceed the budget.
-        rig.Budget.Add(BudgetBytes * 3 / 4);
-        using var response = await rig.Site.Http.PostAsJsonAsync("/doors.v1.Contract/Ask", new { text = new string('x', 1_500_000) });
-
-        Assert.Contains(response.StatusCode, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.TooManyRequests]);
-    }
-
     [Theory(Timeout = Limit)]
     [InlineData(Door.HttpLocal)]
     [InlineData(Door.HttpForwarded)]

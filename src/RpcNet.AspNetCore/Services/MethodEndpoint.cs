@@ -40,7 +40,6 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
     private static BadHttpRequestException? FindLimit(RpcFaultException? fault) =>
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null }
-        && !RequestMemory.IsShortage(fault)
             ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal)
                 ? StatusCodes.Status431RequestHeaderFieldsTooLarge
                 : StatusCodes.Status413PayloadTooLarge)

@@ -45,8 +45,7 @@ internal sealed class RequestMemory : IDisposable
 
     /// <summary>Whether a forwarded call failed because this process lacked memory. The fault's message would blame "the client".</summary>
     public static bool IsShortage(RpcFaultException fault) =>
-        fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local }
-        && (fault.GetBaseException().IsOutOfMemory() || fault.Message.StartsWith("The client's memory budget", StringComparison.Ordinal));
+        fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local } && fault.GetBaseException().IsOutOfMemory();
 
     /// <summary>Returns why a call can't be forwarded, or null. The dispatcher decides that for a local call.</summary>
     public ValueTask<RpcFaultException?> EnterAsync(RpcMethodKind kind, CancellationToken cancellationToken) =>
