@@ -61,8 +61,7 @@ internal sealed class ArgumentsForm(JsonMember[] parameters)
                 marshaller.Write(MessagePackRpcSerializer.Default, new BoundedWriter(buffer, limit.MaxPayloadBytes), arguments);
             }
 
-            // The client's buffer for the message can be twice as large.
-            return new CallArguments(arguments, objectBytes + (2L * buffer.Count));
+            return new CallArguments(arguments, objectBytes);
         }
         catch (Exception e) when (e.GetBaseException() is ExpansionException expansion)
         {

@@ -170,6 +170,18 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         }
     }
 
+    /// <summary>Gives the buffer with the last frame to another owner, who returns it. Nothing can be read afterwards.</summary>
+    public byte[] Detach(MemoryCounter owner, out int endOfFrame)
+    {
+        endOfFrame = _start;
+        var buffer = _buffer;
+        Memory?.Add(-buffer.Length);
+        owner.Add(buffer.Length);
+        _buffer = [];
+        _start = _end = 0;
+        return buffer;
+    }
+
     /// <summary>Waits for the header of the next frame. Returns false at the end of the stream.</summary>
     public async ValueTask<bool> WaitForHeaderAsync(CancellationToken cancellationToken)
     {

@@ -1,7 +1,8 @@
 namespace RpcNet.Memory;
 
 /// <summary>What all calls of a method hold, and how many of them have yet to show their size. Thread-safe.</summary>
-internal sealed class MethodMemory
+/// <param name="connections">How many connections buffer each call: two for a forwarded call.</param>
+internal sealed class MethodMemory(int connections = 1)
 {
     /// <summary>A call is large if it grows by this much after its start.</summary>
     public const int LargeBytes = 64 << 10;
@@ -38,7 +39,7 @@ internal sealed class MethodMemory
             }
 
             var room = Math.Max(budget.Limit / SmallestPart, budget.Limit - budget.Used);
-            if (_starting * Math.Max(TransferBytes, _lastGrowth) >= room)
+            if (_starting * Math.Max((long)connections * TransferBytes, _lastGrowth) >= room)
             {
                 return false;
             }

@@ -61,7 +61,7 @@ internal sealed partial class OutsideMemory(
     public SharedValues<string, StrongBox<int>> UploadsByConnection { get; } = new(static () => new());
 
     /// <summary>Returns what the forwarded calls of a method hold.</summary>
-    public MethodMemory GetForwarded(RpcMethod method) => _forwardedMethods.GetValue(method, static _ => new());
+    public MethodMemory GetForwarded(RpcMethod method) => _forwardedMethods.GetValue(method, static _ => new(connections: 2));
 
     /// <summary>Runs a conversion that may need much memory, once few enough others are running.</summary>
     /// <remarks>It gets its own thread. The array pool keeps a buffer of each size for as long as a thread lives.</remarks>

@@ -49,7 +49,7 @@ internal sealed class RequestMemory : IDisposable
 
     /// <summary>Returns why a call can't be forwarded, or null. The dispatcher decides that for a local call.</summary>
     public ValueTask<RpcFaultException?> EnterAsync(RpcMethodKind kind, CancellationToken cancellationToken) =>
-        kind == RpcMethodKind.Unary ? new(Shared.Gate.FindRefusal(Call)) : Shared.Gate.EnterStreamAsync(Call, cancellationToken);
+        Shared.Gate.EnterAsync(Call, isStream: kind != RpcMethodKind.Unary, cancellationToken);
 
     /// <summary>Decides on a large request, each time that it's about to grow. Many are admitted before any of them has a body.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other calls have the memory.</exception>

@@ -79,6 +79,11 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
         {
             await headers.ConfigureAwait(false);
             memory.CheckOutput(message.Length);
+            if (message.Length > OutsideMemory.SmallBytes)
+            {
+                memory.HoldDownload(message.Length);
+            }
+
             var writing = memory.WaitForWriteAsync(output.WriteAsync(ToArray(message)), message.Length);
             memory.Call.OnItem(message);
             await writing.ConfigureAwait(false);

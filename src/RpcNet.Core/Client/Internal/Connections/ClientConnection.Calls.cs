@@ -357,7 +357,7 @@ internal sealed partial class ClientConnection
                 call = TakeLarge(callId);
                 if (call is not null)
                 {
-                    call.CompleteWith(frame, _time.GetTimestamp());
+                    call.CompleteWith(frame, _time.GetTimestamp(), reader);
                     OnCallEnded();
                     return;
                 }

@@ -11,6 +11,7 @@ internal abstract class LaneAttempt : IQueuedWork
     private const int KeptBytes = 1024;
 
     private byte[] _buffer = [];
+    private int _start;
     private int _extensionLength;
     private int _payloadLength;
     private CancellationTokenRegistration _registration;
@@ -45,9 +46,9 @@ internal abstract class LaneAttempt : IQueuedWork
 
     protected FrameHeader Header { get; private set; }
 
-    protected ReadOnlyMemory<byte> Extension => _buffer.AsMemory(0, _extensionLength);
+    protected ReadOnlyMemory<byte> Extension => _buffer.AsMemory(_start, _extensionLength);
 
-    protected ReadOnlyMemory<byte> Payload => _buffer.AsMemory(_extensionLength, _payloadLength);
+    protected ReadOnlyMemory<byte> Payload => _buffer.AsMemory(_start + _extensionLength, _payloadLength);
 
     private long Generation { get; set; }
 
@@ -80,7 +81,8 @@ internal abstract class LaneAttempt : IQueuedWork
     /// <summary>Completes the call with a frame from the server. Copies the frame, since user code runs later.</summary>
     /// <param name="frame">The response or the fault.</param>
     /// <param name="receivedAt">The timestamp at which the frame was read from the transport.</param>
-    public void CompleteWith(in Frame frame, long receivedAt)
+    /// <param name="ownReader">The reader of a stream that has only this frame. The call takes its buffer instead of a copy.</param>
+    public void CompleteWith(in Frame frame, long receivedAt, FrameReader? ownReader = null)
     {
         // The deadline's timer may fire late. That must not change the outcome that the caller sees.
         if (receivedAt >= Deadline)
@@ -93,6 +95,14 @@ internal abstract class LaneAttempt : IQueuedWork
         _extensionLength = frame.Extension.Length;
         _payloadLength = frame.Payload.Length;
         var size = _extensionLength + _payloadLength;
+        if (ownReader is not null && size > KeptBytes)
+        {
+            _buffer = ownReader.Detach(Connection.Memory, out var end);
+            _start = end - size;
+            Queue.Enqueue(this);
+            return;
+        }
+
         try
         {
             if (_buffer.Length < size)
@@ -139,6 +149,7 @@ internal abstract class LaneAttempt : IQueuedWork
         CancellationToken = default;
         Error = null;
         Header = default;
+        _start = 0;
         _extensionLength = 0;
         _payloadLength = 0;
     }
