@@ -37,7 +37,7 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
 
     /// <summary>Tries each size that the table can have while it grows.</summary>
     /// <exception cref="InvalidDataException">Too many keys collide.</exception>
-    public void Check()
+    public void Check(ReadOnlySpan<int> sizes)
     {
         if (_uses.Count <= KeyLimits.HarmlessCount)
         {
@@ -46,7 +46,7 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
 
         var keys = _uses.Select(static use => ((uint)use.Key.Hash, use.Value)).ToArray();
         var buckets = new (int Keys, int Uses)[BitOperations.RoundUpToPowerOf2((uint)keys.Length)];
-        foreach (var size in KeyLimits.TableSizes)
+        foreach (var size in sizes)
         {
             // Even good keys share the buckets of a table that they'll outgrow.
             var limit = _count * (KeyLimits.MaxCollisions + (keys.Length / size));

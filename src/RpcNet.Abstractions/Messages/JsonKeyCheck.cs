@@ -86,9 +86,14 @@ internal sealed class JsonKeyCheck
         var place = _elements;
         if (_members.Count > 0)
         {
-            // System.Text.Json ignores unknown names that aren't UTF-8, but GetString would throw.
-            var name = json.ValueIsEscaped ? json.GetString()! : Encoding.UTF8.GetString(json.ValueSpan);
-            place = _members.GetValueOrDefault(name) ?? place;
+            // System.Text.Json ignores unknown names that aren't UTF-8, but CopyString would throw.
+            const int MaxOnStack = 64;
+            var buffer = json.ValueSpan.Length <= MaxOnStack ? stackalloc char[MaxOnStack] : new char[json.ValueSpan.Length];
+            var length = json.ValueIsEscaped ? json.CopyString(buffer) : Encoding.UTF8.GetChars(json.ValueSpan, buffer);
+            if (_members.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(buffer[..length], out var member))
+            {
+                place = member;
+            }
         }
 
         json.Read();
@@ -131,9 +136,9 @@ internal sealed class JsonKeyCheck
         /// <summary>Returns whether any place has keys to check.</summary>
         public bool AddKeys()
         {
-            // References depend on the order of the text, and a populated SortedList can have any comparer.
+            // References depend on the order of the text.
             var maySort = (options.ReferenceHandler ?? ReferenceHandler.IgnoreCycles) == ReferenceHandler.IgnoreCycles
-                && !_places.Keys.SelectMany(static types => types).Any(Populates);
+                && !_places.Keys.Any(IsAmbiguous);
             foreach (var (types, place) in _places)
             {
                 place._keys = [.. types.Select(t => JsonKeys.Create(t, maySort && types.Count == 1)).OfType<JsonKeys>()];
@@ -142,7 +147,16 @@ internal sealed class JsonKeyCheck
             return _places.Values.Any(static place => place._keys.Length > 0);
         }
 
-        private static IEnumerable<(string Name, Type Type)> ListMembers(JsonTypeInfo type)
+        /// <summary>Whether a name can mean members that are read in different ways. One of them may depend on the order.</summary>
+        private bool IsAmbiguous(HashSet<JsonTypeInfo> types)
+        {
+            var members = types.SelectMany(static t => t.Properties, (t, p) => (Info: p, Type: IsCreated(t, p) ? p.PropertyType : null));
+            var byName = members.GroupBy(static m => m.Info.Name, static m => m.Type, StringComparer.OrdinalIgnoreCase);
+            return byName.Any(static namesakes => namesakes.Distinct().Count() > 1)
+                || (types.Count > 1 && members.Any(static m => m.Info.IsExtensionData));
+        }
+
+        private IEnumerable<(string Name, Type Type)> ListMembers(JsonTypeInfo type)
         {
             if (type.Kind == JsonTypeInfoKind.Enumerable)
             {
@@ -150,13 +164,18 @@ internal sealed class JsonKeyCheck
                 return [("$values", type.Type)];
             }
 
-            return type.Properties
-                .Where(static p => p is { CustomConverter: null } and not { Get: null, Set: null })
-                .Select(static p => (p.Name, p.PropertyType));
+            return type.Properties.Where(p => IsCreated(type, p)).Select(static p => (p.Name, p.PropertyType));
         }
 
-        private bool Populates(JsonTypeInfo type) => type.Properties.Any(p => JsonObjectCreationHandling.Populate
-            == (p.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling ?? options.PreferredObjectCreationHandling));
+        /// <summary>Whether System.Text.Json creates the member's value. Otherwise, a collection can have any comparer.</summary>
+        private bool IsCreated(JsonTypeInfo owner, JsonPropertyInfo member)
+        {
+            var handling = member.ObjectCreationHandling
+                ?? owner.PreferredPropertyObjectCreationHandling
+                ?? options.PreferredObjectCreationHandling;
+            var isAssigned = member.Set is not null || member is { Get: not null, AssociatedParameter: not null };
+            return isAssigned && member.CustomConverter is null && handling == JsonObjectCreationHandling.Replace;
+        }
 
         private void AddWithDerived(Type type, HashSet<JsonTypeInfo> types)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
@@ -27,6 +28,9 @@ internal sealed class JsonKeys(JsonTypeInfo key, JsonKeys.INameReader? names, bo
     /// <summary>An attribute on the member can allow more numbers than the options do.</summary>
     private JsonTypeInfo Item => field ??= new JsonSerializerOptions(key.Options) { NumberHandling = AnyNumbers }.GetTypeInfo(key.Type);
 
+    /// <summary>A ConcurrentDictionary grows through other sizes than a Dictionary.</summary>
+    private bool IsConcurrent { get; init; }
+
     /// <summary>Returns null for a type that needs no check, or whose keys RpcNet can't judge.</summary>
     public static JsonKeys? Create(JsonTypeInfo collection, bool maySort)
     {
@@ -46,7 +50,8 @@ internal sealed class JsonKeys(JsonTypeInfo key, JsonKeys.INameReader? names, bo
             return new JsonKeys(key, names: null, sorts);
         }
 
-        return CreateNameReader(key.Converter) is { } names ? new JsonKeys(key, names, sorts) : null;
+        var isConcurrent = DefinitionOf(collection.Type) == typeof(ConcurrentDictionary<,>);
+        return CreateNameReader(key.Converter) is { } names ? new JsonKeys(key, names, sorts) { IsConcurrent = isConcurrent } : null;
     }
 
     /// <param name="first">The index of the collection's first entry in the scan.</param>
@@ -71,20 +76,22 @@ internal sealed class JsonKeys(JsonTypeInfo key, JsonKeys.INameReader? names, bo
 
     private static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
 
-    private static bool IsBuiltOn(Type? type, params Type[] definitions) =>
-        type is not null && (definitions.Contains(DefinitionOf(type)) || IsBuiltOn(type.BaseType, definitions));
+    private static bool IsAnyOf(Type type, params Type[] definitions) => definitions.Contains(DefinitionOf(type));
 
     private static bool MayCollide(JsonTypeInfo collection, Type key)
     {
         var type = collection.Type;
         var isHashed = collection.Kind == JsonTypeInfoKind.Dictionary
-            ? !IsBuiltOn(type, typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ImmutableSortedDictionary<,>))
-            : IsBuiltOn(type, typeof(HashSet<>), typeof(ISet<>), typeof(IReadOnlySet<>))
-                || IsBuiltOn(type, typeof(ImmutableHashSet<>), typeof(IImmutableSet<>));
-        var hasDefaultComparer = KeyLimits.IsBuiltIn(key)
-            || type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
-        return isHashed && hasDefaultComparer && key != typeof(string);
+            ? !IsAnyOf(type, typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ImmutableSortedDictionary<,>))
+            : IsAnyOf(type, typeof(HashSet<>), typeof(ISet<>), typeof(IReadOnlySet<>))
+                || IsAnyOf(type, typeof(ImmutableHashSet<>), typeof(IImmutableSet<>));
+        var hasDefaultComparer = type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
+        return isHashed && hasDefaultComparer && key != typeof(string) && !HashesFirstField(key);
     }
+
+    /// <summary>A struct without its own GetHashCode often hashes only its first field, so ordinary keys collide.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Trimming keeps the overrides of GetHashCode.")]
+    private static bool HashesFirstField(Type key) => key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(ValueType);
 
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT takes only the listed types.")]
     private static INameReader? CreateNameReader(JsonConverter converter) => converter switch
@@ -110,7 +117,8 @@ internal sealed class JsonKeys(JsonTypeInfo key, JsonKeys.INameReader? names, bo
             keys.Add((value, entry));
         }
 
-        if (keys.Count > 0)
+        var isSorted = keys.Zip(keys.Skip(1)).All(pair => names!.Compare(pair.First.Key, pair.Second.Key) <= 0);
+        if (!isSorted)
         {
             // The sort is stable, so the same duplicate wins.
             scan.Reorder(keys[0].Entry.Start..keys[^1].Entry.End, keys.OrderBy(static k => k.Key, names).Select(static k => k.Entry));
@@ -144,7 +152,7 @@ internal sealed class JsonKeys(JsonTypeInfo key, JsonKeys.INameReader? names, bo
             counter.Add(value);
         }
 
-        counter.Check();
+        counter.Check(IsConcurrent ? KeyLimits.TableSizes : KeyLimits.GrownSizes);
     }
 
     /// <summary>Whether all items hash by reference, which a sender can't influence.</summary>

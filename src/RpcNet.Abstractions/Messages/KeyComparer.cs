@@ -65,7 +65,7 @@ internal sealed class KeyComparer<T>(MessageCodec<T> codec) : IEqualityComparer<
             counter.Add(keyOf(item));
         }
 
-        counter.Check();
+        counter.Check(KeyLimits.TableSizes);
     }
 
     private static bool IsKeyed(IEqualityComparer<T> comparer) => comparer is KeyComparer<T>

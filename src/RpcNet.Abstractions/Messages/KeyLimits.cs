@@ -23,6 +23,10 @@ internal static class KeyLimits
         672827, 807403, 968897, 1162687, 1395263, 1674319, 2009191, 2411033, 2893249, 3471899, 4166287, 4999559, 5999471, 7199369,
     ];
 
+    /// <summary>The sizes through which a Dictionary or a HashSet grows if it starts without a capacity.</summary>
+    public static ReadOnlySpan<int> GrownSizes =>
+        [919, 1931, 4049, 8419, 17519, 36353, 75431, 156437, 324449, 672827, 1395263, 2893249, 5999471];
+
     public static InvalidDataException TooManyCollisions() => new("Too many keys have the same hash code");
 
     /// <summary>Whether a key is a number, an enum or a similar value, for which a hidden comparer is almost always the default.</summary>

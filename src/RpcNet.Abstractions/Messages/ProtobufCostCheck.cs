@@ -266,7 +266,7 @@ internal sealed class ProtobufCostCheck<TType>(TType root, Func<TType, IEnumerab
 
         public void Finish()
         {
-            _maps?.Values.ToList().ForEach(static counter => counter.Check());
+            _maps?.Values.ToList().ForEach(static counter => counter.Check(KeyLimits.GrownSizes));
             _parts?.Values.ToList().ForEach(static part => part.Finish());
         }
     }

@@ -150,7 +150,7 @@ public sealed class KeyCostTests(CostFixture fixture) : IClassFixture<CostFixtur
     }
 
     /// <summary>Replaces * with the entries. In an entry, # is the key, and ~ is the double with the key's bits.</summary>
-    private static string Fill(string shape, string entry, IEnumerable<long> keys)
+    internal static string Fill(string shape, string entry, IEnumerable<long> keys)
     {
         var entries = entry.Contains('~')
             ? keys.Select(key => entry.Replace("~", $"{BitConverter.Int64BitsToDouble(key)}"))
@@ -158,7 +158,7 @@ public sealed class KeyCostTests(CostFixture fixture) : IClassFixture<CostFixtur
         return shape.Replace("*", string.Join(',', entries));
     }
 
-    private static byte[] PackJson(string json)
+    internal static byte[] PackJson(string json)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(buffer);
