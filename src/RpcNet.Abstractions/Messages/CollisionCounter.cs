@@ -9,8 +9,8 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
     /// <summary>A ConcurrentDictionary can grow by a factor of 2.4 when it's a quarter full.</summary>
     private const int MaxBucketsPerKey = 10;
 
-    /// <summary>Keys with equal hash codes may come first, before other keys have lowered the average.</summary>
-    private const int InitialAllowance = 4096;
+    /// <summary>Steps that any table may take: a few hundredths of a second. Natural keys, such as packed pairs, can collide too.</summary>
+    private const int FreeSteps = 1 << 24;
 
     private readonly IEqualityComparer<T> _comparer;
     private readonly Dictionary<(T Key, int Hash), int> _uses;
@@ -23,13 +23,15 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
         _uses = new(capacity, this);
     }
 
+    private long MaxSteps => FreeSteps + (KeyLimits.MaxCollisions * _count);
+
     /// <summary>Counts a key. A repeated key takes another search, but doesn't make a chain longer.</summary>
     /// <inheritdoc cref="Check" path="/exception"/>
     public void Add(T key)
     {
         _count++;
         CollectionsMarshal.GetValueRefOrAddDefault(_uses, (key, key is null ? 0 : _comparer.GetHashCode(key)), out _)++;
-        if (_mismatches > KeyLimits.MaxCollisions * (_count + InitialAllowance))
+        if (_mismatches > MaxSteps)
         {
             throw KeyLimits.TooManyCollisions();
         }
@@ -48,9 +50,9 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
         var buckets = new (int Keys, int Uses)[BitOperations.RoundUpToPowerOf2((uint)keys.Length)];
         foreach (var size in sizes)
         {
-            // Even good keys share the buckets of a table that they'll outgrow.
-            var limit = _count * (KeyLimits.MaxCollisions + (keys.Length / size));
-            if (size / MaxBucketsPerKey <= keys.Length && CountSteps(keys, (uint)size, buckets) > limit)
+            // A table outgrows each size, so later keys never meet there.
+            var early = keys.AsSpan(0, Math.Min(keys.Length, 2 * size));
+            if (size / MaxBucketsPerKey <= keys.Length && CountSteps(early, (uint)size, buckets) > MaxSteps)
             {
                 throw KeyLimits.TooManyCollisions();
             }
@@ -71,7 +73,7 @@ internal sealed class CollisionCounter<T> : IEqualityComparer<(T Key, int Hash)>
     public int GetHashCode((T Key, int Hash) obj) => KeyedHash.Of(obj.Hash);
 
     /// <summary>Each use of a key passes half of the other keys in its bucket. A few buckets share a counter, to save memory.</summary>
-    private static long CountSteps((uint Hash, int Uses)[] keys, uint size, (int Keys, int Uses)[] buckets)
+    private static long CountSteps(ReadOnlySpan<(uint Hash, int Uses)> keys, uint size, (int Keys, int Uses)[] buckets)
     {
         Array.Clear(buckets);
         long steps = 0;

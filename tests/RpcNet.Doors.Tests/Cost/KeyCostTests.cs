@@ -13,7 +13,7 @@ namespace Doors.Tests.Cost;
 /// <summary>Keys that would take quadratic time are sorted or refused, also where another library creates the collection.</summary>
 public sealed class KeyCostTests(CostFixture fixture) : IClassFixture<CostFixture>
 {
-    private const int Count = 4000;
+    private const int Count = 8000;
     private const string Refusal = "Too many keys";
 
     private static readonly long[] Ordinary = Multiples(1000);
@@ -45,7 +45,7 @@ public sealed class KeyCostTests(CostFixture fixture) : IClassFixture<CostFixtur
         const string Shape = """{"Set":[*]}""";
         var repeats = Enumerable.Repeat(SameBucket[0], 5 * Count).ToList();
         Assert.Equal(Count + 1, Wire.Read<JsonTables>(PackJson(Fill(Shape, "#", [.. Ordinary, .. repeats]))).Set!.Count);
-        Wire.AssertNotRead<JsonTables>(PackJson(Fill(Shape, "#", [.. SameBucket[..1000], .. Ordinary[..3000], .. repeats])), Refusal);
+        Wire.AssertNotRead<JsonTables>(PackJson(Fill(Shape, "#", [.. SameBucket[..2000], .. Ordinary[..3000], .. repeats])), Refusal);
     }
 
     [Fact]

@@ -41,6 +41,13 @@ public sealed class ValidKeysTests
         Assert.Equal(Count, Read<JsonTables>("""{"Set":[*]}""", "#", keys.Keys).Set!.Count);
     }
 
+    [Fact]
+    public void Keys_ThatCollideButCostLittle_AreRead()
+    {
+        Wire.AssertArrives(new Table { Wide = { Edges.ToDictionary(static edge => edge, static _ => 0) } });
+        Wire.AssertArrives(new Table { Wide = { Enumerable.Range(0, 20_000).ToDictionary(static i => i * 919L) } });
+    }
+
     private static T Read<T>(string shape, string entry, IEnumerable<long> keys) =>
         Wire.Read<T>(KeyCostTests.PackJson(KeyCostTests.Fill(shape, entry, keys)));
 }
