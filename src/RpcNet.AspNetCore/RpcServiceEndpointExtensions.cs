@@ -2,8 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using RpcNet;
 using RpcNet.AspNetCore.OpenApi;
 using RpcNet.AspNetCore.Services;
@@ -40,6 +42,8 @@ public static partial class RpcServiceEndpointExtensions
             throw new InvalidOperationException($"{contract.ServiceName} belongs to RpcNet and can't be exposed. Call it from an endpoint of your own.");
         }
 
+        var sockets = services.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
+        sockets.MaxReadBufferSize = ReadAhead.Limit(sockets.MaxReadBufferSize);
         var backend = ServiceBackend.Find(contract, client, services);
         var logger = SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), "RpcNet.AspNetCore.Services");
         var binder = new ContractBinder<TService>(methods ?? (static _ => true), backend.Implementation);

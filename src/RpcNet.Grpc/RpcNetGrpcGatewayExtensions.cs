@@ -1,5 +1,8 @@
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using RpcNet;
 using RpcNet.Grpc.Gateway;
 using RpcNet.Hosting;
 
@@ -41,6 +44,8 @@ public static class RpcNetGrpcGatewayExtensions
         var provider = endpoints.ServiceProvider;
         var factory = provider.GetService<IRpcChannelFactory>()
             ?? throw new InvalidOperationException("MapRpcGrpcGateway needs RpcNet. Call builder.Services.AddRpcClients(), or AddRpcNet().AddCluster() for a target \"cluster:\".");
+        var sockets = provider.GetRequiredService<IOptions<SocketTransportOptions>>().Value;
+        sockets.MaxReadBufferSize = ReadAhead.Limit(sockets.MaxReadBufferSize);
         return GatewayEndpoints.Of(provider).Map(endpoints, factory.Create(target, configure), services);
     }
 }

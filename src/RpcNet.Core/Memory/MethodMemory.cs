@@ -10,8 +10,8 @@ internal sealed class MethodMemory(int connections = 1)
     /// <summary>What a stalled transfer holds, rounded up: a window, a frame and an item of 64 KiB each.</summary>
     private const int TransferBytes = 256 << 10;
 
-    /// <summary>Starting calls always get this part of the budget, which keeps light callers going when it's full.</summary>
-    private const int SmallestPart = 8;
+    /// <summary>Starting calls always get the room of this many transfers, so light callers go on when the budget is full.</summary>
+    private const int MinTransfers = 16;
 
     private readonly Lock _gate = new();
     private long _bytes;
@@ -38,8 +38,9 @@ internal sealed class MethodMemory(int connections = 1)
                 _starting = 0;
             }
 
-            var room = Math.Max(budget.Limit / SmallestPart, budget.Limit - budget.Used);
-            if (_starting * Math.Max((long)connections * TransferBytes, _lastGrowth) >= room)
+            var transfer = (long)connections * TransferBytes;
+            var room = Math.Max(MinTransfers * transfer, budget.Limit - budget.Used);
+            if (_starting * Math.Max(transfer, _lastGrowth) >= room)
             {
                 return false;
             }

@@ -37,6 +37,8 @@ internal sealed class ArrivingBody(
     /// </exception>
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
+        // The start of a message waits in the web server's buffer.
+        long waiting = 0;
         try
         {
             var result = await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
@@ -56,6 +58,12 @@ internal sealed class ArrivingBody(
                 }
 
                 body.AdvanceTo(buffer.Start, buffer.End);
+                memory.Call.Set(ref waiting, received);
+                if (announced > OutsideMemory.SmallBytes && !hasSeveral)
+                {
+                    memory.ThrowIfNoRoom();
+                }
+
                 result = await ReadBodyAsync(cancellationToken).ConfigureAwait(false);
             }
 
@@ -78,6 +86,10 @@ internal sealed class ArrivingBody(
         catch (RpcFaultException refusal) when (ConvertFault is not null)
         {
             throw ConvertFault(refusal);
+        }
+        finally
+        {
+            memory.Call.Add(-waiting);
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed class RequestMemory : IDisposable
     /// <summary>The arguments of a small request. Texts take twice their length, and reading them takes some more.</summary>
     private const int SmallArgumentBytes = 4 * OutsideMemory.SmallBytes;
 
+    /// <summary>About what the objects of a web server's stream and of a client's call take.</summary>
+    private const int ForwardedStreamBytes = 12 << 10;
+
     private readonly IPAddress _address;
 
     [SuppressMessage("Usage", "CA2213", Justification = "The other requests of the address share it.")]
@@ -48,8 +51,18 @@ internal sealed class RequestMemory : IDisposable
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local } && fault.GetBaseException().IsOutOfMemory();
 
     /// <summary>Returns why a call can't be forwarded, or null. The dispatcher decides that for a local call.</summary>
-    public ValueTask<RpcFaultException?> EnterAsync(RpcMethodKind kind, CancellationToken cancellationToken) =>
-        Shared.Gate.EnterAsync(Call, isStream: kind != RpcMethodKind.Unary, cancellationToken);
+    public ValueTask<RpcFaultException?> EnterAsync(RpcMethodKind kind, CancellationToken cancellationToken)
+    {
+        Call.Add(kind switch
+        {
+            RpcMethodKind.Unary => 0,
+            RpcMethodKind.ServerStreaming => ForwardedStreamBytes,
+
+            // The web server buffers the input while the call waits to start.
+            _ => ForwardedStreamBytes + OutsideMemory.SmallBytes,
+        });
+        return Shared.Gate.EnterAsync(Call, isStream: kind != RpcMethodKind.Unary, cancellationToken);
+    }
 
     /// <summary>Decides on a large request, each time that it's about to grow. Many are admitted before any of them has a body.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other calls have the memory.</exception>
