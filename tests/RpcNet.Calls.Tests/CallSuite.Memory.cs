@@ -97,7 +97,8 @@ public abstract partial class CallSuite
     private static MemoryBudget CreateBudget(bool isHeapFull) => new(Budget, heapLimit: 1L << 40, () => isHeapFull ? 1L << 40 : 0);
 
     /// <summary>Starts one transfer after the other, until one fails. Each holds at least 64 KiB.</summary>
-    private async Task<(List<Task<bool>> Running, RpcFaultException Refusal)> FillAsync(IDepot client, Transfer kind, CancellationToken token)
+    private async Task<(List<Task<bool>> Running, RpcFaultException Refusal)> FillAsync(
+        IDepot client, Transfer kind, CancellationToken token)
     {
         List<Task<bool>> running = [];
         while (true)

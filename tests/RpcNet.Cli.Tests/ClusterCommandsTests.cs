@@ -249,6 +249,7 @@ public sealed class ClusterCommandsTests : IAsyncLifetime
         Assert.Equal((0, ""), (result.Code, result.Errors));
         Assert.Matches(@"FAILED  worker-b at \S+, since \d\d:\d\d:\d\d \(\d+ s\)", result.Output);
         Assert.Matches(@"worker-a\s+alive\s+[\d.]+\s+100 %\s+[\d.]+\s+[\d.]+ ms", result.Output);
+        Assert.Matches(@"worker-a\s+alive.* \d+/\d+ MiB", result.Output);
         Assert.Matches(@"test.v1.Echo/Echo\s+[\d.]+\s+[\d.]+\s.*\d+ NotFound", result.Output);
 
         static async Task CallUntilAsync(IEcho echo, CancellationToken token)

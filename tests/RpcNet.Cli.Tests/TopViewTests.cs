@@ -56,6 +56,19 @@ public sealed class TopViewTests(ITestOutputHelper output)
     public void Latency_HasAtMostThreeDigits(double milliseconds, string text) =>
         Assert.Equal(text, Words.Latency(TimeSpan.FromMilliseconds(milliseconds)));
 
+    [Theory]
+    [InlineData(47, false)]
+    [InlineData(48, true)]
+    public void Top_ShowsTheMemoryBudget_AndAProblemWhenItIsFull(int used, bool isProblem)
+    {
+        var view = View.Apply(View.Last with { Members = [new() { Id = "a", Name = "a", Memory = new(used, 48) }] });
+
+        var text = string.Join('\n', TopCommand.Describe(view, view.Traffic!, 200));
+
+        Assert.Contains($"{used}/48 MiB", text, StringComparison.Ordinal);
+        Assert.Equal(isProblem, text.Contains("a refuses large calls", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Top_WithACanary_ComparesTheSidesOfItsRoleOverAMinute()
     {

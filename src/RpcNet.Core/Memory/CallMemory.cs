@@ -31,6 +31,7 @@ internal sealed class CallMemory : MemoryCounter
     {
         _caller = caller;
         _method = null;
+        _isStarting = false;
         Reopen();
         return this;
     }
@@ -83,8 +84,8 @@ internal sealed class CallMemory : MemoryCounter
         _caller.Add(after - before);
         _method?.Add(after - before);
         var hasLargeResponse = !_isStream && after - _bytesAtStart >= MethodMemory.LargeBytes;
-        var hasEnded = after == 0;
-        if (_isStarting && (hasLargeResponse || hasEnded))
+        var leavesItsGroup = after == 0 && _round != 0;
+        if (_isStarting && (hasLargeResponse || leavesItsGroup))
         {
             EndStart();
         }

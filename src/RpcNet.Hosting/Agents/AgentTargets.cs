@@ -32,7 +32,8 @@ internal sealed class AgentTargets : IAsyncDisposable
             SafeLogger.Create(services.GetRequiredService<ILoggerFactory>(), AgentLog.Category))
         {
             CreateOptions = hub =>
-                AgentTrust.CreateOptions(hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport, settings.Memory, environment),
+                AgentTrust.CreateOptions(
+                    hub.Address, CreateTls().For(null, hub.Id), settings.Options.Transport, settings.Memory, environment),
             ValidateAgent = (peer, name) => AgentTrust.Refuse(
                 ConnectedPeers.Identify(certificates, peer with { TargetHost = null }, isReported), peer.Certificate, name),
         });

@@ -40,8 +40,8 @@ public sealed class RpcNetOptions
     /// The memory that RpcNet can hold for calls, in all servers and clients of this host together. Near it, transfers slow down. At it,
     /// large calls are refused with ResourceExhausted. Lower it if your own code needs more than a third of the memory.
     /// </summary>
-    /// <value>At least 4,194,304; default: a quarter of the memory that .NET allows the heap, or 48 MiB in a 256 MiB container.</value>
-    [AllowedRange(4L << 20, long.MaxValue)]
+    /// <value>4,194,304 … 1,099,511,627,776; default: a quarter of the memory that .NET allows the heap.</value>
+    [AllowedRange(4L << 20, 1L << 40)]
     public long? MemoryBudgetBytes { get; set; }
 
     /// <summary>How this process takes part in its cluster. Only used with AddCluster.</summary>

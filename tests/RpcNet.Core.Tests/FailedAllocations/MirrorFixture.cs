@@ -38,7 +38,8 @@ internal sealed class MirrorFixture : IAsyncDisposable
 
     public static async Task<MirrorFixture> StartAsync(string engine, bool compresses)
     {
-        var fixture = new MirrorFixture(CreateTransport(engine), compresses ? RpcCompressionAlgorithm.Brotli : RpcCompressionAlgorithm.None);
+        var fixture = new MirrorFixture(
+            CreateTransport(engine), compresses ? RpcCompressionAlgorithm.Brotli : RpcCompressionAlgorithm.None);
         fixture._listener = await RpcListener.StartAsync(
             fixture._transport,
             new IPEndPoint(IPAddress.Loopback, 0),

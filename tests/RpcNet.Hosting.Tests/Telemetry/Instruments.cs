@@ -80,6 +80,8 @@ internal static class Instruments
         new("rpcnet.cluster.messages.dropped", "Counter", "{message}", "rpcnet.node"),
         new("rpcnet.cluster.messages.malformed", "Counter", "{message}", "rpcnet.node"),
         new("rpcnet.cluster.bytes.sent", "Counter", "By", "rpcnet.node"),
+        new("rpcnet.memory.usage", "UpDownCounter", "By"),
+        new("rpcnet.memory.limit", "UpDownCounter", "By"),
         new("rpcnet.lease.held", "Gauge", "{lease}", "rpcnet.node", "rpcnet.singleton"),
         new("rpcnet.lease.acquisitions", "Counter", "{lease}", "rpcnet.node", "rpcnet.singleton"),
         new("rpcnet.lease.losses", "Counter", "{lease}", "rpcnet.node", "rpcnet.singleton"),
