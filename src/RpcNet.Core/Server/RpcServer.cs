@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Lifetime;
-using RpcNet.Memory;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
-using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Threading;
 using RpcNet.Transports.Liveness;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using RpcNet.Diagnostics;
+using RpcNet.Memory;
 
-namespace RpcNet.Memory;
+namespace RpcNet.Diagnostics;
 
 /// <summary>Metrics of the memory budgets that servers and channels use. A process normally has one.</summary>
 internal static class MemoryMetrics
