@@ -24,6 +24,9 @@ internal sealed class CallMemory : MemoryCounter
     /// <inheritdoc cref="MethodMemory.IsLarge"/>
     public bool IsOfLargeMethod => _method!.IsLarge;
 
+    /// <inheritdoc cref="MethodMemory.LargeCalls"/>
+    public long LargeCallsOfMethod => _method!.LargeCalls;
+
     private long MethodBytes => _method?.Bytes ?? long.MaxValue;
 
     /// <summary>Begins a call. A pooled object can begin another call after it was disposed.</summary>

@@ -16,6 +16,7 @@ internal sealed class MethodMemory(int connections = 1)
     private readonly Lock _gate = new();
     private long _bytes;
     private long _lastGrowth;
+    private long _largeCalls;
     private long _round;
     private int _starting;
 
@@ -23,6 +24,9 @@ internal sealed class MethodMemory(int connections = 1)
 
     /// <summary>Whether the last call that has shown its size was large.</summary>
     public bool IsLarge => Volatile.Read(ref _lastGrowth) >= LargeBytes;
+
+    /// <summary>How many calls have turned out to be large so far.</summary>
+    public long LargeCalls => Volatile.Read(ref _largeCalls);
 
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
@@ -63,6 +67,11 @@ internal sealed class MethodMemory(int connections = 1)
         lock (_gate)
         {
             _lastGrowth = growth;
+            if (growth >= LargeBytes)
+            {
+                _largeCalls++;
+            }
+
             if (round != 0 && round == _round)
             {
                 _starting--;

@@ -89,8 +89,10 @@ public sealed class MemoryGateTests
         }
     }
 
-    [Fact]
-    public async Task UnaryCalls_AfterALargeResponse_StartInGroupsUntilOneIsSmall()
+    [Theory]
+    [InlineData(true, 23)]
+    [InlineData(false, 100)]
+    public async Task UnaryCalls_AfterALargeResponse_StartInGroupsAndAreRefusedOnlyAfterAnother(bool isNextLarge, int admitted)
     {
         using (var first = Open())
         {
@@ -101,8 +103,9 @@ public sealed class MemoryGateTests
         var calls = Enumerable.Range(0, 100).Select(_ => Open()).ToList();
         var entries = calls.ConvertAll(c => EnterAsync(c, isStream: false));
         Assert.Equal(12, entries.Count(static e => e.IsCompleted));
+        calls[1].Add(isNextLarge ? 4 * MiB : 0);
         _time.Advance(TimeSpan.FromSeconds(3));
-        Assert.Equal(24, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is null));
+        Assert.Equal(admitted, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is null));
 
         calls[0].Dispose();
 

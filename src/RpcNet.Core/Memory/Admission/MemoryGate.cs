@@ -37,6 +37,7 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
     private async ValueTask<RpcFaultException?> EnterInGroupsAsync(CallMemory call, bool isStream, CancellationToken cancellationToken)
     {
         var arrived = time.GetTimestamp();
+        var largeCalls = call.LargeCallsOfMethod;
         while (call.IsAdmissible)
         {
             var hasStarted = call.TryStart(round: 1 + (long)(time.GetElapsedTime(startingTimestamp: 0) / Round), isStream);
@@ -47,7 +48,9 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
 
             if (time.GetElapsedTime(arrived) >= LongestWait)
             {
-                return call.IsOfLargeMethod ? Refuse(call.Budget) : null;
+                // An old size may delay a call. A refusal needs evidence from this burst.
+                var isStillLarge = call.IsOfLargeMethod && call.LargeCallsOfMethod > largeCalls;
+                return isStillLarge ? Refuse(call.Budget) : null;
             }
 
             await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
