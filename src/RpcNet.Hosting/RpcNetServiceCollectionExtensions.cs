@@ -153,6 +153,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton<IRpcNetEndpoint>(static p => p.GetRequiredService<RpcNetEndpoint>());
         services.AddSingleton(CreateCarriedListener);
         services.AddSingleton<CanarySetting>();
+        services.AddSingleton<ConcurrencyLimits>();
         services.AddSingleton<AgentTargets>();
         services.AddSingleton<AmbientWork>();
         services.AddSingleton<BlazorPages>();
@@ -227,7 +228,7 @@ public static partial class RpcNetServiceCollectionExtensions
         }
 
         map.AddDescriptions();
-        new StatedLimits(registration, options.Server, provider).Apply(map.Methods);
+        provider.GetRequiredService<ConcurrencyLimits>().Add(registration, map, options.Server);
         var server = new RpcServer(
             map,
             new RpcServerOptions
@@ -243,6 +244,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 Serializers = registration.Serializers,
                 Filters = registration.Filters,
                 OverloadControl = options.Server.OverloadControl,
+                HasChangingLimits = true,
                 CallerKey = options.Server.CallerKey,
                 AcceptsUsers = registration.AcceptsUsers,
                 IsMember = connection => peers.RefuseMember(connection) is null,

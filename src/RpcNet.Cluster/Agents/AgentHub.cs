@@ -33,6 +33,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     /// <summary>Returns why a client isn't the agent that it claims to be, or null.</summary>
     public required Func<ITransportConnection, AgentRecord, string?> RefuseAgent { get; init; }
 
+    /// <summary>Returns why an agent may not have its tags, or null. <see cref="Reconsider"/> must follow each change.</summary>
+    public Func<AgentRecord, string?> RefuseTags { get; init; } = static _ => null;
+
     /// <summary>Returns why a client may not see and call the agents, or null.</summary>
     public required Func<ITransportConnection, string?> RefuseCaller { get; init; }
 
@@ -73,6 +76,23 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             else
             {
                 _askedAt = null;
+            }
+        }
+    }
+
+    /// <summary>Applies changed settings. An agent that has lost its permission gets no new calls, and finishes the others.</summary>
+    public void Reconsider(int maxAgents)
+    {
+        lock (_gate)
+        {
+            _limits.MaxAgents = maxAgents;
+            foreach (var agent in Held)
+            {
+                agent.Refusal ??= RefuseTags(agent.Record);
+                if (agent.Refusal is not null)
+                {
+                    agent.Withdraw.TrySetResult();
+                }
             }
         }
     }
@@ -207,6 +227,8 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         refusal ??= RefuseAgent(client.Connection, record);
         lock (_gate)
         {
+            // Under the lock, so that no agent slips past Reconsider.
+            refusal ??= RefuseTags(record);
             var reluctance = Reluctance;
             var isOptional = hasOtherHub && reluctance is not null
                 && !Held.Any(held => held.MustRenew && held.Record.Id == record.Id && held.Record.Sequence + 1 == record.Sequence);

@@ -16,6 +16,8 @@ internal sealed class AgentLimits(int maxAgents)
     private readonly List<string> _greetings = [];
     private int _open;
 
+    public int MaxAgents { get; set; } = maxAgents;
+
     /// <summary>Counts a connection that hasn't been admitted yet. Returns why there can't be another, or null.</summary>
     public string? TryGreet(string certificate)
     {
@@ -42,8 +44,8 @@ internal sealed class AgentLimits(int maxAgents)
         var paidUntil = (known.PaidUntil > now ? known.PaidUntil : now) + s_spacing;
 
         // A full hub must still let its agents renew their connections.
-        var isFull = _open >= maxAgents && known.Open != 1;
-        var refusal = isFull ? $"this member has reached its limit of agents (RpcNet:AcceptedAgents:MaxAgents = {maxAgents})"
+        var isFull = _open >= MaxAgents && known.Open != 1;
+        var refusal = isFull ? $"this member has reached its limit of agents (RpcNet:AcceptedAgents:MaxAgents = {MaxAgents})"
             : known.Open >= MaxPerName ? $"{MaxPerName} connections have the name '{name}' already. Give each agent its own certificate"
             : paidUntil - now > Burst * s_spacing ? $"'{name}' connects too often (limit: {Burst} times, then once a second)"
             : null;

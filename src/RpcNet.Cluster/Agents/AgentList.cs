@@ -48,7 +48,7 @@ internal sealed class AgentList(int maxAgents)
     /// <summary>Sends all agents, and then each change. The end of the stream tells the caller to start again.</summary>
     public async Task SendAsync(Link link, bool followsStates, Task renew, CancellationToken cancellationToken)
     {
-        var changes = Channel.CreateBounded<Change>((2 * maxAgents) + 1024);
+        var changes = Channel.CreateBounded<Change>((2 * Math.Max(maxAgents, Count)) + 1024);
         var watcher = new Watcher(changes, followsStates);
         lock (_gate)
         {

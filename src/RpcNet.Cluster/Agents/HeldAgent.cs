@@ -34,6 +34,9 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
     /// <summary>Whether the connection will be cut, so that the agent needs a new one even at this hub.</summary>
     public bool MustRenew { get; set; }
 
+    /// <summary>Why the agent has lost its permission; null while it has one.</summary>
+    public string? Refusal { get; set; }
+
     /// <summary>Asks the agent to make a new connection.</summary>
     public TaskCompletionSource Move { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -29,7 +29,7 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
             _ when client.NextStream.IsCompletedSuccessfully => "it violated the protocol",
             AgentNotice.Gone => "it stops",
             _ when said is null || client.NextStream.IsCompleted => "its connection has ended",
-            _ => "it moves",
+            _ => agent.Refusal ?? "it moves",
         });
         agent.EndWhenIdle();
         await over.ConfigureAwait(false);

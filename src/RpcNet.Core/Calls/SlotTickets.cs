@@ -24,7 +24,7 @@ internal static class SlotTickets
     /// <summary>The number of servers that a client asks for each waiting call.</summary>
     public const int ServersPerCall = 16;
 
-    private const string Service = "rpcnet.Slots";
+    public const string Service = "rpcnet.Slots";
 
     /// <summary>Carries a client's demands and a server's offers, for the queue that has issued the ticket.</summary>
     public static RpcStreamingMethod<long, SlotMessage, SlotMessage> Watch { get; } =

@@ -56,5 +56,6 @@ public static class BuiltInServicesExtensions
 
     private static IEnumerable<ServerMethod> Find(RpcServiceMap services, string prefix) => services.Methods
         .Where(m => m.Descriptor.FullName.StartsWith(prefix, StringComparison.Ordinal))
+        .Where(m => m.Descriptor.ServiceName != SlotTickets.Service || services.Methods.Any(static o => o.Load.Slots is not null))
         .OrderBy(static m => m.Descriptor.FullName, StringComparer.Ordinal);
 }

@@ -67,13 +67,14 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             var guard = options.CreateGuard?.Invoke(method)
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
-            var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.Slots: null };
+            var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.OwnSlots: null };
             method.Overload = isControlled ? new OverloadGate(method, Dispatcher) : null;
         }
 
-        if (services.Methods.Where(static m => m.FindSlots is not null).ToList() is { Count: > 0 } limited)
+        if (options.HasChangingLimits || services.Methods.Any(static m => m.Load.Slots is not null))
         {
-            Dispatcher.Slots = new SlotGate(limited, Dispatcher.Admission, Dispatcher.Callers, _time, Dispatcher.Logger);
+            Dispatcher.Slots = new SlotGate(Dispatcher.Admission, Dispatcher.Callers, _time, Dispatcher.Logger);
+            Dispatcher.Slots.Announce(services.Methods);
             foreach (var method in Dispatcher.Slots.CreateMethods())
             {
                 // Only an authorized call gets a ticket, so the ticket is the credential.
@@ -184,6 +185,18 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// <summary>As <see cref="DrainAsync"/>, but the server's own host can still call it.</summary>
     internal Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken) =>
         DrainDoorsAsync(reason, timeout, includesOwnHost: false, cancellationToken);
+
+    /// <summary>Follows a change of the methods' limits. Clients learn which methods have one when they connect.</summary>
+    internal void OnLimitsChanged()
+    {
+        if (Dispatcher.Slots!.Announce(Services.Methods))
+        {
+            foreach (var connection in _connections.Values)
+            {
+                connection.AskToReconnect("a method has got a concurrency limit");
+            }
+        }
+    }
 
     void IRenewingHandler.AskToReconnect(ITransportConnection connection, string reason) =>
         _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);

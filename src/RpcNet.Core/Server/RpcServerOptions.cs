@@ -102,6 +102,9 @@ public sealed class RpcServerOptions
 
     /// <summary>Whether an agent's certificate identifies a caller of the application's methods.</summary>
     internal bool AllowsAgents { get; init; }
+
+    /// <summary>Whether a method can get a concurrency limit while the server runs.</summary>
+    internal bool HasChangingLimits { get; init; }
 }
 
 /// <summary>The services of a call. Disposed when the call ends.</summary>

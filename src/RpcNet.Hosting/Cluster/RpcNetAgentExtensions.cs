@@ -51,6 +51,7 @@ public static class RpcNetAgentExtensions
         if (!registration.AcceptsAgents)
         {
             registration.AcceptsAgents = true;
+            builder.Services.AddSingleton<AcceptedAgentsSetting>();
             builder.Services.AddSingleton(CreateHub);
             builder.Services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
                 p.GetRequiredService<AgentHub>(),
@@ -66,7 +67,8 @@ public static class RpcNetAgentExtensions
     {
         var options = p.GetRequiredService<RpcNetSettings>().Options;
         var peers = p.GetRequiredService<PeerVerdicts>();
-        return new AgentHub(
+        var accepted = p.GetRequiredService<AcceptedAgentsSetting>();
+        var hub = new AgentHub(
             p.GetRequiredService<ClusterNode>(),
             options.AcceptedAgents.MaxAgents,
             p.GetClock(),
@@ -75,10 +77,12 @@ public static class RpcNetAgentExtensions
             PauseTimeout = options.Transport.GetPauseTimeout(p.GetService<IHostEnvironment>()),
             StreamLimit = Math.Min(options.Server.MaxCallsPerConnection, ushort.MaxValue),
             Memory = p.GetRequiredService<RpcNetSettings>().Memory,
-            RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name)
-                ?? AgentRules.RefuseTags(options.AcceptedAgents, agent),
+            RefuseAgent = (connection, agent) => AgentTrust.Refuse(peers.Identify(connection), connection.RemoteCertificate!, agent.Name),
+            RefuseTags = agent => accepted.Current.RefuseTags(agent),
             RefuseCaller = connection =>
                 peers.Identify(connection).Role >= PeerRole.Operator ? null : "only members and operators can call agents",
         };
+        accepted.Changed += () => hub.Reconsider(accepted.Current.MaxAgents);
+        return hub;
     }
 }

@@ -5,7 +5,7 @@ using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Configuration;
 
-/// <summary>Validates the settings of agents, and decides which tags an agent may claim.</summary>
+/// <summary>Validates the settings of agents.</summary>
 internal static class AgentRules
 {
     public static IEnumerable<string> Check(RpcNetOptions o, RpcNetRegistration registration, string section)
@@ -15,26 +15,8 @@ internal static class AgentRules
         return ofAgent.Concat(ofHub).OfType<string>().Concat(OptionRules.Check(o.AcceptedAgents, $"{section}:AcceptedAgents"));
     }
 
-    /// <returns>Why the agent may not have its tags; null if it may.</returns>
-    public static string? RefuseTags(RpcNetAcceptedAgentsOptions o, AgentRecord agent)
-    {
-        var allowed = o.AllowedTags.Where(rule => MethodPatterns.Matches(rule.Key, agent.Name)).SelectMany(static r => Split(r.Value));
-        var refused = agent.Tags.FirstOrDefault(tag => o.AllowedTags.Count == 0
-            ? IsSame(tag.Key, "capacity")
-            : !tag.Value.Split(',').All(value => allowed.Any(a => IsSame(a[0], tag.Key) && (a is [_] || TagText.AreEqual(a[1], value)))));
-        return refused.Key is null
-            ? null
-            : $"'{agent.Name}' may not claim the tag {refused.Key}={refused.Value} (RpcNet:AcceptedAgents:AllowedTags on the member)";
-    }
-
     private static string? CheckAddress(string text) =>
         WebSocketEndPoint.Matches(text) ? WebSocketEndPoint.Read(text).Problem : AddressText.Read(text).Problem;
-
-    private static bool IsSame(string tag, string other) => tag.Equals(other, StringComparison.OrdinalIgnoreCase);
-
-    private static IEnumerable<string[]> Split(string? list) =>
-        (list ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Select(static entry => entry.Split('=', 2, StringSplitOptions.TrimEntries));
 
     private static IEnumerable<string?> CheckAgent(RpcNetAgentOptions o, RpcNetRegistration registration, string key)
     {
@@ -62,5 +44,5 @@ internal static class AgentRules
 
     private static bool IsRule(string pattern, string tags) =>
         (pattern == "*" || AgentRecord.IsName(pattern.EndsWith('*') ? pattern[..^1] : pattern))
-        && Split(tags).All(static tag => AgentRecord.CheckTags([new(tag[0], "")]) is null);
+        && AgentPermissions.Split(tags).All(static tag => AgentRecord.CheckTags([new(tag[0], "")]) is null);
 }

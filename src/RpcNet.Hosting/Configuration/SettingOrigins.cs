@@ -8,6 +8,8 @@ namespace RpcNet.Hosting.Configuration;
 /// <param name="configuration">The host's configuration; null if there's none.</param>
 internal sealed class SettingOrigins(IConfiguration? configuration)
 {
+    public IEnumerable<IConfigurationProvider> Providers => ListProviders(configuration);
+
     /// <summary>Returns the position of the source that sets a key. Later sources override earlier ones. It's -1 if no source is known.</summary>
     public int GetRank(string key) => ListProviders(configuration).ToList().FindLastIndex(provider => provider.TryGet(key, out _));
 

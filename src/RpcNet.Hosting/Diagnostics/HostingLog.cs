@@ -87,6 +87,16 @@ internal static partial class HostingLog
     [LoggerMessage(2025, LogLevel.Information, "These limits have changed; sizes apply to new connections: {Keys}")]
     public static partial void LimitsReloaded(ILogger logger, string keys);
 
+    [LoggerMessage(2051, LogLevel.Information, "The configuration changed which agents this member accepts: {Keys}")]
+    public static partial void AgentsReloaded(ILogger logger, string keys);
+
+    [LoggerMessage(
+        2052,
+        LogLevel.Warning,
+        "{Key} has become empty, so no agent may claim a tag. After a restart, an empty list allows all tags. "
+            + "To prevent that, add the key * with an empty value")]
+    public static partial void AllowedTagsEmptied(ILogger logger, string key);
+
     [LoggerMessage(2026, LogLevel.Error, "These settings have changed but need a restart of the process: {Keys}")]
     public static partial void RestartNeeded(ILogger logger, string keys);
 

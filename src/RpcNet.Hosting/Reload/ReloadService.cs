@@ -6,12 +6,13 @@ using RpcNet.Diagnostics;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Input;
+using RpcNet.Threading;
 
 namespace RpcNet.Hosting.Reload;
 
 /// <summary>
-/// Applies changes of the configuration while the host runs: tags, limits, the canary and certificates. It reports other changes,
-/// which need a restart, and refuses a configuration with a mistake as a whole.
+/// Applies changes of the configuration while the host runs: tags, limits, the canary, accepted agents and certificates.
+/// It reports other changes, which need a restart, and refuses a configuration with a mistake as a whole.
 /// </summary>
 internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration registration, ReloadTargets targets, ILoggerFactory loggers) :
     IAsyncDisposable
@@ -19,19 +20,26 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private const string Tags = $"{nameof(RpcNetOptions.Cluster)}:{nameof(ClusterOptions.Tags)}:";
 
     private readonly ILogger _logger = SafeLogger.Create(loggers, HostingLog.Category);
-    private readonly SemaphoreSlim _changed = new(0);
+    private readonly Signal _changed = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly List<IDisposable> _subscriptions = [];
     private Dictionary<string, string?> _inForce = [];
+    private SettingsFiles? _files;
     private ClusterOptions? _published;
     private Task _following = Task.CompletedTask;
 
     public void Start()
     {
         _inForce = Read();
+        _files = new SettingsFiles(
+            section is null ? [] : targets.Initial.Origins.Providers,
+            (section as IConfigurationSection)?.Path,
+            onBroken: problem => HostingLog.ReloadRefused(_logger, problem),
+            onLoaded: _changed.Raise);
+        _subscriptions.Add(_files);
         foreach (var source in registration.Servers.Values.Select(static s => s.Section).Append(section).OfType<IConfiguration>())
         {
-            _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, () => _changed.Release()));
+            _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
         }
 
         _following = FollowAsync();
@@ -42,7 +50,6 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         _subscriptions.ForEach(static s => s.Dispose());
         await _stop.CancelAsync().ConfigureAwait(false);
         await _following.ConfigureAwait(false);
-        _changed.Dispose();
         _stop.Dispose();
     }
 
@@ -50,6 +57,8 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         ["CLUSTER", "TAGS", ..] => ReloadKind.Tag,
         ["CANARY", ..] => ReloadKind.Canary,
+        ["ACCEPTEDAGENTS", ..] => ReloadKind.Agents,
+        ["SERVER", "CONCURRENCYLIMITS", ..] => ReloadKind.Limit,
         ["SERVER", "MAXCONCURRENTCALLS" or "MAXMESSAGEBYTES" or "MAXMETADATABYTES"] => ReloadKind.Limit,
         ["SERVER", "LIMITS", ..] or ["SERVERS", _, "SERVER", "MAXCONCURRENTCALLS" or "LIMITS", ..] => ReloadKind.Limit,
         ["CERTIFICATES", "CLUSTER", "ALLOWANONYMOUS" or "TARGETHOST"] or ["CERTIFICATES", "DEVELOPMENTDIRECTORY"] => ReloadKind.NeedsRestart,
@@ -82,9 +91,11 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         try
         {
+            var changed = _changed.Next;
             while (true)
             {
-                await _changed.WaitAsync(_stop.Token).ConfigureAwait(false);
+                await changed.WaitAsync(_stop.Token).ConfigureAwait(false);
+                changed = _changed.Next;
                 await ApplyAsync(Read()).ConfigureAwait(false);
             }
         }
@@ -105,18 +116,8 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             return;
         }
 
-        RpcNetSettings settings;
-        try
+        if (ReadSettings() is not { } settings)
         {
-            settings = targets.Read();
-        }
-        catch (RpcNetStartupException e)
-        {
-            foreach (var problem in e.Problems)
-            {
-                HostingLog.ReloadRefused(_logger, problem);
-            }
-
             return;
         }
 
@@ -137,6 +138,11 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             UpdateLimits(settings, changed[ReloadKind.Limit]);
         }
 
+        if (changed[ReloadKind.Agents].Any())
+        {
+            ReplacePermissions(settings, changed[ReloadKind.Agents]);
+        }
+
         if (changed[ReloadKind.Certificate].Any())
         {
             await ReplaceCertificatesAsync(settings).ConfigureAwait(false);
@@ -148,12 +154,56 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         }
     }
 
+    /// <summary>Returns null after it has logged why the configuration can't be used.</summary>
+    private RpcNetSettings? ReadSettings()
+    {
+        var problems = _files!.Problems;
+        try
+        {
+            if (problems is [])
+            {
+                var settings = targets.Read();
+                targets.Limits.Prepare(settings.Options.Server);
+                return settings;
+            }
+        }
+        catch (RpcNetStartupException e)
+        {
+            problems.AddRange(e.Problems);
+        }
+        catch (Exception e)
+        {
+            // The application's own code sets options too. The next edit must still be read.
+            problems.Add($"The code that sets the options has failed: {e.Message}");
+        }
+
+        problems.ForEach(problem => HostingLog.ReloadRefused(_logger, problem));
+        return null;
+    }
+
+    private void ReplacePermissions(RpcNetSettings settings, IEnumerable<string> keys)
+    {
+        if (targets.Agents is not { } agents)
+        {
+            return;
+        }
+
+        agents.Replace(settings.Options.AcceptedAgents);
+        HostingLog.AgentsReloaded(_logger, string.Join(", ", keys.Order(StringComparer.Ordinal)));
+        if (agents.Current is { IsRestricted: true, Keys.Count: 0 })
+        {
+            HostingLog.AllowedTagsEmptied(_logger, $"{settings.Section}:AcceptedAgents:AllowedTags");
+        }
+    }
+
     private void UpdateLimits(RpcNetSettings settings, IEnumerable<string> keys)
     {
+        targets.Limits.Apply(settings.Options.Server);
         foreach (var name in registration.Servers.Keys.Cast<string?>().Prepend(null))
         {
             var server = settings.Options.GetServer(name);
             targets.Server(name).UpdateLimits(server.ToLimits(), server.MaxConcurrentCalls);
+            targets.Server(name).OnLimitsChanged();
         }
 
         HostingLog.LimitsReloaded(_logger, string.Join(", ", keys.Order(StringComparer.Ordinal)));
@@ -214,6 +264,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         Tag,
         Canary,
+        Agents,
         Limit,
         Certificate,
         NeedsRestart,

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Server;
 using RpcNet.Server;
 
 namespace RpcNet.Hosting.Reload;
@@ -15,6 +16,11 @@ internal sealed class ReloadTargets(IServiceProvider services)
     public RpcNetSettings Initial => services.GetRequiredService<RpcNetSettings>();
 
     public CanarySetting Canary => services.GetRequiredService<CanarySetting>();
+
+    public ConcurrencyLimits Limits => services.GetRequiredService<ConcurrencyLimits>();
+
+    /// <summary>Null unless this member accepts agents.</summary>
+    public AcceptedAgentsSetting? Agents => services.GetService<AcceptedAgentsSetting>();
 
     /// <summary>Null outside a cluster.</summary>
     public IClusterMembership? Membership =>

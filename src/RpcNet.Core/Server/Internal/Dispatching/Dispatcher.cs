@@ -25,7 +25,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
     public CallerKeys Callers { get; } = new(options.CallerKey);
 
-    /// <summary>Null unless a method has a stated limit.</summary>
+    /// <summary>Null if no method can have a stated limit.</summary>
     public SlotGate? Slots { get; set; }
 
     public TimeProvider Time => time;
@@ -147,6 +147,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         var method = call.Method;
         var now = time.GetTimestamp();
         var isArriving = false;
+        var isRunning = false;
         RpcFaultException? fault = null;
         try
         {
@@ -189,6 +190,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
                 if (fault is null)
                 {
+                    isRunning = true;
+                    method.Load.Limit.AddRunning(call.Cohort!, 1, time);
                     await call.AcceptAsync().ConfigureAwait(false);
                     call.Progress = CallProgress.Filtering;
                     await method.Pipeline(call.Context!).ConfigureAwait(false);
@@ -210,6 +213,11 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
         finally
         {
+            if (isRunning)
+            {
+                method.Load.Limit.AddRunning(call.Cohort!, -1, time);
+            }
+
             if (call.SlotGrant is not null)
             {
                 Slots!.Leave(call, fault);
@@ -217,7 +225,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         // A call that ends while it's being authorized or received says nothing about the method.
-        if (!isArriving)
+        var isControlled = call.OverloadEntry is not null || method.Load.Slots is null;
+        if (!isArriving && isControlled)
         {
             method.Overload?.Leave(call, fault);
         }
@@ -252,7 +261,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         method.ReadRequest(call.Context!);
-        if (method.FindSlots?.Invoke(call.Context!) is { } queue)
+        if (call.FindQueue() is { } queue)
         {
             return Slots!.EnterAsync(queue, call);
         }

@@ -79,6 +79,9 @@ internal abstract class IncomingCall
 
     public SlotGrant? SlotGrant { get; set; }
 
+    /// <summary>Null until <see cref="FindQueue"/> has been called.</summary>
+    public MethodSlots.Cohort? Cohort { get; private set; }
+
     /// <inheritdoc cref="RpcCallContext.HeldLimits"/>
     public long[]? HeldLimits { get; set; }
 
@@ -120,6 +123,13 @@ internal abstract class IncomingCall
 
     /// <summary>Null unless the call ends with the caller's credentials.</summary>
     public CallExpiration? Expiration { get; private set; }
+
+    /// <summary>Returns the queue in which the call gets its slot; null without a stated limit.</summary>
+    public SlotQueue? FindQueue()
+    {
+        Cohort = Method.Load.Limit.Current;
+        return Method.FindOwnSlots?.Invoke(Context!) ?? Cohort.Queue;
+    }
 
     /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
     public void ExpireAt(DateTimeOffset expires, TimeProvider time) => Expiration = new CallExpiration(this, expires, time);
@@ -214,6 +224,7 @@ internal abstract class IncomingCall
         AgeAtArrival = default;
         LacksArguments = false;
         SlotGrant = null;
+        Cohort = null;
         HeldLimits = null;
         Method = null!;
         Serializer = null!;

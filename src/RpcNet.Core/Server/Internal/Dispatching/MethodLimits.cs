@@ -2,33 +2,39 @@ using System.Reflection;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>Turns the stated limits of one server into slots, with or without a host.</summary>
+/// <summary>Turns the attributes of one server into slots, with or without a host.</summary>
 internal sealed class MethodLimits(Func<string, Exception> createError)
 {
-    /// <summary>By the pattern or the member that states the limit.</summary>
-    private readonly Dictionary<object, SlotQueue> _queues = [];
+    /// <summary>By the member that states the limit.</summary>
+    private readonly Dictionary<MemberInfo, SlotQueue> _queues = [];
 
     public static bool HasLimit(MemberInfo member) => Attribute.IsDefined(member, typeof(RpcConcurrencyLimitAttribute));
 
     /// <summary>Applies the attribute of the first member that has one.</summary>
     public void Apply(ServerMethod method, MemberInfo[] members)
     {
-        var member = method.IsBuiltIn ? null : Array.Find(members, HasLimit);
-        if (member?.GetCustomAttribute<RpcConcurrencyLimitAttribute>() is { } limit)
+        if (FindQueue(method, members) is { } queue)
         {
-            var name = member is Type ? method.Descriptor.ServiceName : method.Descriptor.FullName;
-            Apply(method, member, limit is { MaxCalls: >= 1, MaxWaiting: >= 0 }
-                ? new SlotQueue(name, limit.MaxCalls, limit.MaxWaiting)
-                : throw createError($"[RpcConcurrencyLimit] of {name}: MaxCalls must be at least 1, and MaxWaiting at least 0."));
+            method.Load.Limit.MoveTo(queue, now: TimeSpan.Zero);
         }
     }
 
-    /// <summary>Methods whose limit has the same owner share the first queue.</summary>
-    public void Apply(ServerMethod method, object owner, SlotQueue queue)
+    /// <summary>Returns the queue of the first member that has an attribute. All of its methods share the queue.</summary>
+    public SlotQueue? FindQueue(ServerMethod method, MemberInfo[] members)
     {
-        _queues.TryAdd(owner, queue);
-        var shared = _queues[owner];
-        method.Load.Slots = shared.Slots;
-        method.FindSlots = _ => shared;
+        var member = method.IsBuiltIn ? null : Array.Find(members, HasLimit);
+        if (member?.GetCustomAttribute<RpcConcurrencyLimitAttribute>() is not { } limit)
+        {
+            return null;
+        }
+
+        var name = member is Type ? method.Descriptor.ServiceName : method.Descriptor.FullName;
+        if (limit is not { MaxCalls: >= 1, MaxWaiting: >= 0 })
+        {
+            throw createError($"[RpcConcurrencyLimit] of {name}: MaxCalls must be at least 1, and MaxWaiting at least 0.");
+        }
+
+        _queues.TryAdd(member, new SlotQueue(name, limit.MaxCalls, limit.MaxWaiting));
+        return _queues[member];
     }
 }

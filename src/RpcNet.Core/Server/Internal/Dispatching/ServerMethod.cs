@@ -17,8 +17,8 @@ internal abstract class ServerMethod(RpcMethod descriptor)
 
     public MethodMemory Memory { get; } = new();
 
-    /// <summary>Returns the queue in which a call gets its slot; null without a stated limit.</summary>
-    public Func<RpcCallContext, SlotQueue?>? FindSlots { get; set; }
+    /// <summary>Returns the service's own queue for a call, which replaces the method's limit.</summary>
+    public Func<RpcCallContext, SlotQueue?>? FindOwnSlots { get; set; }
 
     /// <summary>Null for a method without overload control.</summary>
     public OverloadGate? Overload { get; set; }

@@ -18,23 +18,37 @@ internal sealed class SlotGate
     private readonly TimeProvider _time;
     private readonly TicketBook _tickets;
     private readonly SlotWarnings _warnings;
+    private readonly long _serverId = IssuedTicket.CreateId();
 
-    public SlotGate(IEnumerable<ServerMethod> limited, Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
+    public SlotGate(Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
     {
-        var hashes = limited.Take(SlotSettings.MaxMethods).Select(static m => SlotSettings.HashOf(m.Descriptor.FullName));
-        Settings = new SlotSettings(IssuedTicket.CreateId(), [.. hashes]);
         _admission = admission;
         _callers = callers;
         _time = time;
         _tickets = new TicketBook(time);
-        _warnings = new SlotWarnings(Settings.ServerId, time, logger);
+        _warnings = new SlotWarnings(_serverId, time, logger);
     }
 
-    public SlotSettings Settings { get; }
+    public SlotSettings Settings { get; private set; } = SlotSettings.None;
 
     private TimeSpan Now => _tickets.Now;
 
     public ServerMethod[] CreateMethods() => new SlotService(_tickets, FindDrain).CreateMethods();
+
+    /// <summary>Notes which methods have limits. Returns whether there's one that earlier connections don't know of.</summary>
+    /// <remarks>A method stays in the list, because calls that wait for its former limit may still ask for it.</remarks>
+    public bool Announce(IEnumerable<ServerMethod> methods)
+    {
+        var known = Settings.Methods;
+        var added = methods.Where(static m => m.Load.Slots is not null).Select(static m => SlotSettings.HashOf(m.Descriptor.FullName))
+            .Except(known).Take(SlotSettings.MaxMethods - known.Count).ToList();
+        if (added.Count > 0)
+        {
+            Settings = new SlotSettings(_serverId, known.Union(added));
+        }
+
+        return added.Count > 0;
+    }
 
     /// <summary>Sends away the waiters whose new calls the server would refuse.</summary>
     public void OnDrainStarted()
@@ -56,7 +70,7 @@ internal sealed class SlotGate
             call.Method.ReadRequest(context);
         }
 
-        if (call.Method.FindSlots?.Invoke(context) is not { } queue)
+        if (call.FindQueue() is not { } queue)
         {
             return SlotTickets.CreateFault("The call needs no slot.", new SlotTicket(SlotTickets.NeedsArguments));
         }
@@ -78,7 +92,7 @@ internal sealed class SlotGate
     /// Returns null when the call has a slot, and otherwise its ticket or why it doesn't run. <see cref="Leave"/> must
     /// follow in any case.
     /// </summary>
-    public async ValueTask<RpcFaultException?> EnterAsync(SlotQueue queue, IncomingCall call)
+    public async ValueTask<RpcFaultException?> EnterAsync(SlotQueue queue, IncomingCall call, bool hasMoved = false)
     {
         var caller = _callers.Of(call.Context!);
         var offer = _tickets.Find(call.SlotTicket);
@@ -87,15 +101,25 @@ internal sealed class SlotGate
         {
             // A request that comes too late for its offer stays here. It could be too late each time.
             var hadOffer = call.SlotTicket < 0;
-            if (!hadOffer && call.CanWaitAtClient)
+            if (!hadOffer && !hasMoved && call.CanWaitAtClient)
             {
                 return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
             }
 
-            if (await WaitForGrantAsync(queue, call, caller, isCounted: offer?.Grant is null).ConfigureAwait(false) is { } fault)
+            var isCounted = offer?.Grant is null && !hasMoved;
+            call.SlotGrant = await WaitForGrantAsync(queue, call, caller, isCounted).ConfigureAwait(false);
+        }
+
+        if (call.SlotGrant is null)
+        {
+            // The method's limit may have changed during the wait.
+            var current = call.FindQueue();
+            if (current == queue)
             {
-                return fault;
+                return SendAway(queue, call, caller);
             }
+
+            return current is null ? null : await EnterAsync(current, call, hasMoved: true).ConfigureAwait(false);
         }
 
         if (await StartAsync(queue, call, caller).ConfigureAwait(false))
@@ -150,7 +174,7 @@ internal sealed class SlotGate
         return grant;
     }
 
-    private async ValueTask<RpcFaultException?> WaitForGrantAsync(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
+    private async ValueTask<SlotGrant?> WaitForGrantAsync(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
     {
         var claim = CreateClaim(call, caller);
         SingleWait wait;
@@ -169,8 +193,7 @@ internal sealed class SlotGate
             queue.Leave(claim);
         }
 
-        call.SlotGrant = wait.Grant;
-        return wait.Grant is null ? SendAway(queue, call, caller) : null;
+        return wait.Grant;
     }
 
     /// <summary>Returns false if a call that has come ahead of its slot stops waiting for it.</summary>
@@ -249,7 +272,7 @@ internal sealed class SlotGate
         if (call.SlotMode is not null)
         {
             var caller = CallerKeys.HashOf(ticket.Claim!.CallerKey);
-            issued = new SlotTicket(id, Settings.ServerId, SlotSettings.HashOf(ticket.Queue.Name), caller, offer);
+            issued = new SlotTicket(id, _serverId, ticket.Queue.Id, caller, offer);
         }
 
         return SlotTickets.CreateFault($"{Describe(ticket.Queue)} The call can wait for a slot.", issued);

@@ -29,15 +29,23 @@ internal sealed class Lookahead(int slots, int maxWaiting)
     private readonly Queue<(TimeSpan At, TimeSpan Duration)> _answers = new();
     private readonly Queue<TimeSpan> _roundTrips = new();
     private TimeSpan _sumOfDurations;
+    private int _slots = slots;
+    private int _maxWaiting = maxWaiting;
 
     /// <summary>The most calls that can be ahead of their slots.</summary>
-    public int Limit { get; } = Math.Min(MaxCalls, maxWaiting / 2);
+    public int Limit => Math.Min(MaxCalls, _maxWaiting / 2);
 
     /// <summary>The shortest recent time from an offer until its call had arrived.</summary>
     public TimeSpan RoundTrip { get; private set; } = ShortestRoundTrip;
 
     /// <summary>The time over which short calls are counted, and for which a call stays ahead of its slot.</summary>
     public TimeSpan Window => RoundTripsInWindow * (RoundTrip + Jitter);
+
+    public void Resize(int slots, int maxWaiting)
+    {
+        _slots = slots;
+        _maxWaiting = maxWaiting;
+    }
 
     public void AddRoundTrip(TimeSpan time)
     {
@@ -70,7 +78,7 @@ internal sealed class Lookahead(int slots, int maxWaiting)
 
         // Each recent answer vouches for at most one call, so the lookahead ends by itself when the answers stop.
         var lead = RoundTripsInLead * (RoundTrip + Jitter);
-        var finishedInLead = slots * (lead / _sumOfDurations) * _answers.Count;
+        var finishedInLead = _slots * (lead / _sumOfDurations) * _answers.Count;
         return (int)Math.Min(_answers.Count, Math.Ceiling(finishedInLead));
     }
 

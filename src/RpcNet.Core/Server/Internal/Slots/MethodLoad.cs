@@ -25,7 +25,12 @@ internal sealed class MethodLoad
     public int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>The number of slots that the application has stated; null for none.</summary>
-    public int? Slots { get; set; }
+    public int? Slots => Limit.Current.Queue is { } queue ? queue.Slots + (OwnSlots ?? 0) : OwnSlots;
+
+    /// <summary>The slots of queues that the service has itself, such as those of chat models; null for none.</summary>
+    public int? OwnSlots { get; set; }
+
+    public MethodSlots Limit { get; } = new();
 
     /// <summary>Whether overload control refuses some of the method's calls.</summary>
     public bool IsOverloaded

@@ -15,11 +15,15 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
     private readonly LinkedList<(SlotGrant Grant, Action OnStarted)> _ready = [];
     private int _grants;
     private int _running;
+    private int _inherited;
     private Outlook? _outlook;
 
     public Lock Gate { get; } = new();
 
     public string Name => name;
+
+    /// <summary>What clients tell the queues of one method apart by.</summary>
+    public uint Id { get; init; } = SlotSettings.HashOf(name);
 
     public int Slots { get; private set; } = slots;
 
@@ -27,7 +31,10 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
 
     public Lookahead Lookahead { get; } = new(slots, maxWaiting);
 
-    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Clamp(_grants - Slots, 0, Lookahead.Limit));
+    /// <summary>The slots for this queue's own grants. It can be negative.</summary>
+    private int Room => Slots - _inherited;
+
+    private bool HasMaxCalls => _room.HasMaxCalls(ahead: Math.Clamp(_grants - Room, 0, Lookahead.Limit));
 
     /// <summary>Changes a measured limit. Calls keep the slots and places that they have.</summary>
     /// <param name="outlook">Says which calls are late; null for none.</param>
@@ -37,6 +44,32 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         _room.MaxWaiting = maxWaiting;
         _outlook = outlook;
         GrantFreeSlots(now);
+    }
+
+    /// <summary>Changes a stated limit. Calls keep the slots and places that they have.</summary>
+    public void Restate(int slots, int maxWaiting, TimeSpan now)
+    {
+        Lookahead.Resize(slots, maxWaiting);
+        Resize(slots, maxWaiting, outlook: null, now);
+        StartReadyCalls(now);
+    }
+
+    /// <summary>Counts calls that take slots without a grant, because they started under another limit.</summary>
+    public void AddInherited(int calls, TimeSpan now)
+    {
+        _inherited += calls;
+        StartReadyCalls(now);
+        GrantFreeSlots(now);
+    }
+
+    /// <summary>Sends waiting claims away, the oldest first, so that their owners ask again.</summary>
+    public void Dismiss(Func<SlotClaim, bool> filter)
+    {
+        foreach (var claim in _room.Claims.Where(c => c.Owner is not null && filter(c)).OrderBy(static c => c.Since))
+        {
+            Leave(claim);
+            claim.Owner!.OnRemoved();
+        }
     }
 
     /// <summary>Returns a grant if the caller needn't wait.</summary>
@@ -114,7 +147,7 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         grant.Caller = _room.GetCaller(caller);
         GiveSlotTo(grant.Caller, now);
         TakeSlotFrom(offeredTo);
-        if (_running == Slots)
+        if (_running >= Room)
         {
             return false;
         }
@@ -146,7 +179,7 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         if (grant.StartedAt is { } startedAt)
         {
             _running--;
-            StartNext(now);
+            StartReadyCalls(now);
 
             // A server whose calls fail at once must not attract more of them.
             if (end is { Result: RunResult.Answered })
@@ -156,20 +189,20 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         }
 
         GrantFreeSlots(now);
-        if (_grants < Slots)
+        if (_grants < Room)
         {
             _history.OnIdle();
         }
     }
 
-    private bool CanGrant(TimeSpan now) => _grants - Slots < Lookahead.CountCalls(now);
+    private bool CanGrant(TimeSpan now) => _grants - Room < Lookahead.CountCalls(now);
 
     private void GrantFreeSlots(TimeSpan now)
     {
         while (_order.Count > 0 && CanGrant(now))
         {
             var next = _order.FindNext(IsLate)!;
-            if (_grants >= Slots && IsLate(next))
+            if (_grants >= Room && IsLate(next))
             {
                 // A late call has no time to wait again at the server.
                 return;
@@ -219,9 +252,9 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         grant.StartedAt = now;
     }
 
-    private void StartNext(TimeSpan now)
+    private void StartReadyCalls(TimeSpan now)
     {
-        if (_ready.First is { Value: var next })
+        while (_running < Room && _ready.First is { Value: var next })
         {
             _ready.RemoveFirst();
             Start(next.Grant, now);

@@ -17,6 +17,8 @@ internal sealed class WaitingRoom(int maxWaiting)
     /// <summary>Besides its own waiting calls, a server has claims of calls that count at other servers.</summary>
     private long MaxClaims => (long)MaxWaiting * (SlotTickets.ServersPerCall + 1);
 
+    public IEnumerable<SlotClaim> Claims => _callers.Values.SelectMany(static caller => caller.Claims);
+
     public bool HasMaxClaims => _claims >= MaxClaims;
 
     /// <param name="ahead">The calls that wait outside of the room.</param>

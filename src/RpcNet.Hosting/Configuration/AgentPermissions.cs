@@ -1,0 +1,49 @@
+using RpcNet.Cluster.Agents;
+using RpcNet.Input;
+
+namespace RpcNet.Hosting.Configuration;
+
+/// <summary>Decides which tags an agent may claim.</summary>
+internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool staysRestricted = false)
+{
+    /// <summary>The key that matches all agents.</summary>
+    public const string Everyone = "*";
+
+    public int MaxAgents => options.MaxAgents;
+
+    /// <summary>Whether an agent may claim only the tags that are listed for it.</summary>
+    public bool IsRestricted => staysRestricted || Keys.Count > 0;
+
+    public ICollection<string> Keys => options.AllowedTags.Keys;
+
+    /// <summary>Splits a list such as "gpu, zone=office" into names and values.</summary>
+    public static IEnumerable<string[]> Split(string? list) =>
+        (list ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(static entry => entry.Split('=', 2, StringSplitOptions.TrimEntries));
+
+    /// <summary>Returns the keys that apply to an agent.</summary>
+    public IEnumerable<string> FindKeys(string name) => Keys.Where(key => MethodPatterns.Matches(key, name));
+
+    /// <returns>Why the agent may not have its tags; null if it may.</returns>
+    public string? RefuseTags(AgentRecord agent) => RefuseTags(agent.Name, agent.Tags);
+
+    /// <inheritdoc cref="RefuseTags(AgentRecord)"/>
+    public string? RefuseTags(string name, IEnumerable<KeyValuePair<string, string>> tags)
+    {
+        var allowed = FindKeys(name).SelectMany(key => Split(options.AllowedTags[key])).ToList();
+        foreach (var (tag, values) in tags)
+        {
+            var isAllowed = IsRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");
+            if (!isAllowed)
+            {
+                return $"'{name}' may not claim the tag {tag}={values} (RpcNet:AcceptedAgents:AllowedTags on the member)";
+            }
+        }
+
+        return null;
+
+        bool IsListed(string tag, string value) => allowed.Exists(a => IsSame(a[0], tag) && (a is [_] || TagText.AreEqual(a[1], value)));
+    }
+
+    private static bool IsSame(string tag, string other) => tag.Equals(other, StringComparison.OrdinalIgnoreCase);
+}
