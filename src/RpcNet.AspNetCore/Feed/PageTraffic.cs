@@ -38,5 +38,8 @@ internal sealed class PageCalls(IEnumerable<MethodTraffic> methods)
     /// <summary>The failed calls by status, such as "3 NotFound, 1 Unavailable"; null if none has failed.</summary>
     public string? Failures => _totals.Statuses;
 
+    /// <inheritdoc cref="CallTotals.Open"/>
+    public string? Open => _totals.Open;
+
     private static double? ToMilliseconds(TimeSpan? time) => time is { } value ? Math.Round(value.TotalMilliseconds, 3) : null;
 }

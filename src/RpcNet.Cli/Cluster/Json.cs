@@ -97,6 +97,8 @@ internal static class Json
         m.Refused,
         P50Ms = DurationBuckets.Percentile(m.Durations, 0.5)?.TotalMilliseconds,
         P99Ms = DurationBuckets.Percentile(m.Durations, 0.99)?.TotalMilliseconds,
+        m.Running,
+        m.Waiting,
     };
 
     private static IEnumerable<object> SingletonsOf(ClusterSummary summary) =>

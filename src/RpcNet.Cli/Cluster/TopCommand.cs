@@ -117,15 +117,19 @@ internal static class TopCommand
     /// <summary>Served calls have no target, so their table has no such column.</summary>
     private static Table ByMethod(List<MethodTraffic> rows)
     {
-        var table = new Table("MEMBERS CALL", "METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "ERRORS");
+        var table = new Table("MEMBERS CALL", "METHOD", "CALLS/S", "ERRORS/S", "P50", "P99", "RUNNING", "WAITING", "ERRORS");
         foreach (var (key, row) in rows.GroupBy(static m => (m.Target, m.Method)).Select(static g => (g.Key, Row: new CallTotals(g)))
             .OrderByDescending(static m => m.Row.Alarms).ThenByDescending(static m => m.Row.Calls))
         {
-            table.Add(key.Target, key.Method, Words.Rate(row.Calls), Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99), row.Statuses);
+            table.Add(
+                key.Target, key.Method, Words.Rate(row.Calls), Words.Rate(row.Errors), Latency(row, 0.5), Latency(row, 0.99),
+                UnlessZero(row.Running), UnlessZero(row.Waiting), row.Statuses);
         }
 
         return table;
     }
+
+    private static string? UnlessZero(int calls) => calls == 0 ? null : $"{calls}";
 
     private static string? Latency(CallTotals row, double share) => Words.Latency(row.Percentile(share));
 }

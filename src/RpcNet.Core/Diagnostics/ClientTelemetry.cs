@@ -15,9 +15,28 @@ namespace RpcNet.Diagnostics;
 internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHost? host, TimeProvider time, ILogger logger)
 {
     private readonly RpcPeer? _address = address is null ? null : RpcPeer.From(address);
+    private OpenCalls.Row? _lastRow;
 
     /// <summary>Whether anything listens. Otherwise calls must bypass this class, which allocates.</summary>
     public bool IsEnabled => RpcTelemetry.IsClientEnabled || host?.OutgoingCalls is not null;
+
+    /// <summary>Returns null if the method's open calls aren't counted.</summary>
+    public OpenCalls.Row? FindOpenCalls(RpcMethod method)
+    {
+        if (host?.OpenCalls is not { } calls)
+        {
+            return null;
+        }
+
+        if (_lastRow is { } last && last.Method == method.FullName)
+        {
+            return last;
+        }
+
+        var row = BuiltInServices.Contains(method) ? null : calls.GetRow(target, method.FullName);
+        _lastRow = row;
+        return row;
+    }
 
     /// <summary>Measures a call that has one response. The task isn't pooled, because callers get it, and a second await would end the process.</summary>
     public async ValueTask<T> MeasureAsync<TState, T>(RpcMethod method, TState state, Func<TState, ClientSpan?, ValueTask<T>> call)

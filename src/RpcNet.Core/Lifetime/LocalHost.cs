@@ -33,6 +33,9 @@ internal sealed class LocalHost
     /// <summary>Measures the calls of the host's channels; null while nobody watches them.</summary>
     public IOutgoingCallObserver? OutgoingCalls { get; set; }
 
+    /// <summary>Null outside a cluster.</summary>
+    public OpenCalls? OpenCalls { get; init; }
+
     /// <summary>Completes when the application has started.</summary>
     public Task Ready => _ready.Task;
 

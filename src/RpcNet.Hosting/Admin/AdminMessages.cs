@@ -235,7 +235,7 @@ internal sealed record SingletonInfo
     public string? Problem { get; init; }
 }
 
-/// <summary>The calls that ended in an interval.</summary>
+/// <summary>The calls that ended in an interval, and the numbers of those that go on.</summary>
 internal sealed record Traffic
 {
     /// <summary>A row for each method of each member that was called.</summary>
@@ -288,6 +288,14 @@ internal sealed record MethodTraffic
     /// <summary>How many of <see cref="Calls"/> were refused, so they have no duration. 0 before 0.4.</summary>
     [Key(7)]
     public long Refused { get; init; }
+
+    /// <summary>The calls that are running at the end of the interval. 0 before 0.5.</summary>
+    [Key(8)]
+    public int Running { get; init; }
+
+    /// <summary>The calls that haven't started yet. 0 before 0.5.</summary>
+    [Key(9)]
+    public int Waiting { get; init; }
 }
 
 /// <summary>A call that has ended, without its contents.</summary>

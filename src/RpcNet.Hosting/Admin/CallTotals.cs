@@ -9,7 +9,21 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     public double Calls => SumRates(static _ => true);
 
-    public double Errors => SumRates(static status => status != RpcStatusCode.Ok);
+    public double Errors => SumRates(IsError);
+
+    public double Cancelled => SumRates(static status => status == RpcStatusCode.Cancelled);
+
+    public int Running => _rows.Sum(static m => m.Running);
+
+    public int Waiting => _rows.Sum(static m => m.Waiting);
+
+    /// <summary>Such as "2 running, 7 waiting"; null if no call goes on.</summary>
+    public string? Open => (Running, Waiting) switch
+    {
+        (0, 0) => null,
+        (_, 0) => $"{Running} running",
+        _ => $"{Running} running, {Waiting} waiting",
+    };
 
     /// <summary>The errors that are refusals.</summary>
     public double Refused => _rows.Sum(static m => m.Refused / m.Interval.TotalSeconds);
@@ -18,11 +32,14 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
     public double Alarms => SumRates(NeedsAction);
 
     /// <summary>The number of failed calls by status, the most frequent first.</summary>
-    public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls).Where(static c => c.Key != RpcStatusCode.Ok)
+    public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls).Where(static c => IsError(c.Key))
         .GroupBy(static c => c.Key, static c => c.Value).Select(static g => (Status: g.Key, Calls: g.Sum())).OrderByDescending(static f => f.Calls);
 
     /// <summary>Such as "3 NotFound, 1 Unavailable"; null if no call has failed.</summary>
     public string? Statuses => string.Join(", ", Failures.Select(static f => $"{f.Calls} {f.Status}")) is { Length: > 0 } text ? text : null;
+
+    /// <summary>A call that its caller has cancelled hasn't failed.</summary>
+    public static bool IsError(RpcStatusCode status) => status is not (RpcStatusCode.Ok or RpcStatusCode.Cancelled);
 
     /// <summary>Whether a status means that the system failed. The others, such as NotFound, are an application's answers.</summary>
     public static bool NeedsAction(RpcStatusCode status) => status is RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded

@@ -29,7 +29,7 @@ internal sealed class ClusterSummary(ClusterView view)
 
     /// <summary>Such as "Callers: 50 calls/s, 100 % fail. Servers: 0 calls/s"; null until calls have been measured.</summary>
     public string? Calls => view.Traffic is { } traffic
-        ? $"Callers: {DescribeCallers(traffic)}. Servers: {DescribeServers(new CallTotals(traffic.Methods))}"
+        ? $"Callers: {DescribeCallers(traffic)}. Servers: {Describe(new CallTotals(traffic.Methods), showsRefused: true)}"
         : null;
 
     /// <summary>Such as "3 members, 1 failed, 2 draining".</summary>
@@ -56,14 +56,29 @@ internal sealed class ClusterSummary(ClusterView view)
 
     private static string DescribeCallers(Traffic traffic) => traffic switch
     {
-        { Callers: [_, ..] rows } => Describe(new CallTotals(rows)),
+        { Callers: [_, ..] rows } => Describe(new CallTotals(rows), showsRefused: false),
         { Callers: null } or { UnmeasuredCallers.Count: > 0 } => "unknown",
         _ => "no calls from members",
     };
 
-    private static string DescribeServers(CallTotals totals) =>
-        totals.Refused > 0 ? $"{Describe(totals)} ({totals.FormatShare(totals.Refused)} refused)" : Describe(totals);
+    private static string Describe(CallTotals totals, bool showsRefused)
+    {
+        var text = $"{CallTotals.FormatRate(totals.Calls)} calls/s";
+        if (totals.Errors > 0)
+        {
+            text += $", {totals.FormatShare(totals.Errors)} fail";
+        }
 
-    private static string Describe(CallTotals totals) =>
-        $"{CallTotals.FormatRate(totals.Calls)} calls/s{(totals.Errors > 0 ? $", {totals.FormatShare(totals.Errors)} fail" : "")}";
+        if (showsRefused && totals.Refused > 0)
+        {
+            text += $" ({totals.FormatShare(totals.Refused)} refused)";
+        }
+
+        if (totals.Cancelled > 0)
+        {
+            text += $", {totals.FormatShare(totals.Cancelled)} cancelled";
+        }
+
+        return totals.Open is { } open ? $"{text}, {open}" : text;
+    }
 }

@@ -5,8 +5,8 @@ namespace RpcNet.Hosting.Admin;
 /// </summary>
 internal static class DurationBuckets
 {
-    /// <summary>The last one begins at 2³⁰ µs, 18 minutes.</summary>
-    public const int Count = (30 * PerOctave) + 1;
+    /// <summary>The last one begins at 2⁴⁰ µs, 13 days.</summary>
+    public const int Count = (40 * PerOctave) + 1;
 
     private const int PerOctave = 4;
 

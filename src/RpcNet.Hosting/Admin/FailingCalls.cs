@@ -20,7 +20,7 @@ internal sealed class FailingCalls
     /// <summary>Adds the calls of an interval.</summary>
     public FailingCalls Add(DateTimeOffset now, IReadOnlyList<MethodTraffic> calls)
     {
-        var called = calls.Select(static r => (r.Target, r.Method)).ToHashSet();
+        var called = calls.Where(HasOutcome).Select(static r => (r.Target, r.Method)).ToHashSet();
         var failing = calls.Where(HasAlarms).Select(static r => (r.Target, r.Method)).ToHashSet();
         return new(_rows.RemoveAll(r => now - r.Time > Retention || called.Contains((r.Row.Target, r.Row.Method)))
             .AddRange(calls.Where(r => failing.Contains((r.Target, r.Method))).Select(r => (now, r))));
@@ -38,6 +38,9 @@ internal sealed class FailingCalls
                 + (age < 5 ? ")" : string.Create(CultureInfo.InvariantCulture, $", {age:0} s ago)"));
             return failed.Select(static r => r.Reason).FirstOrDefault(static r => r is not null) is { } reason ? $"{text}. {reason.TrimEnd('.')}" : text;
         });
+
+    /// <summary>Calls that go on, or that their callers have cancelled, don't show that a failure is over.</summary>
+    private static bool HasOutcome(MethodTraffic row) => row.Calls.Keys.Any(static status => status != RpcStatusCode.Cancelled);
 
     private static bool HasAlarms(MethodTraffic row) => row.Calls.Keys.Any(CallTotals.NeedsAction);
 

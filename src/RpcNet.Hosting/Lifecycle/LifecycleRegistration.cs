@@ -31,7 +31,10 @@ internal static class LifecycleRegistration
         var budget = new ShutdownBudget();
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HostOptions>>(budget));
         services.AddSingleton<IPostConfigureOptions<HostOptions>>(budget);
-        services.AddSingleton<LocalHost>();
+        services.AddSingleton(static provider => new LocalHost
+        {
+            OpenCalls = provider.GetRequiredService<RpcNetRegistration>().HasCluster ? new OpenCalls() : null,
+        });
         services.AddSingleton(static provider => new OutsideDoors(StallMonitor.For(provider.GetClock())));
         services.AddSingleton(static provider => new OutsideMemory(
             provider.GetRequiredService<RpcNetSettings>().Memory,

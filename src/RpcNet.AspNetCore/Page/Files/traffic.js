@@ -109,12 +109,15 @@ export class TrafficView {
     const cells = Array.from({ length: 4 }, () => el("td"));
     const [calls, chart] = [el("span"), new Sparkline()];
     cells[0].append(chart.element, calls);
-    const row = { element: el("tr", {}, el("th", { scope: "row", title: name }, ...wrappable(text)), ...cells), cells, calls, chart };
+    const open = el("small");
+    const element = el("tr", {}, el("th", { scope: "row", title: name }, ...wrappable(text), open), ...cells);
+    const row = { element, cells, calls, chart, open };
     rows.set(name, row);
     return row;
   }
 
-  #fill({ cells, calls, chart }, series, now) {
+  #fill({ cells, calls, chart, open }, series, now) {
+    setText(open, now?.open ?? "");
     chart.draw(series, this.cluster.now);
     setText(calls, rate(now?.rate ?? 0));
     setText(cells[1], now?.errors > 0 ? rate(now.errors) : "");

@@ -12,7 +12,14 @@ internal sealed class CallCounts
     public void Add(RpcStatusCode status, TimeSpan? duration)
     {
         Interlocked.Increment(ref _statuses[Math.Clamp((int)status, 0, MaxStatus)]);
-        Interlocked.Increment(ref duration is { } time ? ref _durations[DurationBuckets.BucketOf(time)] : ref _refused);
+        if (duration is { } time)
+        {
+            Interlocked.Increment(ref _durations[DurationBuckets.BucketOf(time)]);
+        }
+        else if (CallTotals.IsError(status))
+        {
+            Interlocked.Increment(ref _refused);
+        }
     }
 
     public MethodTraffic Read(string member, string method) => new()

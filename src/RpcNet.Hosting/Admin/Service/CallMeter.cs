@@ -21,12 +21,11 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     private readonly ConcurrentDictionary<RpcMethod, CallCounts> _methods = new(ReferenceEqualityComparer.Instance);
     private readonly RecentItems<(DateTimeOffset Time, RpcMethod Method, IPEndPoint Caller, TimeSpan Duration, RpcStatusCode Status)> _samples = new(MaxSamples);
     private readonly List<OverloadEvents> _overloads = [];
+    private readonly OutgoingCallMeter _outgoing = new();
     private readonly Lock _gate = new();
     private RpcServer? _server;
     private ITimer? _end;
     private long _sampledAt;
-
-    public OutgoingCallMeter Outgoing { get; } = new();
 
     public int InFlight => _server?.CallsInFlight ?? 0;
 
@@ -42,7 +41,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         lock (_gate)
         {
             _server?.Dispatcher.Observer = this;
-            host.OutgoingCalls = Outgoing;
+            host.OutgoingCalls = _outgoing;
             _end ??= time.CreateTimer(static meter => ((CallMeter)meter!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _end.Change(Lease, Timeout.InfiniteTimeSpan);
         }
@@ -53,7 +52,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         _methods.GetOrAdd(method, static _ => new CallCounts()).Add(status, duration);
 
         // Failed calls are rarer and more interesting. A storm of them must not cost more than a moment of each interval.
-        var interval = status == RpcStatusCode.Ok ? SampleInterval : SampleInterval / 10;
+        var interval = CallTotals.IsError(status) ? SampleInterval / 10 : SampleInterval;
         var last = Volatile.Read(ref _sampledAt);
         if (time.GetElapsedTime(last) >= interval && Interlocked.CompareExchange(ref _sampledAt, time.GetTimestamp(), last) == last)
         {
@@ -62,7 +61,27 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
     }
 
     /// <summary>The calls of each method since the process started, as far as they were measured.</summary>
-    public List<MethodTraffic> Read(string member) => [.. _methods.Select(m => m.Value.Read(member, m.Key.FullName))];
+    public List<MethodTraffic> Read(string member) => Join(
+        _methods.Select(m => m.Value.Read(member, m.Key.FullName)),
+        (_server?.Services.Methods ?? []).Where(static m => !m.IsBuiltIn).Select(m => new MethodTraffic
+        {
+            Member = member,
+            Method = m.Descriptor.FullName,
+            Running = m.Load.Limit.Running,
+            Waiting = m.Load.Waiting,
+        }));
+
+    /// <summary>As <see cref="Read"/>, for the calls that this process makes.</summary>
+    public List<MethodTraffic> ReadOwn(string member) => Join(
+        _outgoing.Read(member),
+        (host.OpenCalls?.Rows ?? []).Select(row => new MethodTraffic
+        {
+            Member = member,
+            Target = row.Target,
+            Method = row.Method,
+            Running = row.Running,
+            Waiting = row.Waiting,
+        }));
 
     public List<LoadInfo>? ReadLoads() => _server?.Services.Methods
         .Where(static m => !m.IsBuiltIn && m.Load is not { InFlight: 0, Waiting: 0, Slots: null, IsOverloaded: false })
@@ -84,6 +103,18 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         Stop();
         _end?.Dispose();
         _overloads.ForEach(static events => events.Dispose());
+    }
+
+    private static List<MethodTraffic> Join(IEnumerable<MethodTraffic> ended, IEnumerable<MethodTraffic> open)
+    {
+        var rows = ended.ToDictionary(static row => (row.Target, row.Method));
+        foreach (var row in open.Where(static row => row.Running + row.Waiting > 0))
+        {
+            var key = (row.Target, row.Method);
+            rows[key] = rows.GetValueOrDefault(key, row) with { Running = row.Running, Waiting = row.Waiting };
+        }
+
+        return [.. rows.Values];
     }
 
     private void Stop()

@@ -59,7 +59,7 @@ internal sealed class Changes(WatchRequest request)
                 .. round.Members.Where(static m => m.Info.State != MemberState.Failed && (m.Problem is not null || m.Last?.Report is { Methods: not null, OwnCalls: null }))
                     .Select(static m => m.Info.Id),
             ],
-            Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples).OrderBy(static s => s.Status == RpcStatusCode.Ok).ThenByDescending(static s => s.Time).Take(MaxSamples)],
+            Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples).OrderBy(static s => !CallTotals.IsError(s.Status)).ThenByDescending(static s => s.Time).Take(MaxSamples)],
         };
     }
 
@@ -70,7 +70,7 @@ internal sealed class Changes(WatchRequest request)
         {
             var previous = old.GetValueOrDefault((method.Target, method.Method));
             var calls = Subtract(method.Calls, previous?.Calls);
-            if (calls.Count > 0)
+            if (calls.Count + method.Running + method.Waiting > 0)
             {
                 yield return method with
                 {

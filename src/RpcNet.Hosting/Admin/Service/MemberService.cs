@@ -55,7 +55,7 @@ internal sealed class MemberService(
             SampleCursor = samples,
             Ejections = journal.Ejections,
             Failures = request.History ? FindFailures() : [],
-            OwnCalls = request.Traffic ? meter.Outgoing.Read(id) : null,
+            OwnCalls = request.Traffic ? meter.ReadOwn(id) : null,
             Drain = new DrainReport
             {
                 IsDraining = MemberConditions.IsDraining(local.Tags),

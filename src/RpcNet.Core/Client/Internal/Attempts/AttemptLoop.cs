@@ -52,6 +52,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 : Decide(attempt, hasWaitedForIt: false);
             while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
             {
+                call.Open.SetWaiting(step is not { Kind: StepKind.Send or StepKind.SendIfConnected, Slot: null or { OnlyAsks: false } });
                 if (step.Kind == StepKind.WaitForSlot)
                 {
                     attempt.Dispose();
@@ -123,6 +124,7 @@ internal sealed class AttemptLoop(ClientCall call)
         }
         finally
         {
+            call.Open.SetWaiting(false);
             attempt.Dispose();
             seat?.Leave();
             lock (_gate)

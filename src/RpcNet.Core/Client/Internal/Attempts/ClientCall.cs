@@ -52,6 +52,8 @@ internal class ClientCall : ICallOwner
     /// <summary>Null unless a listener measures the call.</summary>
     public ClientSpan? Span { get; set; }
 
+    public OpenCall Open { get; } = new();
+
     public string? AffinityKey => _route.Key;
 
     public CallLine? Line => Channel.Picker.FindLine(_route);

@@ -26,6 +26,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
         var items = new CommittingInput(input, call);
         var counted = call.Channel.Memory.Enter(call.Arguments);
+        call.Open.Begin(call.Channel.Telemetry.FindOpenCalls(method));
         try
         {
             var running = call.RunAsync(a => a.Subchannel.InvokeClientStreamingAsync(method, request, items, call.SetupOf(a), callToken));
@@ -33,6 +34,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
         finally
         {
+            call.Open.End();
             call.Channel.Memory.Leave(counted);
         }
     }
@@ -55,6 +57,9 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         ResumePoint<TRequest, TInput, TOutput>? point = null;
         var stream = new ResponseStream(
             call, a => a.Subchannel.InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
+        var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
+        using var guard = openCalls is null ? null : new OpenCall.StreamGuard(call.Open);
+        call.Open.Begin(openCalls);
         await using var disposal = stream.ConfigureAwait(false);
         for (long count = 0; ; count++)
         {

@@ -110,6 +110,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             Prepare(_method.GetAffinityKey?.Invoke(_request));
             Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
             _counted = Channel.Memory.Enter(invoker.SharedArguments is null ? Arguments : null);
+            Open.Begin(Channel.Telemetry.FindOpenCalls(Method));
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);
@@ -181,7 +182,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _awaiter = default;
         if (error is null)
         {
-            ReleaseArguments();
+            Release();
             _completion.SetResult(response);
         }
         else
@@ -213,13 +214,14 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         first.Dispose();
-        ReleaseArguments();
+        Release();
         _completion.SetException(error);
     }
 
     /// <summary>The caller may take the result much later, or never.</summary>
-    private void ReleaseArguments()
+    private void Release()
     {
+        Open.End();
         _snapshot.Clear();
         Arguments = null;
         if (_counted > 0)

@@ -128,10 +128,24 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         RpcTelemetry.EndServer(activity, method, duration, fault, logger);
         if (duration is not null && !call.Method.IsBuiltIn)
         {
-            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, fault?.Status ?? RpcStatusCode.Ok);
+            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, FindOutcome(call, fault));
         }
 
         return fault;
+    }
+
+    /// <summary>The status that the caller has seen. A cancelled handler can throw anything.</summary>
+    private RpcStatusCode FindOutcome(IncomingCall call, RpcFaultException? fault)
+    {
+        if (fault is null || !call.HasCallerLeft || call.Expiration is { HasExpired: true })
+        {
+            return fault?.Status ?? RpcStatusCode.Ok;
+        }
+
+        // The deadline passes at the client first, which then cancels the call.
+        var waited = Math.Min(call.CancelledAt, time.GetTimestamp()) - call.ArrivedAt;
+        var hasTimedOut = call.Deadline.Exists && waited >= (call.Deadline.On(time) - call.ArrivedAt) * (1 - Outlook.Margin);
+        return hasTimedOut ? RpcStatusCode.DeadlineExceeded : RpcStatusCode.Cancelled;
     }
 
     /// <summary>The fault of a call that must not start, because nobody waits for it.</summary>
