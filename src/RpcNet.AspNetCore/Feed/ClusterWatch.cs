@@ -162,7 +162,7 @@ internal sealed class ClusterWatch : IAsyncDisposable
     {
         IsComplete = true,
         Problem = _problem,
-        Agents = new AgentUpdate([.. _view.Agents.Values], [], _view.AgentProblem),
+        Agents = new AgentUpdate([.. _view.Agents.Values], [], _view.AgentProblem) { Away = _view.AwayAgents },
         Members = _view.Members.Values.Select(static m => new PageMember(m)),
         Events = _events.Select(static e => new PageEvent(e)),
     };

@@ -5,10 +5,10 @@ namespace RpcNet.AspNetCore.Feed;
 /// <summary>What a user wants to do with a member.</summary>
 internal sealed record PageAction
 {
-    /// <summary>"drain", "resume" or "evict".</summary>
+    /// <summary>"drain", "resume" or "evict", or "forget" for an agent.</summary>
     public required string Action { get; init; }
 
-    /// <summary>The member's id.</summary>
+    /// <summary>The member's id, or the agent's name.</summary>
     public required string Member { get; init; }
 
     /// <exception cref="RpcFaultException">The member can't do it. The message says why.</exception>
@@ -20,6 +20,7 @@ internal sealed record PageAction
             "drain" => admin.DrainAsync(request, cancellationToken),
             "resume" => admin.ResumeAsync(request, cancellationToken),
             "evict" => admin.EvictAsync(request, cancellationToken),
+            "forget" => admin.EvictAsync(request with { Member = KnownAgent.Prefix + Member }, cancellationToken),
             _ => throw new RpcFaultException(RpcStatusCode.InvalidArgument, $"'{Action}' isn't an action. Use drain, resume or evict."),
         };
     }

@@ -32,7 +32,7 @@ internal static class ActionCommands
         "evict",
         """
         Removes a member. All others forget a failed one at once. The process of a live one finishes its calls, leaves the cluster and stops. It comes
-        back if something starts it again, such as Kubernetes.
+        back if something starts it again, such as Kubernetes. Also takes a missing or stopped agent off the list.
         """,
         [],
         static _ => new Change(static (service, node, token) => service.EvictAsync(new ActionRequest { Member = node }, token), static _ => true));

@@ -44,6 +44,9 @@ internal static class Json
         AcceptsAgents = m.AcceptsAgents == true ? m.AcceptsAgents : null,
     };
 
+    public static object Of(KnownAgent a) =>
+        new { a.Name, a.State, a.LastSeen, a.Member, a.Address, a.Tags, a.CertificateExpires, a.Refusal };
+
     public static object Of(AdminEvent e) => new { e.Time, Kind = e.Kind.ToString(), e.Member, e.Observer, e.Text };
 
     public static object Of(ClusterView view, IEnumerable<MemberInfo> members)
@@ -56,6 +59,7 @@ internal static class Json
             view.Last.HasQuorum,
             Members = members.Select(Of),
             Agents = view.Agents.IsEmpty ? null : AgentLines.Sort(view),
+            AwayAgents = view.AwayAgents is [] ? null : view.AwayAgents.Select(Of),
             view.AgentProblem,
             view.Last.Cluster,
             view.Last.Environment,

@@ -18,7 +18,8 @@ internal static class TopCommand
             var client = await ClusterClient.ConnectAsync(options, result, console, token).ConfigureAwait(false);
             await using var closing = client.ConfigureAwait(false);
             var screen = new Screen(console);
-            await foreach (var view in client.FollowAsync(new WatchRequest { Traffic = true }, token).ConfigureAwait(false))
+            var request = new WatchRequest { Traffic = true, Agents = true };
+            await foreach (var view in client.FollowAsync(request, token).ConfigureAwait(false))
             {
                 if (view.Last.Traffic is not { } traffic)
                 {

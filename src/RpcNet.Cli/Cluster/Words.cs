@@ -29,14 +29,7 @@ internal static class Words
         summary.Problems.SelectMany(static p => p.Split(". ", 2).Select(static (line, i) => $"{(i == 0 ? "PROBLEM" : ""),-9}{line}"));
 
     /// <summary>A duration in its largest unit, such as "14 min".</summary>
-    public static string For(TimeSpan time) => time switch
-    {
-        { TotalSeconds: < 1 } => "0 s",
-        { TotalMinutes: < 2 } => Number(Math.Floor(time.TotalSeconds), "s"),
-        { TotalHours: < 2 } => Number(Math.Floor(time.TotalMinutes), "min"),
-        { TotalDays: < 2 } => Number(Math.Floor(time.TotalHours), "h"),
-        _ => Number(Math.Floor(time.TotalDays), "days"),
-    };
+    public static string For(TimeSpan time) => Wording.For(time);
 
     /// <summary>A duration with at most three digits, such as "0.18 ms" or "2.5 s".</summary>
     public static string? Latency(TimeSpan? time) => time?.TotalMilliseconds switch

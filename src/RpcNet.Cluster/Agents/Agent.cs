@@ -31,9 +31,13 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
     private readonly CancellationTokenSource _closing = new();
     private readonly BackgroundTasks _stays = new();
     private readonly LogLimiter _failures = new(time, TimeSpan.FromSeconds(30));
+    private readonly Signal _renewed = new();
     private Task _running = Task.CompletedTask;
     private volatile Stay? _current;
     private volatile string? _failure;
+
+    /// <summary>Completes when the certificate of the current connection has been replaced.</summary>
+    private Task _outdated = Task.CompletedTask;
 
     /// <summary>Why the agent gets no calls; null while a hub offers it.</summary>
     public string? Problem => _leaving.IsCancellationRequested ? "the application is stopping"
@@ -42,6 +46,9 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
 
     /// <summary>Connects when the application is ready.</summary>
     public void Start(AgentRecord record, Task ready) => _running = Link.IgnoreFailureAsync(RunAsync(record, ready));
+
+    /// <summary>Moves new calls to a new connection, so that the hub sees a renewed certificate.</summary>
+    public void Renew() => _renewed.Raise();
 
     /// <summary>Tells callers to make no new calls. Running ones go on.</summary>
     public Task LeaveAsync() => _leaving.IsCancellationRequested ? Task.CompletedTask : _leaving.CancelAsync();
@@ -84,10 +91,10 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
         while (true)
         {
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            await Task.WhenAny(stay.Unwanted.Task, stay.Hub.Status.WhenSilentAsync(waiting.Token)).ConfigureAwait(false);
+            await Task.WhenAny(stay.Unwanted.Task, _outdated, stay.Hub.Status.WhenSilentAsync(waiting.Token)).ConfigureAwait(false);
             await waiting.CancelAsync().ConfigureAwait(false);
             await Task.Delay(s_jitter * random.NextDouble(), time, stop).ConfigureAwait(false);
-            if (stay.Unwanted.Task.IsCompleted)
+            if (stay.Unwanted.Task.IsCompleted || _outdated.IsCompleted)
             {
                 return await ConnectAsync(record, random, stop).ConfigureAwait(false);
             }
@@ -107,7 +114,10 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
             var hasHub = Problem is null;
             try
             {
-                return await dialer.ConnectAsync(Write, random, stop).ConfigureAwait(false);
+                var renewed = _renewed.Next;
+                var hub = await dialer.ConnectAsync(Write, random, stop).ConfigureAwait(false);
+                _outdated = renewed;
+                return hub;
             }
             catch (IOException e) when (!stop.IsCancellationRequested)
             {

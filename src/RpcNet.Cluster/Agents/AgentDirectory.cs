@@ -147,6 +147,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
                     agent?.UpdateState();
                     break;
                 case AgentNotice.Gone when agent is not null:
+                    agent.HasStopped = true;
                     Remove(agent);
                     break;
             }

@@ -34,6 +34,9 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     /// <summary>Whether it's gone because another process has registered with its name.</summary>
     public bool IsReplaced { get; set; }
 
+    /// <summary>Whether it's gone because it has said so.</summary>
+    public bool HasStopped { get; set; }
+
     /// <summary>Completes with the next <see cref="Set"/>.</summary>
     public Task Changed => _phase.Over.Task;
 

@@ -30,6 +30,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     private long? _askedAt;
     private long? _stoppingAt;
 
+    /// <summary>Raised with the name that an agent has proven, and the reason. Handlers must be quick.</summary>
+    public event Action<string, string>? TagsRefused;
+
     /// <summary>Returns why a client isn't the agent that it claims to be, or null.</summary>
     public required Func<ITransportConnection, AgentRecord, string?> RefuseAgent { get; init; }
 
@@ -88,7 +91,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             _limits.MaxAgents = maxAgents;
             foreach (var agent in Held)
             {
-                agent.Refusal ??= RefuseTags(agent.Record);
+                agent.Refusal ??= CheckTags(agent.Record);
                 if (agent.Refusal is not null)
                 {
                     agent.Withdraw.TrySetResult();
@@ -209,11 +212,22 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         return expected == "" || expected == cluster.Local.ClusterName ? null : "this member belongs to another cluster";
     }
 
+    private string? CheckTags(AgentRecord agent)
+    {
+        var refusal = RefuseTags(agent);
+        if (refusal is not null)
+        {
+            TagsRefused?.Invoke(agent.Name, refusal);
+        }
+
+        return refusal;
+    }
+
     private string? Note(IPEndPoint client, string? refusal)
     {
         if (refusal is not null)
         {
-            _refusals.Log(count => AgentLog.Refused(logger, client, refusal, count));
+            _refusals.Log(count => AgentLog.Refused(logger, PeerAddress.Format(client), refusal, count));
         }
 
         return refusal;
@@ -228,7 +242,7 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         lock (_gate)
         {
             // Under the lock, so that no agent slips past Reconsider.
-            refusal ??= RefuseTags(record);
+            refusal ??= CheckTags(record);
             var reluctance = Reluctance;
             var isOptional = hasOtherHub && reluctance is not null
                 && !Held.Any(held => held.MustRenew && held.Record.Id == record.Id && held.Record.Sequence + 1 == record.Sequence);
@@ -241,7 +255,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             if (refusal is null)
             {
                 _lastHandle++;
-                client.Agent = new HeldAgent(_lastHandle, record with { Address = address, Since = time.GetUtcNow() }, client.Connection);
+                var certificate = CertificateTerm.Of(client.Connection.RemoteCertificate!);
+                record = record with { Address = address, Since = time.GetUtcNow(), Certificate = certificate };
+                client.Agent = new HeldAgent(_lastHandle, record, client.Connection);
                 _ = reluctance is not null && client.Agent.Move.TrySetResult();
             }
         }

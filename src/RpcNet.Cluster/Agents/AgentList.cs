@@ -117,6 +117,7 @@ internal sealed class AgentList(int maxAgents)
                 Record!.Write(writer);
                 writer.Write(Record.Address.ToString());
                 writer.Write(Record.Since.ToUnixTimeMilliseconds());
+                Record.Certificate?.Write(writer);
             }
             else if (Notice == AgentNotice.State)
             {

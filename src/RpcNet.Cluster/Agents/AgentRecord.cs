@@ -25,6 +25,9 @@ internal sealed record AgentRecord(string Name, int Process, int Sequence, IRead
     /// <summary>When the hub accepted the connection.</summary>
     public DateTimeOffset Since { get; init; }
 
+    /// <summary>Null if the hub is older than 0.5.</summary>
+    public CertificateTerm? Certificate { get; init; }
+
     /// <summary>Such a word means the same wherever it stands in a tag expression.</summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= NodeId.MaxLength && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');

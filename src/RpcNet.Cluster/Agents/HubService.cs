@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
 using RpcNet.Cluster.Membership;
+using RpcNet.Diagnostics;
 using RpcNet.Memory;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -13,7 +14,7 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
 {
     public async Task HoldAsync(HubClient client, HeldAgent agent, CancellationToken ended)
     {
-        AgentLog.Accepted(logger, agent.Record.Name, agent.Record.Address);
+        AgentLog.Accepted(logger, agent.Record.Name, PeerAddress.Format(agent.Record.Address));
         agents.Announce(agent, AgentNotice.Present);
         client.Run(NotifyAsync(client.Control, agent, ended));
         client.Run(PeerStatus.FollowAsync(PeerStatus.HopsOf(agent.Connection), state => agents.AnnounceState(agent, state), ended));

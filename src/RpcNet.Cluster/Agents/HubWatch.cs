@@ -69,6 +69,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
                     {
                         Address = IPEndPoint.Parse(fields.ReadString()),
                         Since = DateTimeOffset.FromUnixTimeMilliseconds(fields.ReadInt64()),
+                        Certificate = Link.HasMore(fields) ? CertificateTerm.Read(fields) : null,
                     };
                     var status = new PeerStatus();
                     route = new AgentRoute(hub.Id, record, status, (outdated, token) => OpenAsync(handle, status, outdated, token));

@@ -78,22 +78,6 @@ internal sealed record ClusterUpdate
     public AgentUpdate? Agents { get; init; }
 }
 
-/// <summary>The agents that are new or have changed, the ids of those that have gone, and why some may be missing.</summary>
-internal sealed record AgentUpdate(
-    [property: Key(0)] List<AgentInfo> Changed, [property: Key(1)] List<string> Removed, [property: Key(2)] string? Problem);
-
-/// <summary>One process of an agent. While it moves between members, it has no member, address or time.</summary>
-internal sealed record AgentInfo(
-    [property: Key(0)] string Id,
-    [property: Key(1)] string Name,
-    [property: Key(2)] string? Member,
-    [property: Key(3)] string? Address,
-    [property: Key(4)] DateTimeOffset? Since,
-    [property: Key(5)] Dictionary<string, string> Tags)
-{
-    public string State => Member is null ? "absent" : "connected";
-}
-
 /// <summary>A member. What only the member itself can tell is missing until it has answered the observer.</summary>
 internal sealed record MemberInfo
 {
@@ -374,6 +358,15 @@ internal enum AdminEventKind
 
     /// <summary>The method has room again.</summary>
     Relieved = 13,
+
+    /// <summary>Agents have connected, stopped, or renewed their certificates.</summary>
+    Agent = 14,
+
+    /// <summary>Agents have lost their connections, and haven't come back.</summary>
+    AgentMissing = 15,
+
+    /// <summary>An agent claims a tag that it may not have.</summary>
+    AgentRefused = 16,
 }
 
 /// <summary>Which member to act on.</summary>

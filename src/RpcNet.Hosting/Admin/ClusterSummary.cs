@@ -23,6 +23,7 @@ internal sealed class ClusterSummary(ClusterView view)
             .Order(StringComparer.Ordinal).Take(MaxProblemsOfAKind),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
+        .. AgentProblems.Describe(view),
         .. Singletons.Select(static s => s.Problem).OfType<string>(),
         .. view.Members.Values.Select(static m => m.TopicProblem).OfType<string>().Distinct().Order(StringComparer.Ordinal),
     ];

@@ -16,6 +16,8 @@ internal sealed record ClusterView
 
     public ImmutableDictionary<string, AgentInfo> Agents { get; init; } = ImmutableDictionary<string, AgentInfo>.Empty;
 
+    public List<KnownAgent> AwayAgents { get; init; } = [];
+
     public string? AgentProblem { get; init; }
 
     /// <summary>The calls of the last interval; null before the members have been asked twice.</summary>
@@ -38,6 +40,7 @@ internal sealed record ClusterView
             Last = update,
             Members = members,
             Agents = Agents.RemoveRange(agents.Removed).SetItems(agents.Changed.Select(static a => KeyValuePair.Create(a.Id, a))),
+            AwayAgents = agents.Away ?? AwayAgents,
             AgentProblem = agents.Problem,
             Traffic = update.Traffic ?? Traffic,
             Failing = update.Traffic?.Callers is { } calls ? Failing.Add(update.Time, calls) : Failing,

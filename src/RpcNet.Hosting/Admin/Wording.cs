@@ -8,6 +8,19 @@ internal static class Wording
     /// <summary>Such as "1 member" or "2 members".</summary>
     public static string Count(long number, string noun) => $"{number} {noun}{(number == 1 ? "" : "s")}";
 
+    /// <summary>A duration in its largest unit, such as "14 min".</summary>
+    public static string For(TimeSpan time) => time switch
+    {
+        { TotalSeconds: < 1 } => "0 s",
+        { TotalMinutes: < 2 } => $"{(long)time.TotalSeconds} s",
+        { TotalHours: < 2 } => $"{(long)time.TotalMinutes} min",
+        { TotalDays: < 2 } => $"{(long)time.TotalHours} h",
+        _ => $"{(long)time.TotalDays} days",
+    };
+
+    /// <summary>Such as "expires in 9 days" or "expired 3 h ago".</summary>
+    public static string Expiry(TimeSpan left) => left > TimeSpan.Zero ? $"expires in {For(left)}" : $"expired {For(-left)} ago";
+
     /// <summary>Such as "a", "a and b" or "a, b, c and 2 more".</summary>
     public static string List(IEnumerable<string> items) => items.ToList() switch
     {

@@ -40,6 +40,11 @@ internal sealed class HostedAgent(
         var dialer = new HubDialer([.. Options.Members.SelectMany(ListText.Split).Select(ReadAddress)], transport, CreateOptions, time);
         host.ClusterName = settings.Options.Cluster.ClusterName ?? ClusterOptions.DefaultClusterName;
         Agent = new Agent(dialer, carrier => listener.ServeAsync(carrier), time, SafeLogger.Create(loggers, AgentLog.Category));
+        if (certificates is RpcCertificates own)
+        {
+            RenewWithCertificate(Agent, own);
+        }
+
         Agent.Start(record, host.Ready);
     }
 
@@ -47,6 +52,23 @@ internal sealed class HostedAgent(
         Task.FromResult((Agent is null ? "the application is starting" : Agent.Problem) is { } problem
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
             : HealthCheckResult.Healthy("connected to a member"));
+
+    private static void RenewWithCertificate(Agent agent, RpcCertificates certificates)
+    {
+        var shown = ReadThumbprint();
+        certificates.Changed += () =>
+        {
+            if (ReadThumbprint() != shown)
+            {
+                shown = ReadThumbprint();
+                agent.Renew();
+            }
+
+            return Task.CompletedTask;
+        };
+
+        string? ReadThumbprint() => AgentTrust.GetIdentity(certificates)?.Certificate.Thumbprint;
+    }
 
     private EndPoint ReadAddress(string text) => WebSocketEndPoint.Read(text).Value is { } url
         ? (EndPoint?)test?.Replace(url) ?? CreateRoute(url)

@@ -31,6 +31,7 @@ internal static class AdminRegistration
             Memory = p.GetRequiredService<RpcNetSettings>().Memory,
             FindCanary = p.GetRequiredService<CanarySetting>().Find,
             Hub = p.GetService<AgentHub>(),
+            Roster = p.GetService<RosterKeeper>(),
             Topics = p.GetRequiredService<TopicServer>(),
         });
         services.AddSingleton(static p => new ClusterObserver(

@@ -43,6 +43,8 @@ internal sealed class HostedMember(
     /// <summary>Null unless the member accepts agents.</summary>
     public required AgentHub? Hub { get; init; }
 
+    public required RosterKeeper? Roster { get; init; }
+
     /// <summary>Starts the node, which joins in the background. The port is open.</summary>
     public async Task StartAsync(bool isStarting, CancellationToken cancellationToken)
     {
@@ -79,7 +81,8 @@ internal sealed class HostedMember(
 
         var joining = WatchAsync(JoinAsync());
         var holding = WatchAsync(Hub?.RunAsync(_stop.Token) ?? Task.CompletedTask);
-        _running = Task.WhenAll(WatchAsync(node.Completion), WatchAsync(journal.RunAsync(_stop.Token)), joining, holding);
+        var remembering = WatchAsync(Roster?.RunAsync(_stop.Token) ?? Task.CompletedTask);
+        _running = Task.WhenAll(WatchAsync(node.Completion), WatchAsync(journal.RunAsync(_stop.Token)), joining, holding, remembering);
         if (options.Seeds.Count == 0)
         {
             await joining.ConfigureAwait(false);

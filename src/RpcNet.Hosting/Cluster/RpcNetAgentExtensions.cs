@@ -5,6 +5,7 @@ using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
 using RpcNet.Diagnostics;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Certificates;
@@ -53,6 +54,7 @@ public static class RpcNetAgentExtensions
             registration.AcceptsAgents = true;
             builder.Services.AddSingleton<AcceptedAgentsSetting>();
             builder.Services.AddSingleton(CreateHub);
+            builder.Services.AddSingleton(CreateRoster);
             builder.Services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
                 p.GetRequiredService<AgentHub>(),
                 p.GetRequiredService<AuthorizationAudit>(),
@@ -62,6 +64,15 @@ public static class RpcNetAgentExtensions
 
         return builder;
     }
+
+    private static RosterKeeper CreateRoster(IServiceProvider p) => new(
+        p.GetRequiredService<ClusterNode>(),
+        new Lazy<WorkerRegistry>(p.GetRequiredService<WorkerRegistry>),
+        new Lazy<AgentDirectory>(() => p.GetRequiredService<AgentTargets>().Directory),
+        p.GetRequiredService<AcceptedAgentsSetting>(),
+        p.GetRequiredService<Journal>(),
+        p.GetClock(),
+        SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), AgentLog.Category));
 
     private static AgentHub CreateHub(IServiceProvider p)
     {
@@ -83,6 +94,7 @@ public static class RpcNetAgentExtensions
                 peers.Identify(connection).Role >= PeerRole.Operator ? null : "only members and operators can call agents",
         };
         accepted.Changed += () => hub.Reconsider(accepted.Current.MaxAgents);
+        hub.TagsRefused += p.GetRequiredService<RosterKeeper>().OnRefused;
         return hub;
     }
 }

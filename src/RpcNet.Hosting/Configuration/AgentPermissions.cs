@@ -9,6 +9,8 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
     /// <summary>The key that matches all agents.</summary>
     public const string Everyone = "*";
 
+    private readonly ILookup<string, string> _keys = options.AllowedTags.Keys.ToLookup(static key => key, StringComparer.OrdinalIgnoreCase);
+
     public int MaxAgents => options.MaxAgents;
 
     /// <summary>Whether an agent may claim only the tags that are listed for it.</summary>
@@ -21,8 +23,12 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
         (list ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Select(static entry => entry.Split('=', 2, StringSplitOptions.TrimEntries));
 
-    /// <summary>Returns the keys that apply to an agent.</summary>
-    public IEnumerable<string> FindKeys(string name) => Keys.Where(key => MethodPatterns.Matches(key, name));
+    /// <summary>Returns the keys that apply to an agent. There can be thousands, so it doesn't try each.</summary>
+    public IEnumerable<string> FindKeys(string name)
+    {
+        var patterns = Enumerable.Range(0, name.Length + 1).Select(length => $"{name.AsSpan(0, length)}*");
+        return _keys.Count == 0 ? [] : patterns.Append(name).SelectMany(key => _keys[key]);
+    }
 
     /// <returns>Why the agent may not have its tags; null if it may.</returns>
     public string? RefuseTags(AgentRecord agent) => RefuseTags(agent.Name, agent.Tags);

@@ -131,6 +131,7 @@ internal static class LifecycleRegistration
         Singletons = p.GetRequiredService<HostedSingletons>(),
         Topics = p.GetRequiredService<TopicServer>(),
         Hub = p.GetService<AgentHub>(),
+        Roster = p.GetService<RosterKeeper>(),
         Links = p.GetRequiredService<MemberLinks>(),
     };
 

@@ -10,6 +10,7 @@ const questions = {
     button: "Drain",
   }),
   resume: m => ({ title: `Resume ${m.name}?`, text: "It gets calls again.", button: "Resume" }),
+  forget: m => ({ title: `Forget ${m.name}?`, text: "The agent leaves the list. It can still connect again.", button: "Forget" }),
   evict: m => m.state === "failed"
     ? { title: `Forget ${m.name}?`, text: "All members forget it. If it's still running, it can join again.", button: "Forget" }
     : {

@@ -21,6 +21,8 @@ export class Cluster {
   members = new Map();
   /** @type {Map<string, import("./agents.js").Agent>} */
   agents = new Map();
+  /** @type {import("./agents.js").Agent[]} The agents that are missing or have stopped. */
+  awayAgents = [];
   /** @type {string | null} Why agents may be missing. */
   agentProblem = null;
   events = [];
@@ -63,6 +65,7 @@ export class Cluster {
     if (update.agents) {
       for (const agent of update.agents.changed) this.agents.set(agent.id, agent);
       for (const id of update.agents.removed) this.agents.delete(id);
+      this.awayAgents = update.agents.away ?? this.awayAgents;
       this.agentProblem = update.agents.problem ?? null;
     }
     if (update.events.length > 0) {

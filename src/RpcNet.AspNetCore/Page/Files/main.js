@@ -12,11 +12,12 @@ import { Timeline } from "./timeline.js";
 import { TrafficView } from "./traffic.js";
 
 const cluster = new Cluster();
-const table = new MembersTable(cluster, new Actions(cluster));
+const actions = new Actions(cluster);
+const table = new MembersTable(cluster, actions);
 const traffic = new TrafficView(cluster);
 const timeline = new Timeline(cluster, () => showSoon());
 const calls = new Console(cluster);
-const agents = new AgentsTable(cluster, name => calls.chooseAgent(name));
+const agents = new AgentsTable(cluster, name => calls.chooseAgent(name), name => actions.ask("forget", { id: name, name }));
 let frame = 0;
 let isConnected = false;
 
@@ -94,7 +95,7 @@ stream.onerror = () => {
   if (stream.readyState === EventSource.CLOSED) setTimeout(() => location.reload(), 5000);
 };
 stream.onmessage = message => {
-  const news = cluster.apply(JSON.parse(message.data)).filter(e => e.kind === "failed" || e.kind === "partition");
+  const news = cluster.apply(JSON.parse(message.data)).filter(e => ["failed", "partition", "agentmissing"].includes(e.kind));
   if (news.length > 0) $("announcement").textContent = news.map(e => e.text).join(". ");
   showSoon();
 };

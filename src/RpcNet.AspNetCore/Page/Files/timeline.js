@@ -12,7 +12,7 @@ const windows = [{ length: 5 * minute, parts: 5 }, { length: 15 * minute, parts:
 const listed = 200;
 
 // Marks above the line are troubles, marks below it are ordinary.
-const troubles = new Set(["failed", "suspected", "ejected", "partition", "quorum", "overloaded"]);
+const troubles = new Set(["failed", "suspected", "ejected", "partition", "quorum", "overloaded", "agentmissing", "agentrefused"]);
 
 /**
  * Finds the events that still need action: the failure of a member that hasn't come back, and the loss of the quorum.

@@ -36,7 +36,7 @@ internal sealed class AdminService(
         {
             var header = new ClusterUpdate
             {
-                Agents = agents is null ? null : await agents.NextAsync(cancellationToken).ConfigureAwait(false),
+                Agents = agents is null ? null : await agents.NextAsync(round, cancellationToken).ConfigureAwait(false),
                 Time = time.GetUtcNow(),
                 Observer = node.Local.Id.Value,
                 HasQuorum = node.HasQuorum,
@@ -60,7 +60,12 @@ internal sealed class AdminService(
     public async ValueTask<ActionResult> EvictAsync(ActionRequest request, CancellationToken cancellationToken)
     {
         var by = DescribeCaller(request.OnBehalfOf);
-        var member = await FindAsync(request.Member, cancellationToken).ConfigureAwait(false);
+        var (member, agent) = await FindAsync(request.Member, cancellationToken).ConfigureAwait(false);
+        if (member is null)
+        {
+            return await ForgetAsync(agent!.Name, by, cancellationToken).ConfigureAwait(false);
+        }
+
         if (member.State != MemberState.Failed)
         {
             return await ApplyAsync(member.Id.Value, new MemberAction { Kind = MemberActionKind.Evict, By = by }, cancellationToken).ConfigureAwait(false);
@@ -119,28 +124,73 @@ internal sealed class AdminService(
         }
     }
 
-    private async Task<ClusterMember> FindAsync(string text, CancellationToken cancellationToken)
+    private static RpcFaultException CreateAgentFault(string agent) => new(
+        RpcStatusCode.NotFound,
+        $"{agent} is an agent, and only members can be drained, evicted or tagged. "
+            + $"Stop or configure its process, or lock it out with 'rpcnet certs revoke {agent}'.");
+
+    /// <summary>Returns a member, or else an agent that is away.</summary>
+    private async Task<(ClusterMember? Member, KnownAgent? Agent)> FindAsync(string text, CancellationToken cancellationToken)
     {
         try
         {
-            return MemberSearch.Find([.. node.Members.Concat(node.FailedMembers).DistinctBy(static m => m.Id)], text);
+            return (MemberSearch.Find([.. node.Members.Concat(node.FailedMembers).DistinctBy(static m => m.Id)], text), null);
         }
-        catch (RpcFaultException e) when (e.Status == RpcStatusCode.NotFound)
+        catch (RpcFaultException e) when (e.Status == RpcStatusCode.NotFound && node.Members.Any(static m => m.AcceptsAgents))
         {
-            var agents = await watchAgents().NextAsync(cancellationToken).ConfigureAwait(false);
-            var agent = agents?.Changed.Find(a => a.Id == text || a.Name.Equals(text, StringComparison.OrdinalIgnoreCase));
-            throw new RpcFaultException(e.Status, agent is null ? e.Message
-                : $"{agent.Name} is an agent, and only members can be drained, evicted or tagged. "
-                    + $"Stop or configure its process, or lock it out with 'rpcnet certs revoke {agent.Name}'.");
+            var cluster = await WatchAsync(new() { Agents = true }, cancellationToken).FirstAsync(cancellationToken).ConfigureAwait(false);
+            if (cluster.Agents?.Away?.Find(a => IsNamed(a.Name)) is { } away)
+            {
+                return (null, away);
+            }
+
+            if (cluster.Agents?.Changed.Find(a => a.Id == text || IsNamed(a.Name)) is { } agent)
+            {
+                throw CreateAgentFault(agent.Name);
+            }
+
+            throw;
+        }
+
+        bool IsNamed(string name) => name.Equals(text, StringComparison.OrdinalIgnoreCase) || text == KnownAgent.Prefix + name;
+    }
+
+    private async Task<ActionResult> ForgetAsync(string agent, string by, CancellationToken cancellationToken)
+    {
+        var action = new MemberAction { Kind = MemberActionKind.ForgetAgent, Agent = agent, By = by };
+        await Task.WhenAll(node.Members.Where(static m => m.AcceptsAgents).Select(TellAsync)).ConfigureAwait(false);
+        journal.Add(AdminEventKind.Action, member: null, $"The agent {agent} was removed from the list by {by}");
+        return new ActionResult { Member = agent, Text = $"All members forget the agent {agent}" };
+
+        async Task TellAsync(ClusterMember hub)
+        {
+            try
+            {
+                await SendAsync(hub, action, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unimplemented)
+            {
+                // A member of 0.4 remembers no agents.
+            }
         }
     }
 
     private async ValueTask<ActionResult> ApplyAsync(string name, MemberAction action, CancellationToken cancellationToken)
     {
-        var member = await FindAsync(name, cancellationToken).ConfigureAwait(false);
+        var (member, agent) = await FindAsync(name, cancellationToken).ConfigureAwait(false);
+        if (member is null)
+        {
+            throw CreateAgentFault(agent!.Name);
+        }
+
+        return Record(await SendAsync(member, action, cancellationToken).ConfigureAwait(false), member, action);
+    }
+
+    private async ValueTask<ActionResult> SendAsync(ClusterMember member, MemberAction action, CancellationToken cancellationToken)
+    {
         if (member.IsLocal)
         {
-            return Record(await local.ApplyAsync(action, cancellationToken).ConfigureAwait(false), member, action);
+            return await local.ApplyAsync(action, cancellationToken).ConfigureAwait(false);
         }
 
         if (member.State == MemberState.Failed || registry.Value.Members.FirstOrDefault(w => w.Identity == member.Identity) is not { } worker)
@@ -151,11 +201,8 @@ internal sealed class AdminService(
         try
         {
             using var use = registry.Value.Use(worker);
-            return Record(
-                await use.CreateClient<IMemberService>().WithTimeout(ActionTimeout)
-                    .ApplyAsync(action with { By = $"{action.By} through {node.Local.Name}" }, cancellationToken).ConfigureAwait(false),
-                member,
-                action);
+            return await use.CreateClient<IMemberService>().WithTimeout(ActionTimeout)
+                .ApplyAsync(action with { By = $"{action.By} through {node.Local.Name}" }, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcFaultException e) when (e.Status is RpcStatusCode.Unimplemented or RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded
             or RpcStatusCode.PermissionDenied or RpcStatusCode.Unauthenticated)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using RpcNet.Diagnostics;
 using RpcNet.Lifetime;
 using RpcNet.Server;
 
@@ -95,7 +96,7 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         Method = s.Method.FullName,
         Status = s.Status,
         Duration = s.Duration,
-        Caller = s.Caller.ToString(),
+        Caller = PeerAddress.Format(s.Caller),
     });
 
     public void Dispose()

@@ -180,6 +180,7 @@ internal sealed class ClusterObserver(
             Traffic = Volatile.Read(ref _trafficWatchers) > 0,
             EventCursor = last?.EventCursor ?? 0,
             SampleCursor = last?.SampleCursor ?? 0,
+            AwayVersion = last?.Away?.Version ?? 0,
             History = member.Identity == history.Witness && last is null,
         };
         try
@@ -187,7 +188,7 @@ internal sealed class ClusterObserver(
             var report = worker is null
                 ? await local.ReportAsync(request, cancellationToken).ConfigureAwait(false)
                 : await AskAsync(member, worker, request, cancellationToken).ConfigureAwait(false);
-            member.Last = new Answer(report, Now);
+            member.Last = new Answer(report with { Away = report.Away ?? last?.Away }, Now);
             member.Problem = null;
             foreach (var (id, age) in report.Failures)
             {

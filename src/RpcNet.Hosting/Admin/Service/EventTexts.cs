@@ -34,6 +34,22 @@ internal static class EventTexts
         _ => $"The tags of {member} were changed by {action.By}",
     };
 
+    /// <summary>Words a change of one agent, or of several at once.</summary>
+    public static string Describe(AgentChange change, List<KnownAgent> agents, string hub)
+    {
+        var isOne = agents.Count == 1;
+        var subject = $"The {(isOne ? "agent" : "agents")} {Wording.List(agents.Select(static a => a.Name))}";
+        return (change, isOne) switch
+        {
+            (AgentChange.Connected, true) => $"{subject} connected to {hub} from {agents[0].Address}",
+            (AgentChange.Connected, false) => $"{subject} connected to {hub}",
+            (AgentChange.Renewed, true) => $"{subject} has a new certificate",
+            (AgentChange.Renewed, false) => $"{subject} have new certificates",
+            (AgentChange.Stopped, _) => $"{subject} stopped",
+            _ => $"{subject} went missing",
+        };
+    }
+
     private static string List(IEnumerable<ClusterMember> members) => Wording.List(members.Select(static m => m.Name));
 
     private static string DescribeTags(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> now)

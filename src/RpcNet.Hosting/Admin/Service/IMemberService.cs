@@ -32,6 +32,10 @@ internal sealed record ReportRequest
     /// <summary>Whether to report what the member knows of others as well, for an observer that joined later.</summary>
     [Key(3)]
     public bool History { get; init; }
+
+    /// <summary>The version of <see cref="MemberReport.Away"/> that the asker has, or 0; null if it doesn't want the list.</summary>
+    [Key(4)]
+    public long? AwayVersion { get; init; }
 }
 
 /// <summary>What a member says about itself.</summary>
@@ -106,6 +110,10 @@ internal sealed record MemberReport
     /// <inheritdoc cref="MemberInfo.Memory"/>
     [Key(19)]
     public MemoryInfo? Memory { get; init; }
+
+    /// <summary>Null if the asker has the list, the member accepts no agents, or it's older than 0.5.</summary>
+    [Key(20)]
+    public AwayList? Away { get; init; }
 }
 
 /// <summary>Whether a member is draining. The observer may hear that from the member before gossip brings it.</summary>
@@ -156,6 +164,10 @@ internal sealed record MemberAction
 
     [Key(3)]
     public List<string> RemoveTags { get; init; } = [];
+
+    /// <summary>The name of the agent to forget.</summary>
+    [Key(4)]
+    public string? Agent { get; init; }
 }
 
 internal enum MemberActionKind
@@ -164,4 +176,5 @@ internal enum MemberActionKind
     Resume = 2,
     Evict = 3,
     SetTags = 4,
+    ForgetAgent = 5,
 }

@@ -32,6 +32,8 @@ internal sealed class MemberService(
 
     public AgentHub? Hub { get; init; }
 
+    public RosterKeeper? Roster { get; init; }
+
     public ValueTask<MemberReport> ReportAsync(ReportRequest request, CancellationToken cancellationToken)
     {
         if (request.Traffic)
@@ -67,6 +69,7 @@ internal sealed class MemberService(
             MissedRoles = journal.History.FindMissedRoles(time.GetUtcNow() - Journal.Retention),
             Canary = FindCanary?.Invoke() is { } canary ? new CanaryInfo(canary.Tags, canary.Percent) : null,
             Memory = request.Traffic ? new MemoryInfo(Memory.Used >> 20, Memory.Limit >> 20) : null,
+            Away = request.AwayVersion < Roster?.Away.Version ? Roster!.Away : null,
             TopicProblem = Topics?.Problem,
             Singletons = Singletons.Count == 0 ? null
                 : [.. Singletons.Select(static s => new SingletonInfo { Name = s.Name, FencingNumber = s.FencingNumber, Obstacle = s.Obstacle, Problem = s.JobProblem })],
@@ -81,6 +84,7 @@ internal sealed class MemberService(
             MemberActionKind.Drain => $"{name} gets no new calls{DescribeCalls(" and finishes")}",
             MemberActionKind.Resume => $"{name} gets calls again",
             MemberActionKind.Evict => $"{name} leaves the cluster and stops{DescribeCalls(" after")}",
+            MemberActionKind.ForgetAgent => $"{name} forgets the agent {action.Agent}",
             MemberActionKind.SetTags => $"{name} has new tags: {string.Join(", ", action.SetTags.Select(static t => $"{t.Key}={t.Value}").Concat(action.RemoveTags.Select(static t => $"without {t}")))}",
             _ => throw new RpcFaultException(RpcStatusCode.Unimplemented, $"{name} has an older version of RpcNet that can't do this. Update it."),
         };
@@ -91,6 +95,11 @@ internal sealed class MemberService(
         catch (ArgumentException e)
         {
             throw new RpcFaultException(RpcStatusCode.InvalidArgument, e.Message, innerException: e);
+        }
+
+        if (action is { Kind: MemberActionKind.ForgetAgent, Agent: { } agent })
+        {
+            Roster?.Forget(agent);
         }
 
         AdminLog.Applied(_logger, text, action.By);
