@@ -29,6 +29,9 @@ public sealed class AgentTests(Browser browser)
             await Expect(page.Locator("#answer")).ToContainTextAsync("the office");
         }
 
+        await Expect(page.Locator("#agents-rows")).ToContainTextAsync("office-1stopped");
+        await page.GetByLabel("Forget office-1").ClickAsync();
+        await page.Locator("#confirm [value=yes]").ClickAsync();
         await Expect(page.Locator("#agents")).ToBeHiddenAsync();
         tab.AssertNoErrors();
 

@@ -22,13 +22,15 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
         var table = await RunAsync("members");
         AssertPrints("Members that accept agents: hub", table);
         Assert.Contains("2 members", table.Output);
-        Assert.Matches(@"(?m)^office-1 +connected +\d+ \w+ +hub +127.0.0.1:\d+ +gpu=a\\u202Eb\s*$", table.Output);
+        Assert.Matches(@"(?m)^office-1 +connected +\d+ \w+ +hub +127.0.0.1:\d+ +expires in \d+ days +gpu=a\\u202Eb\s*$", table.Output);
 
         var json = JsonElement.Parse((await RunAsync("members", "--json")).Output);
         var members = json.GetProperty("members").EnumerateArray();
         Assert.Equal([false, true], members.Select(static m => m.TryGetProperty("acceptsAgents", out _)));
         var agent = json.GetProperty("agents").EnumerateArray().Single(static a => a.GetProperty("name").ValueEquals("office-1"));
-        Assert.Equal(["id", "name", "member", "address", "since", "tags", "state"], agent.EnumerateObject().Select(static p => p.Name));
+        Assert.Equal(
+            ["id", "name", "member", "address", "since", "tags", "state", "certificateExpires", "renewBy"],
+            agent.EnumerateObject().Select(static p => p.Name));
     }
 
     [Fact(Timeout = 60_000)]
@@ -47,6 +49,10 @@ public sealed class AgentTests(AgentCluster cluster, ITestOutputHelper log) : IC
 
         await text.WaitForAsync("agent office-2 is gone");
         await json.WaitForAsync("""office-2","state":"gone"}}""");
+        await text.WaitForAsync("agent office-2 is stopped");
+        Assert.Matches(@"(?m)^office-2 +stopped +\d+ s +hub", (await RunAsync("members")).Output);
+        AssertPrints("The agent office-2 stopped", await RunAsync("events"));
+        AssertPrints("All members forget the agent office-2", await RunAsync("evict", "office-2"));
         await ended.CancelAsync();
         await running;
         Assert.Single(text.ToString().Split('\n'), static line => line.Contains("office-1", StringComparison.Ordinal));

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.Extensions.Configuration;
 using RpcNet.Hosting;
 using RpcNet.Testing;
 
@@ -52,6 +53,34 @@ public sealed class StatedLimitTests
             async Task<RpcStatusCode> CallAsync(string user) =>
                 (await deployment.CallAsync(door, call with { Headers = new() { ["authorization"] = $"Bearer {user}" } })).Status;
         }
+    }
+
+    [Theory(Timeout = 90_000)]
+    [MemberData(nameof(DoorMatrixTests.All), MemberType = typeof(DoorMatrixTests))]
+    public async Task Setting_ThatReplacesTheAttributeAtRunTime_TakesOverRunningAndWaitingCalls(Door door)
+    {
+        List<IConfigurationRoot> configurations = [];
+        await using var deployment = await new Deployment
+        {
+            Serve = static rpc => rpc.AddService<IContract, LimitedContract>().AddGrpcService<LimitedProbe>(),
+            ConfigureWorker = builder => configurations.Add(builder.Configuration),
+        }.StartAsync();
+        var release = new TaskCompletionSource();
+        deployment.Script.OnCall = (_, token) => release.Task.WaitAsync(token);
+        var call = DoorMatrixTests.CallsOf(door).First() with { Headers = new() { ["authorization"] = "Bearer alice" } };
+
+        // One call runs and one waits when the third is refused.
+        var calls = Enumerable.Range(0, 3).Select(_ => deployment.CallAsync(door, call)).ToList();
+        calls.Remove(await Task.WhenAny(calls));
+        foreach (var configuration in configurations)
+        {
+            configuration["RpcNet:Server:ConcurrencyLimits:*:MaxCalls"] = "2";
+            configuration.Reload();
+        }
+
+        await Eventually.True(() => deployment.Script.Running == 2);
+        release.SetResult();
+        Assert.All(await Task.WhenAll(calls), static outcome => Assert.Equal(RpcStatusCode.Ok, outcome.Status));
     }
 
     [Theory]

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
+using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Calls.Tests.Agents;
 
@@ -36,6 +37,21 @@ public sealed class RenewalTests : IAsyncDisposable
             await Eventually.Soon(first.StopAsync());
             await Eventually.True(() => other.Services.GetRequiredService<AgentHub>().Agents.Count > 0);
         });
+    }
+
+    [Fact]
+    public async Task Certificate_OfAnAgentIsRenewed_OperatorsSeeTheNewExpiryAndNoCallFails()
+    {
+        await _company.StartHubAsync();
+        await _company.StartAsync("agent a", rpc => rpc.AddAgent($"{_company.Address}"));
+        var caller = await StartCallerAsync();
+        var updates = _company.Hub.GetRequiredService<IAdminService>().WatchAsync(new() { Follow = true, Agents = true });
+
+        using var renewed = _company.Authority.IssueAgent(_company.Issue("agent a"), "a", TimeSpan.FromDays(3), overwrite: true);
+
+        var shown = updates.AnyAsync(u => u.Agents?.Changed is [var agent] && agent.CertificateExpires == renewed.NotAfter).AsTask();
+        await CallDuringAsync(caller, () => Eventually.Soon(shown));
+        Assert.True(await shown);
     }
 
     [Fact]

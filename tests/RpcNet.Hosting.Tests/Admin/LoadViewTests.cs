@@ -51,7 +51,7 @@ public sealed class LoadViewTests : IAsyncDisposable
             await Assert.ThrowsAsync<RpcFaultException>(() => CallAsync("front", kind));
         }
 
-        Assert.All([served.Read("a"), made.Outgoing.Read("front")], rows =>
+        Assert.All([served.Read("a"), made.ReadOwn("front")], rows =>
         {
             Assert.Equal(kinds.Length, rows.Sum(static r => r.Refused));
             Assert.Empty(rows.SelectMany(static r => r.Durations));
@@ -71,8 +71,8 @@ public sealed class LoadViewTests : IAsyncDisposable
     public async Task Overload_ShowsWithWhatWaits_UntilItEnds()
     {
         await StartAsync("a", "b");
-        Load("a").Slots = 2;
-        Load("b").Slots = 2;
+        Load("a").OwnSlots = 2;
+        Load("b").OwnSlots = 2;
         Load("a").AddWaiting(3);
         Load("b").AddWaiting(2);
         Load("a").IsOverloaded = true;

@@ -42,6 +42,7 @@ public sealed class TelemetryTests
 
         // Test hosts load no certificates, so nothing here would create that instrument.
         RuntimeHelpers.RunClassConstructor(typeof(CertificateMetrics).TypeHandle);
+        await using var hub = await RpcTestHost.StartAsync(static builder => builder.Services.AddRpcNet().AcceptAgents());
         await using var director = await StartDirectorAsync();
         await using var worker = await StartWorkerAsync(director);
         var greeter = await ReadyGreeterAsync(director);
