@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using RpcNet.Calls.Tests.Agents;
 using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
+using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
 
 namespace RpcNet.Calls.Tests.Operating;
@@ -106,7 +107,7 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
         await _d.StartAsync(agent);
         Assert.Empty((await _d.LookAsync()).AwayAgents);
         var events = (await _d.AgentEventsAsync()).Where(static e => e.StartsWith("The agent jobs-1", StringComparison.Ordinal));
-        Assert.Equal(["connected", "stopped", "connected"], events.Select(static e => e.Split(' ')[3]));
+        Assert.Equal("connected stopped connected", string.Join(' ', events.Select(static e => e.Split(' ')[3])));
     }
 
     [Fact]
@@ -180,6 +181,10 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
             await _d.StartAsync(hub);
         }
 
+        // A hub that is still joining would send the agent on, which is an event too.
+        var hubs = _d.Of(Deployment.Hub).ConvertAll(static hub => hub.Get<IClusterMembership>());
+        await _d.Cluster.AdvanceUntilAsync(
+            () => hubs.TrueForAll(static h => h is { HasQuorum: true, Members.Length: 3 }), TimeSpan.FromSeconds(10));
         var agent = _d.Add(Deployment.Role);
         configureAgent?.Invoke(agent);
         await _d.StartAsync(agent);

@@ -288,7 +288,7 @@ internal sealed class SlotGate
     private SlotClaim CreateClaim(IncomingCall call, object caller)
     {
         var span = SpanOf(call);
-        return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span };
+        return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span, Stated = call.Cohort!.Queue };
     }
 
     private CallSpan SpanOf(IncomingCall call)

@@ -62,7 +62,7 @@ internal sealed class MethodSlots
             {
                 lock (former.Gate)
                 {
-                    former.Dismiss(claim => claim.Load.Limit == this);
+                    former.DismissMoved();
                     former.AddInherited(-formerlyInherited, now);
                 }
             }

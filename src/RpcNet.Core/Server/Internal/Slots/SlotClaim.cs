@@ -12,6 +12,9 @@ internal sealed class SlotClaim(object callerKey, MethodLoad load) : Waiter
 
     public MethodLoad Load => load;
 
+    /// <summary>The method's stated limit when the claim was made; null for none.</summary>
+    public SlotQueue? Stated { get; init; }
+
     /// <summary>Null until somebody waits with the claim.</summary>
     public IClaimOwner? Owner { get; set; }
 

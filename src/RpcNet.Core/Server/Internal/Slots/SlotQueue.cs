@@ -62,13 +62,12 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         GrantFreeSlots(now);
     }
 
-    /// <summary>Sends waiting claims away, the oldest first, so that their owners ask again.</summary>
-    public void Dismiss(Func<SlotClaim, bool> filter)
+    /// <summary>Follows a method's move to another limit. The owners of its claims then ask there, the oldest first.</summary>
+    public void DismissMoved()
     {
-        foreach (var claim in _room.Claims.Where(c => c.Owner is not null && filter(c)).OrderBy(static c => c.Since))
+        foreach (var claim in _room.Claims.Where(c => c.Owner is not null && HasMoved(c)).OrderBy(static c => c.Since))
         {
-            Leave(claim);
-            claim.Owner!.OnRemoved();
+            Dismiss(claim);
         }
     }
 
@@ -101,9 +100,7 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
 
         if (_room.HasMaxClaims)
         {
-            var removed = _room.FindYieldingClaim(claim.CallerKey)!;
-            Leave(removed);
-            removed.Owner?.OnRemoved();
+            Dismiss(_room.FindYieldingClaim(claim.CallerKey)!);
         }
 
         _room.Add(claim);
@@ -114,6 +111,13 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
     /// <summary>Replaces the state of a claim that has entered. Its owner may get grants at once.</summary>
     public void Update(SlotClaim claim, int counted, int wanted, TimeSpan since, CallSpan freshest, TimeSpan now)
     {
+        if (HasMoved(claim))
+        {
+            // Its ticket was under way during the move.
+            Dismiss(claim);
+            return;
+        }
+
         _order.Remove(claim);
         _room.SetCounted(claim, counted);
         claim.Wanted = wanted;
@@ -193,6 +197,14 @@ internal sealed class SlotQueue(string name, int slots, int maxWaiting)
         {
             _history.OnIdle();
         }
+    }
+
+    private bool HasMoved(SlotClaim claim) => claim.Stated == this && claim.Load.Limit.Current.Queue != this;
+
+    private void Dismiss(SlotClaim claim)
+    {
+        Leave(claim);
+        claim.Owner?.OnRemoved();
     }
 
     private bool CanGrant(TimeSpan now) => _grants - Room < Lookahead.CountCalls(now);
