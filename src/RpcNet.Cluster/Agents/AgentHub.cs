@@ -25,6 +25,9 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
     private readonly AgentLimits _limits = new(maxAgents);
     private readonly ConcurrentDictionary<ITransportConnection, HubClient> _clients = [];
     private readonly LogLimiter _refusals = new(time, TimeSpan.FromSeconds(1));
+
+    /// <summary>The agent of a former customer may keep trying for months.</summary>
+    private readonly LogLimiter _tagRefusals = new(time, TimeSpan.FromMinutes(1));
     private readonly long _created = time.GetTimestamp();
     private long _lastHandle = (long)RandomNumberGenerator.GetInt32(int.MaxValue) << 31;
     private long? _askedAt;
@@ -242,7 +245,12 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
         lock (_gate)
         {
             // Under the lock, so that no agent slips past Reconsider.
-            refusal ??= CheckTags(record);
+            if (refusal is null && CheckTags(record) is { } forbidden)
+            {
+                _tagRefusals.Log(count => AgentLog.Refused(logger, PeerAddress.Format(address), forbidden, count));
+                return forbidden;
+            }
+
             var reluctance = Reluctance;
             var isOptional = hasOtherHub && reluctance is not null
                 && !Held.Any(held => held.MustRenew && held.Record.Id == record.Id && held.Record.Sequence + 1 == record.Sequence);
