@@ -7,5 +7,5 @@ internal interface ICallObserver
 {
     /// <summary>A call has ended. A refused call has no duration.</summary>
     /// <remarks>Called concurrently, for every call; must be quick and must not throw.</remarks>
-    void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status);
+    void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status, bool hasCallerLeft);
 }

@@ -280,6 +280,10 @@ internal sealed record MethodTraffic
     /// <summary>The calls that haven't started yet. 0 before 0.5.</summary>
     [Key(9)]
     public int Waiting { get; init; }
+
+    /// <summary>How many calls got the status Cancelled although their callers still waited. 0 before 0.5.</summary>
+    [Key(10)]
+    public long CancelledByServer { get; init; }
 }
 
 /// <summary>A call that has ended, without its contents.</summary>

@@ -69,6 +69,10 @@ internal sealed record KnownAgent
     [Key(8)]
     public string? Refusal { get; init; }
 
+    /// <summary>Whether it has relied on a key of AllowedTags. Removing that key takes it off the list.</summary>
+    [Key(9)]
+    public bool HadKey { get; init; }
+
     public string State => IsMissing ? "missing" : "stopped";
 }
 

@@ -9,9 +9,10 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     public double Calls => SumRates(static _ => true);
 
-    public double Errors => SumRates(IsError);
+    public double Errors => SumRates(IsError) + CancelledByServers;
 
-    public double Cancelled => SumRates(static status => status == RpcStatusCode.Cancelled);
+    /// <summary>The calls that their callers have cancelled.</summary>
+    public double Cancelled => SumRates(static status => status == RpcStatusCode.Cancelled) - CancelledByServers;
 
     public int Running => _rows.Sum(static m => m.Running);
 
@@ -33,12 +34,16 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
 
     /// <summary>The number of failed calls by status, the most frequent first.</summary>
     public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls).Where(static c => IsError(c.Key))
+        .Concat(_rows.Where(static m => m.CancelledByServer > 0)
+            .Select(static m => KeyValuePair.Create(RpcStatusCode.Cancelled, m.CancelledByServer)))
         .GroupBy(static c => c.Key, static c => c.Value).Select(static g => (Status: g.Key, Calls: g.Sum())).OrderByDescending(static f => f.Calls);
 
     /// <summary>Such as "3 NotFound, 1 Unavailable"; null if no call has failed.</summary>
     public string? Statuses => string.Join(", ", Failures.Select(static f => $"{f.Calls} {f.Status}")) is { Length: > 0 } text ? text : null;
 
-    /// <summary>A call that its caller has cancelled hasn't failed.</summary>
+    private double CancelledByServers => _rows.Sum(static m => m.CancelledByServer / m.Interval.TotalSeconds);
+
+    /// <summary>Whether a status is always an error. A call that its caller has cancelled hasn't failed.</summary>
     public static bool IsError(RpcStatusCode status) => status is not (RpcStatusCode.Ok or RpcStatusCode.Cancelled);
 
     /// <summary>Whether a status means that the system failed. The others, such as NotFound, are an application's answers.</summary>

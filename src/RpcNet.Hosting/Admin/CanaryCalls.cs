@@ -59,6 +59,7 @@ internal sealed class CanaryCalls(ImmutableList<(DateTimeOffset Time, MethodTraf
         Method = "",
         Interval = TimeSpan.FromSeconds(1),
         Calls = Sum(rows.SelectMany(static r => r.Calls)),
+        CancelledByServer = rows.Sum(static r => r.CancelledByServer),
         Durations = Sum(rows.SelectMany(static r => r.Durations)),
     };
 

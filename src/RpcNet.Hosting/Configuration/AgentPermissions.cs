@@ -14,9 +14,9 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
     public int MaxAgents => options.MaxAgents;
 
     /// <summary>Whether an agent may claim only the tags that are listed for it.</summary>
-    public bool IsRestricted => staysRestricted || Keys.Count > 0;
+    public bool IsRestricted => staysRestricted || options.AllowedTags.Count > 0;
 
-    public ICollection<string> Keys => options.AllowedTags.Keys;
+    public IReadOnlyList<string> Keys { get; } = [.. options.AllowedTags.Keys];
 
     /// <summary>Splits a list such as "gpu, zone=office" into names and values.</summary>
     public static IEnumerable<string[]> Split(string? list) =>
@@ -36,7 +36,8 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
     /// <inheritdoc cref="RefuseTags(AgentRecord)"/>
     public string? RefuseTags(string name, IEnumerable<KeyValuePair<string, string>> tags)
     {
-        var allowed = FindKeys(name).SelectMany(key => Split(options.AllowedTags[key])).ToList();
+        // An application may change the dictionary itself.
+        var allowed = options.AllowedTags.Where(r => MethodPatterns.Matches(r.Key, name)).SelectMany(static r => Split(r.Value)).ToList();
         foreach (var (tag, values) in tags)
         {
             var isAllowed = IsRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");

@@ -121,6 +121,13 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             return;
         }
 
+        if (!Read().SequenceEqual(now))
+        {
+            // Another edit has come in between.
+            _changed.Raise();
+            return;
+        }
+
         _inForce = now;
         if (changed[ReloadKind.Tag].Any())
         {

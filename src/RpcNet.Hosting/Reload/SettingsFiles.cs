@@ -5,8 +5,8 @@ using Microsoft.Extensions.Primitives;
 namespace RpcNet.Hosting.Reload;
 
 /// <summary>
-/// Notices when an edit makes a configuration file unreadable. .NET then drops all of the file's values without a
-/// message, which would look as if somebody had removed them.
+/// Notices when an edit makes a configuration file unreadable, or deletes it. .NET then drops all of the file's values
+/// without a message, which would look as if somebody had removed them.
 /// </summary>
 internal sealed class SettingsFiles : IDisposable
 {
@@ -35,13 +35,15 @@ internal sealed class SettingsFiles : IDisposable
         /// <summary>If the application ignores a failure, the provider reports a change all the same.</summary>
         private FileLoadExceptionContext? _lastFailure;
 
+        private bool _hadLimits;
+
         public WatchedFile(FileConfigurationProvider provider, string? section, Action<string> onBroken, Action onLoaded)
         {
             _provider = provider;
             _section = section;
             _onBroken = onBroken;
             _onLoaded = onLoaded;
-            HadSettings = provider.GetChildKeys([], section).Any();
+            NoteContents();
             provider.Source.OnLoadException += OnFailed;
             _subscription = ChangeToken.OnChange(provider.GetReloadToken, OnChanged);
         }
@@ -64,20 +66,44 @@ internal sealed class SettingsFiles : IDisposable
                 ? $"{_provider.Source.Path} isn't valid JSON in line {line + 1}."
                 : $"{_provider.Source.Path} can't be read. Check its syntax, and that no key appears twice.";
             _lastFailure = failure;
-            Problem = problem;
-            _onBroken(problem);
+            Report(problem);
         }
 
         private void OnChanged()
         {
             var failure = Interlocked.Exchange(ref _lastFailure, null);
-            var hasValues = _provider.GetChildKeys([], parentPath: null).Any();
-            if (hasValues || failure is not { Ignore: true })
+            var hasValues = Has(section: null);
+            if (!hasValues && failure is { Ignore: true })
             {
-                HadSettings = _provider.GetChildKeys([], _section).Any();
-                Problem = null;
-                _onLoaded();
+                return;
             }
+
+            // A deployment may delete a file before it copies the new one. Jobs that have started meanwhile can't be undone.
+            var source = _provider.Source;
+            if (_hadLimits && !hasValues && source.FileProvider?.GetFileInfo(source.Path ?? "").Exists == false)
+            {
+                Report($"{source.Path} is missing. To remove its limits or permissions, edit the file instead.");
+                return;
+            }
+
+            NoteContents();
+            Problem = null;
+            _onLoaded();
         }
+
+        private void Report(string problem)
+        {
+            Problem = problem;
+            _onBroken(problem);
+        }
+
+        private void NoteContents()
+        {
+            var prefix = _section is null ? "" : $"{_section}:";
+            HadSettings = Has(_section);
+            _hadLimits = Has($"{prefix}AcceptedAgents") || Has($"{prefix}Server:ConcurrencyLimits");
+        }
+
+        private bool Has(string? section) => _provider.GetChildKeys([], section).Any();
     }
 }

@@ -15,7 +15,8 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     private readonly SharedSection _allowed = new("AcceptedAgents:AllowedTags");
 
     public static IEnumerable<ITheoryDataRow> Losses =>
-        TestRun.Rows(new MatrixTheoryData<string, string>(["jobs-1", "JOBS-*", "*", ""], ["kill", "pause", "cut off", "with its hub"]));
+        TestRun.Rows(new MatrixTheoryData<string, string>(
+            ["jobs-1", "JOBS-*", "*", ""], ["kill", "pause", "cut off", "with its hub", "whole site"]));
 
     public ValueTask DisposeAsync() => _d.DisposeAsync();
 
@@ -60,6 +61,51 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("*=tier", "*=tire")]
+    [InlineData(null, "acme-1=tier")]
+    public async Task Edit_ThatLocksOutAnAgentWithoutNamingIt_IsAProblem(string? before, string after)
+    {
+        await StartAsync(before);
+
+        await _allowed.EditAsync(_d, after);
+        await _d.AdvanceAsync(6);
+
+        Assert.Matches("^The agent jobs-1 is missing. It was refused", Assert.Single(await _d.ProblemsAsync()));
+    }
+
+    [Fact]
+    public async Task Agent_ThatNoLongerNeedsItsKey_IsStillMissed()
+    {
+        var agent = await StartAsync("jobs-1=tier");
+        await _allowed.EditAsync(_d, "*=tier");
+
+        await _d.Cluster.KillAsync(agent.Name);
+        await _d.AdvanceAsync(10);
+
+        Assert.Single(await _d.ProblemsAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Hub_CutOffForAMinute_MissesNoAgentOfTheOther(bool agentStops)
+    {
+        var agent = await StartAsync(permission: null);
+        await _d.CutOffAsync(_d.Of(Deployment.Hub).Single(hub => hub != FindHolder()));
+        await _d.AdvanceAsync(60);
+        if (agentStops)
+        {
+            await _d.RemoveAsync(agent);
+        }
+
+        await _d.Cluster.HealAsync();
+        await _d.AdvanceAsync(40);
+
+        Assert.Empty(await _d.ProblemsAsync());
+        Assert.DoesNotContain("The agent jobs-1 went missing", await _d.AgentEventsAsync());
+    }
+
+    [Theory]
     [MemberData(nameof(Losses))]
     public async Task Agent_LostWhileNobodyLooks_IsMissing(string key, string loss)
     {
@@ -70,6 +116,7 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
         {
             "pause" => _d.Cluster.PauseAsync(agent.Name),
             "cut off" => _d.CutOffAsync(agent),
+            "whole site" => _d.CutOffAsync(agent, hub),
             _ => _d.Cluster.KillAsync(agent.Name),
         });
         if (loss == "with its hub")
@@ -77,11 +124,13 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
             await _d.Cluster.KillAsync(hub.Name);
         }
 
-        await _d.AdvanceAsync(10);
+        // Nobody hears from a lost site, so the cluster must first find that its hub has failed.
+        var noticedWithin = loss == "whole site" ? 10 : 5;
+        await _d.AdvanceAsync(noticedWithin + 5);
 
         var missing = Assert.Single((await _d.LookAsync()).AwayAgents);
         Assert.Equal((agent.Name, "missing", hub.Name), (missing.Name, missing.State, missing.Member));
-        Assert.InRange(missing.LastSeen!.Value, lostAt, lostAt.AddSeconds(5));
+        Assert.InRange(missing.LastSeen!.Value, lostAt, lostAt.AddSeconds(noticedWithin));
         Assert.NotNull(missing.CertificateExpires);
         Assert.Single(await _d.AgentEventsAsync(), "The agent jobs-1 went missing");
     }

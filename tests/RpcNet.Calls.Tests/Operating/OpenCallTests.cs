@@ -67,5 +67,17 @@ public sealed class OpenCallTests : TargetTests
         await Assert.ThrowsAnyAsync<Exception>(() => calls);
     }
 
+    [Fact]
+    public async Task Calls_ThatOnlyTheirHandlerCancels_Fail()
+    {
+        await using var d = await Deployment.StartAsync(workers: 1);
+        d.OnJob = static (_, _, _) => throw new RpcFaultException(RpcStatusCode.Cancelled, "Its own idea.");
+        var client = d.Client(TargetKind.Cluster);
+        var calls = d.Cluster.RunAsync(() => d.SendAsync(JobKinds.Length, 100, i => client.RunAsync(new Job(JobKinds[i]))));
+
+        Assert.Matches(@"100 % fail\. Servers: .* 100 % fail$", await HeadlineAsync(d));
+        await d.FinishAsync(calls);
+    }
+
     private static async Task<string?> HeadlineAsync(Deployment d) => new ClusterSummary(await d.LookAsync()).Calls;
 }

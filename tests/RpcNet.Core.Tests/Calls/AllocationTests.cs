@@ -134,7 +134,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
 
     private sealed class Observer : ICallObserver
     {
-        public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status)
+        public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status, bool hasCallerLeft)
         {
         }
     }

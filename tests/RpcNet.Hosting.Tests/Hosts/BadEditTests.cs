@@ -28,6 +28,7 @@ public sealed class BadEditTests : IDisposable
     [Theory(Timeout = 60_000)]
     [InlineData("9 },", "9 }", "customers.json isn't valid JSON in line 3", false)]
     [InlineData("9 },", "9 }", "customers.json isn't valid JSON in line 3", true)]
+    [InlineData(Good, null, "customers.json is missing", false)]
     [InlineData(": 3", ": 0", "MaxCalls", false)]
     [InlineData(": 9", ": 13", "Unlucky", false)]
     [TierData(Tier.Sweep, Good, "", "isn't valid JSON", false)]
@@ -38,7 +39,7 @@ public sealed class BadEditTests : IDisposable
     [TierData(Tier.Sweep, ": 3", ": \"many\"", "MaxCalls", false)]
     [TierData(Tier.Sweep, "MaxCalls", "MaxWaiting", "MaxCalls", false)]
     [TierData(Tier.Sweep, "a/*", "b/*", "no such method", false)]
-    public async Task Edit_WithAMistake_ChangesNothing(string right, string wrong, string reason, bool applicationIgnoresIt)
+    public async Task Edit_WithAMistake_ChangesNothing(string right, string? wrong, string reason, bool applicationIgnoresIt)
     {
         await File.WriteAllTextAsync(FilePath, Good);
         await using var host = await RpcTestHost.StartAsync(builder =>
@@ -57,7 +58,15 @@ public sealed class BadEditTests : IDisposable
         var load = host.Services.GetRequiredService<RpcServer>().Services.Methods.Single(static m => !m.IsBuiltIn).Load;
         var agents = host.Services.GetRequiredService<AcceptedAgentsSetting>();
 
-        await File.WriteAllTextAsync(FilePath, Good.Replace(right, wrong, StringComparison.Ordinal));
+        if (wrong is null)
+        {
+            File.Delete(FilePath);
+        }
+        else
+        {
+            await File.WriteAllTextAsync(FilePath, Good.Replace(right, wrong, StringComparison.Ordinal));
+        }
+
         await Eventually.True(() => _log.Entries.Any(e => e.Id.Id == 2024 && e.Text.Contains(reason, StringComparison.Ordinal)));
         Assert.Equal((3, "acme-1"), (load.Slots, agents.Current.Keys.Single()));
 

@@ -17,7 +17,7 @@ internal enum AgentChange
 /// key of AllowedTags without an agent.
 /// </summary>
 /// <remarks>It has no task, lock, clock or logger. Any thread may read its lists.</remarks>
-internal sealed class AgentRoster(AgentPermissions permissions)
+internal sealed class AgentRoster(string hub, AgentPermissions permissions)
 {
     /// <summary>The most agents that are remembered while they're away. The ones that were seen last stay.</summary>
     public const int MaxAway = 4096;
@@ -41,6 +41,9 @@ internal sealed class AgentRoster(AgentPermissions permissions)
     /// <summary>When <see cref="Update"/> has something to do without news; null for never.</summary>
     public DateTimeOffset? NextUpdate { get; private set; }
 
+    /// <summary>Without the quorum, this hub is the one that is cut off, and it judges only its own agents.</summary>
+    public bool HasQuorum { get; set; } = true;
+
     /// <summary>Returns false if that's no news, because the agent keeps trying.</summary>
     public bool AddRefusal(string name, string reason, AgentPermissions permissions)
     {
@@ -48,12 +51,16 @@ internal sealed class AgentRoster(AgentPermissions permissions)
         return _refusals.Count < MaxAway && _refusals.TryAdd(name, reason);
     }
 
-    /// <summary>Takes over what an older member knows, so that a deployment doesn't clear the list.</summary>
+    /// <summary>Takes over what another hub knows better, after a start or a partition.</summary>
     public void Adopt(IEnumerable<KnownAgent> agents)
     {
         foreach (var agent in agents.Where(static a => a.LastSeen is not null))
         {
-            _entries.TryAdd(agent.Name, new Entry(agent with { IsMissing = false, Refusal = null }) { IsAway = true });
+            var own = _entries.GetValueOrDefault(agent.Name);
+            if (own is null or { IsAway: false, IsConnected: false, IsOwn: false } || (own.IsAway && own.Agent.LastSeen < agent.LastSeen))
+            {
+                _entries[agent.Name] = new Entry(agent with { IsMissing = false, Refusal = null }) { IsAway = true };
+            }
         }
     }
 
@@ -117,8 +124,17 @@ internal sealed class AgentRoster(AgentPermissions permissions)
             Address = first.Address,
             Tags = first.Tags,
             CertificateExpires = first.CertificateExpires,
+
+            // An agent that has lost its key stays connected for a moment. One that is still allowed no longer needs the key.
+            HadKey = HasKey(first.Name)
+                || (before is { Agent.HadKey: true } && _permissions.RefuseTags(first.Name, first.Tags) is not null),
         };
-        var entry = new Entry(agent) { Processes = processes.ConvertAll(static p => p.Id), HadKey = before?.HadKey == true };
+        var entry = new Entry(agent)
+        {
+            Processes = processes.ConvertAll(static p => p.Id),
+            IsConnected = true,
+            IsOwn = first.Member == hub,
+        };
         _entries[agent.Name] = entry;
         if (before is not { IsAway: false } || !entry.Processes.Exists(before.Processes.Contains))
         {
@@ -131,7 +147,8 @@ internal sealed class AgentRoster(AgentPermissions permissions)
 
     private AgentChange? Miss(Entry entry, IReadOnlySet<string> stopped, DateTimeOffset now)
     {
-        if (IsUnwanted(entry))
+        entry.IsConnected = false;
+        if (entry.Agent.HadKey && !HasKey(entry.Agent.Name))
         {
             _entries.Remove(entry.Agent.Name);
             return null;
@@ -143,6 +160,12 @@ internal sealed class AgentRoster(AgentPermissions permissions)
         }
 
         var hasStopped = entry.Processes.TrueForAll(stopped.Contains);
+        if (!hasStopped && !HasQuorum && !entry.IsOwn)
+        {
+            entry.Agent = entry.Agent with { LastSeen = null };
+            return null;
+        }
+
         var lastSeen = entry.Agent.LastSeen ?? now;
         entry.Agent = entry.Agent with { LastSeen = lastSeen, HasStopped = hasStopped };
         if (!hasStopped && now < lastSeen + AgentEndPoint.ReturnTime)
@@ -153,13 +176,6 @@ internal sealed class AgentRoster(AgentPermissions permissions)
 
         entry.IsAway = true;
         return hasStopped ? AgentChange.Stopped : AgentChange.Lost;
-    }
-
-    /// <summary>Whether the settings no longer mention the agent, or don't provide for it.</summary>
-    private bool IsUnwanted(Entry entry)
-    {
-        var agent = entry.Agent;
-        return !FindOwnKeys(agent.Name).Any() && (entry.HadKey || _permissions.RefuseTags(agent.Name, agent.Tags ?? []) is not null);
     }
 
     private List<KnownAgent> ListAway(DateTimeOffset now)
@@ -173,7 +189,6 @@ internal sealed class AgentRoster(AgentPermissions permissions)
             var keys = FindOwnKeys(agent.Name).ToList();
             var isMissing = !agent.HasStopped || vacant.Overlaps(keys);
             vacant.ExceptWith(keys);
-            entry.HadKey |= keys.Count > 0;
             if (!entry.IsAway)
             {
                 continue;
@@ -190,6 +205,8 @@ internal sealed class AgentRoster(AgentPermissions permissions)
             away.Add(agent with { IsMissing = isMissing, Refusal = _refusals.GetValueOrDefault(agent.Name) });
         }
 
+        var refusalsByKey = _refusals.SelectMany(r => FindOwnKeys(r.Key), static (r, key) => (key, r.Value))
+            .ToLookup(static r => r.key, static r => r.Value);
         foreach (var key in vacant)
         {
             var due = _keysKnownSince[key] + s_firstConnection;
@@ -199,11 +216,13 @@ internal sealed class AgentRoster(AgentPermissions permissions)
                 continue;
             }
 
-            away.Add(new KnownAgent { Name = key, IsMissing = true, Refusal = _refusals.GetValueOrDefault(key) });
+            away.Add(new KnownAgent { Name = key, IsMissing = true, Refusal = refusalsByKey[key].FirstOrDefault() });
         }
 
         return away;
     }
+
+    private bool HasKey(string name) => FindOwnKeys(name).Any();
 
     private IEnumerable<string> FindOwnKeys(string name) => _permissions.FindKeys(name).Where(static k => k != AgentPermissions.Everyone);
 
@@ -225,7 +244,9 @@ internal sealed class AgentRoster(AgentPermissions permissions)
         /// <summary>False while it's connected, or may only be moving to another member.</summary>
         public bool IsAway { get; set; }
 
-        /// <summary>Whether AllowedTags has ever mentioned it.</summary>
-        public bool HadKey { get; set; }
+        public bool IsConnected { get; set; }
+
+        /// <summary>Whether it was last connected to this hub.</summary>
+        public bool IsOwn { get; init; }
     }
 }

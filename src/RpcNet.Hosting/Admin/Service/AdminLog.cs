@@ -12,4 +12,7 @@ internal static partial class AdminLog
 
     [LoggerMessage(2201, LogLevel.Error, "Stopped to observe the cluster for the admin service. The next watcher starts it again")]
     public static partial void ObserverFailed(ILogger logger, Exception exception);
+
+    [LoggerMessage(2202, LogLevel.Error, "This member no longer reports missing agents. Its calls aren't affected")]
+    public static partial void RosterFailed(ILogger logger, Exception exception);
 }

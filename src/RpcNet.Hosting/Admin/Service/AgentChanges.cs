@@ -25,8 +25,10 @@ internal sealed class AgentChanges(AgentDirectory directory, ClusterNode node)
             view = directory.View;
         }
 
+        var members = node.Members.Select(static m => m.Id.Value).ToHashSet();
+
         // A route can change at any time, so each is read once.
-        var routes = view.Agents.ToDictionary(static a => a.Resolved.Id, static a => a.AnsweringRoute);
+        var routes = view.Agents.ToDictionary(static a => a.Resolved.Id, a => FindRoute(a, members));
         var changed = routes.Where(r => _sent?.Contains(r) != true).Select(static r => r.Key).ToHashSet();
         var update = new AgentUpdate(
             [.. view.Agents.Where(a => changed.Contains(a.Resolved.Id)).Select(a => Describe(a, routes[a.Resolved.Id]))],
@@ -44,6 +46,10 @@ internal sealed class AgentChanges(AgentDirectory directory, ClusterNode node)
         _problem = update.Problem;
         return isNew ? update : null;
     }
+
+    /// <summary>Returns null if the agent is silent, or its member has failed.</summary>
+    public static AgentRoute? FindRoute(AgentEndPoint agent, HashSet<string> members) =>
+        agent.AnsweringRoute is { } route && members.Contains(route.Hub) ? route : null;
 
     public static AgentInfo Describe(AgentEndPoint agent, AgentRoute? route) => new(
         agent.Resolved.Id, agent.Resolved.Name!, route?.Hub, route is null ? null : PeerAddress.Format(route.Record.Address),

@@ -8,9 +8,15 @@ internal sealed class CallCounts
     private readonly long[] _statuses = new long[MaxStatus + 1];
     private readonly long[] _durations = new long[DurationBuckets.Count];
     private long _refused;
+    private long _cancelledByServer;
 
-    public void Add(RpcStatusCode status, TimeSpan? duration)
+    public void Add(RpcStatusCode status, TimeSpan? duration, bool hasCallerLeft)
     {
+        if (status == RpcStatusCode.Cancelled && !hasCallerLeft)
+        {
+            Interlocked.Increment(ref _cancelledByServer);
+        }
+
         Interlocked.Increment(ref _statuses[Math.Clamp((int)status, 0, MaxStatus)]);
         if (duration is { } time)
         {
@@ -27,6 +33,7 @@ internal sealed class CallCounts
         Member = member,
         Method = method,
         Refused = Volatile.Read(ref _refused),
+        CancelledByServer = Volatile.Read(ref _cancelledByServer),
         Calls = NotZero(_statuses).ToDictionary(static c => (RpcStatusCode)c.Index, static c => c.Calls),
         Durations = NotZero(_durations).ToDictionary(static c => c.Index, static c => c.Calls),
     };

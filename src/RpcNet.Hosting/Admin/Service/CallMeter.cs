@@ -48,9 +48,9 @@ internal sealed class CallMeter(LocalHost host, TimeProvider time) : ICallObserv
         }
     }
 
-    public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status)
+    public void OnCallEnded(RpcMethod method, IPEndPoint caller, TimeSpan? duration, RpcStatusCode status, bool hasCallerLeft)
     {
-        _methods.GetOrAdd(method, static _ => new CallCounts()).Add(status, duration);
+        _methods.GetOrAdd(method, static _ => new CallCounts()).Add(status, duration, hasCallerLeft);
 
         // Failed calls are rarer and more interesting. A storm of them must not cost more than a moment of each interval.
         var interval = CallTotals.IsError(status) ? SampleInterval / 10 : SampleInterval;

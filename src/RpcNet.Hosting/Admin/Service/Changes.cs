@@ -78,6 +78,7 @@ internal sealed class Changes(WatchRequest request)
                     Calls = calls,
                     Durations = Subtract(method.Durations, previous?.Durations),
                     Refused = method.Refused - (previous?.Refused ?? 0),
+                    CancelledByServer = method.CancelledByServer - (previous?.CancelledByServer ?? 0),
                 };
             }
         }

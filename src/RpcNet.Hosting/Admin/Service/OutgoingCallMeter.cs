@@ -30,7 +30,7 @@ internal sealed class OutgoingCallMeter : IOutgoingCallObserver
             row.Reason = Faults.HasOwnMessage(error) ? error!.Message : null;
         }
 
-        row.Counts.Add(status, duration);
+        row.Counts.Add(status, duration, hasCallerLeft: error is OperationCanceledException);
     }
 
     /// <summary>The calls to each target and method since the process started, as far as they were measured.</summary>

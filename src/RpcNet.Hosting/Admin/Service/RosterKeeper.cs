@@ -29,7 +29,7 @@ internal sealed class RosterKeeper(
     private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly AgentRoster _roster = new(accepted.Current);
+    private readonly AgentRoster _roster = new(node.Local.Id.Value, accepted.Current);
     private readonly Signal _changed = new();
     private readonly BackgroundTasks _questions = new();
     private HashSet<NodeIdentity> _asked = [];
@@ -71,6 +71,7 @@ internal sealed class RosterKeeper(
     {
         accepted.Changed += _changed.Raise;
         AgentMetrics.Add(_roster, node.Local.Id.Value, time);
+        var following = FollowMembersAsync(stop);
         using var timer = time.CreateTimer(_ => _changed.Raise(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         try
         {
@@ -91,10 +92,23 @@ internal sealed class RosterKeeper(
                 await Task.WhenAny(changed, view.Outdated).WaitAsync(stop).ConfigureAwait(false);
             }
         }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // The member's calls don't depend on the list.
+            AdminLog.RosterFailed(logger, e);
+        }
         finally
         {
             AgentMetrics.Remove(_roster);
-            await _questions.WhenDoneAsync().ConfigureAwait(false);
+            await Task.WhenAll(_questions.WhenDoneAsync(), following).ConfigureAwait(false);
+        }
+    }
+
+    private async Task FollowMembersAsync(CancellationToken stop)
+    {
+        await foreach (var _ in node.SubscribeAsync(stop).ConfigureAwait(false))
+        {
+            _changed.Raise();
         }
     }
 
@@ -104,9 +118,12 @@ internal sealed class RosterKeeper(
 
     private void Update(AgentView view)
     {
-        var connected = view.Agents.Select(static a => AgentChanges.Describe(a, a.AnsweringRoute)).Where(static a => a.Member is not null);
+        var members = node.Members.Select(static m => m.Id.Value).ToHashSet();
+        var connected = view.Agents.Select(a => AgentChanges.Describe(a, AgentChanges.FindRoute(a, members)))
+            .Where(static a => a.Member is not null);
         var stopped = _known.Where(static a => a.HasStopped).Select(static a => a.Resolved.Id).ToHashSet();
         _known = view.Agents;
+        _roster.HasQuorum = node.HasQuorum;
         var changes = _roster.Update(connected, stopped, accepted.Current, time.GetUtcNow());
         foreach (var group in changes.Where(c => Reports(c.Agent)).GroupBy(static c => c.Change, static c => c.Agent))
         {
@@ -133,16 +150,19 @@ internal sealed class RosterKeeper(
         var hubs = registry.Value.Members.Where(static w => w.Member is { AcceptsAgents: true, IsLocal: false }).ToList();
         foreach (var hub in hubs.Where(hub => !_asked.Contains(hub.Identity)))
         {
-            _questions.Add(AdoptAsync(hub, stop));
+            // The second question finds the agents whose return the other hub still hopes for.
+            _questions.Add(AdoptAsync(hub, TimeSpan.Zero, stop));
+            _questions.Add(AdoptAsync(hub, 2 * AgentEndPoint.ReturnTime, stop));
         }
 
         _asked = [.. hubs.Select(static hub => hub.Identity)];
     }
 
-    private async Task AdoptAsync(Worker hub, CancellationToken stop)
+    private async Task AdoptAsync(Worker hub, TimeSpan delay, CancellationToken stop)
     {
         try
         {
+            await Task.Delay(delay, time, stop).ConfigureAwait(false);
             using var use = registry.Value.Use(hub);
             var report = await use.CreateClient<IMemberService>()
                 .WithCallOptions(new RpcCallOptions { Timeout = s_answerTimeout, WaitForReady = true })

@@ -53,7 +53,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         RpcTelemetry.CallRefused(method?.Descriptor, refusal.Status, logger);
         if (method is { IsBuiltIn: false })
         {
-            Observer?.OnCallEnded(method.Descriptor, call.RemoteEndPoint, duration: null, refusal.Status);
+            var hasCallerLeft = refusal.Status == RpcStatusCode.Cancelled && call.HasCallerLeft;
+            Observer?.OnCallEnded(method.Descriptor, call.RemoteEndPoint, duration: null, refusal.Status, hasCallerLeft);
             method.Load.CountRefusal(refusal.Status);
         }
     }
@@ -128,7 +129,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         RpcTelemetry.EndServer(activity, method, duration, fault, logger);
         if (duration is not null && !call.Method.IsBuiltIn)
         {
-            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, FindOutcome(call, fault));
+            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, FindOutcome(call, fault), call.HasCallerLeft);
         }
 
         return fault;
@@ -280,7 +281,19 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             return Slots!.EnterAsync(queue, call);
         }
 
-        return method.Overload is { IsActive: true } gate ? gate.EnterAsync(call) : default;
+        return method.Overload is { IsActive: true } gate ? EnterMeasuredLimitAsync(gate, call) : default;
+    }
+
+    private async ValueTask<RpcFaultException?> EnterMeasuredLimitAsync(OverloadGate gate, IncomingCall call)
+    {
+        var refusal = await gate.EnterAsync(call).ConfigureAwait(false);
+        if (refusal is null && call.FindQueue() is { } queue)
+        {
+            // Somebody has stated a limit meanwhile.
+            return await Slots!.EnterAsync(queue, call, hasMoved: true).ConfigureAwait(false);
+        }
+
+        return refusal;
     }
 
     private ServerCallContext CreateContext(IncomingCall call)
