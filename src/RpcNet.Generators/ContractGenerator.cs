@@ -46,13 +46,17 @@ public sealed class ContractGenerator : IIncrementalGenerator
         // Any file can change a message, so the text is made for each compilation, and replaces the file only if it differs.
         var untyped = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => UntypedCalls.IsCandidate(node), static (_, _) => true).Collect();
         var codecs = contracts.Collect().Combine(untyped).Combine(context.CompilationProvider).Select(static (source, cancellationToken) =>
-            source.Left is ({ IsEmpty: true }, { IsEmpty: true })
-                ? null : CodecWriter.Write(ContractMessages.UnlessRefused(source.Right, cancellationToken), cancellationToken));
-        context.RegisterSourceOutput(codecs, static (output, text) =>
+            source.Left is ({ IsEmpty: true }, { IsEmpty: true }) ? default : WriteMessages(source.Right, cancellationToken));
+        context.RegisterSourceOutput(codecs, static (output, files) =>
         {
-            if (text is not null)
+            if (files.Codecs is not null)
             {
-                output.AddSource(GeneratedTypes.FileName, SourceText.From(text, Encoding.UTF8));
+                output.AddSource(GeneratedTypes.FileName, SourceText.From(files.Codecs, Encoding.UTF8));
+            }
+
+            if (files.Marker is not null)
+            {
+                output.AddSource(RestartMarker.FileName, SourceText.From(files.Marker, Encoding.UTF8));
             }
         });
 
@@ -98,6 +102,13 @@ public sealed class ContractGenerator : IIncrementalGenerator
                 output.AddSource("RpcNet.Shapes.g.cs", SourceText.From(ShapeWriter.Write(registrations), Encoding.UTF8));
             }
         });
+    }
+
+    private static (string? Codecs, string? Marker) WriteMessages(Compilation compilation, CancellationToken cancellationToken)
+    {
+        var model = ContractMessages.UnlessRefused(compilation, cancellationToken);
+        var codecs = CodecWriter.Write(model, cancellationToken);
+        return (codecs, RestartMarker.Write(model, codecs, cancellationToken));
     }
 
     private static IncrementalValuesProvider<string?> Annotated(

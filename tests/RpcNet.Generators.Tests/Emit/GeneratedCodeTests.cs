@@ -14,6 +14,7 @@ public sealed class GeneratedCodeTests
     public void Output_OfContract_EqualsSnapshot(string name)
     {
         var files = GeneratorHarness.Generate(GeneratorHarness.Compile(GeneratorHarness.Parse(Sources.All[name])));
+        files.Remove(Generators.Emit.RestartMarker.FileName);
         var actual = new StringBuilder();
 
         // One snapshot shows what codecs look like. Other tests run them.

@@ -140,7 +140,7 @@ public sealed class DeclarationTests
     {
         var source =
             GeneratorHarness.Compile(GeneratorHarness.Parse($"public record X(int A, System.Action B) {{ static object M() => {call}; }}"));
-        Assert.Contains("typeof(global::X)", Assert.Single(GeneratorHarness.Generate(source)).Value, StringComparison.Ordinal);
+        Assert.Contains("typeof(global::X)", GeneratorHarness.Generate(source)["RpcNet.Messages.g.cs"], StringComparison.Ordinal);
         Assert.Equal(DiagnosticSeverity.Warning, Assert.Single(await AnalyzerHarness.AnalyzeAsync(source)).DefaultSeverity);
     }
 }
