@@ -5,6 +5,9 @@ namespace RpcNet;
 /// <summary>Limits for messages and calls. A client or server checks them before it reads a message.</summary>
 public sealed record RpcLimits
 {
+    /// <summary>A frame states the length of its extension in 16 bits.</summary>
+    internal const int HighestMetadataBytes = 60 << 10;
+
     /// <summary>
     /// The largest message that is sent in a lane. Larger ones get a separate stream, and so do small ones while packets are lost.
     /// </summary>
@@ -22,7 +25,7 @@ public sealed record RpcLimits
 
     /// <summary>The largest metadata of a call, including fault details and the trace context.</summary>
     /// <value>Bytes; default 8 KiB; 1 KiB … 60 KiB.</value>
-    [AllowedRange(1 << 10, 60 << 10)]
+    [AllowedRange(1 << 10, HighestMetadataBytes)]
     public int MetadataBytes { get; init; } = 8 * 1024;
 
     /// <summary>

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RpcNet.AspNetCore.Access;
 using RpcNet.AspNetCore.Problems;
+using RpcNet.Framing;
 using RpcNet.Memory;
 using ProblemDetails = Microsoft.AspNetCore.Mvc.ProblemDetails;
 
@@ -38,12 +39,21 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     }
 
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
-    private static BadHttpRequestException? FindLimit(RpcFaultException? fault) =>
-        fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null }
-            ? new(fault.Message, fault.Message.StartsWith("The metadata", StringComparison.Ordinal)
-                ? StatusCodes.Status431RequestHeaderFieldsTooLarge
-                : StatusCodes.Status413PayloadTooLarge)
-            : null;
+    private BadHttpRequestException? RefuseIfTooLarge(RpcFaultException? fault)
+    {
+        if (fault is not { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null })
+        {
+            return null;
+        }
+
+        if (!LargeMetadata.IsCauseOf(fault.Message))
+        {
+            return new(fault.Message, StatusCodes.Status413PayloadTooLarge);
+        }
+
+        _log.Write(fault);
+        return new(LargeMetadata.ToOutside(fault.Message), StatusCodes.Status431RequestHeaderFieldsTooLarge);
+    }
 
     private async Task RespondAsync(HttpExchange exchange)
     {
@@ -58,7 +68,8 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
                 exchange.Aborted.ThrowIfCancellationRequested();
             }
 
-            if ((exchange.Request.Failure ?? FindLimit(fault)) is { } refusal)
+            var refusal = exchange.Request.Failure ?? RefuseIfTooLarge(fault);
+            if (refusal is not null)
             {
                 await exchange.Response.FailAsync(FaultProblems.Create(refusal), refusal).ConfigureAwait(false);
             }

@@ -120,9 +120,6 @@ internal static class Faults
     public static InvalidOperationException MissingResponse(RpcMethod method) =>
         new($"A filter returned without a response for {method.FullName}. It must call next or set context.Response.");
 
-    public static RpcFaultException MetadataTooLarge(int bytes, int limit) =>
-        new(RpcStatusCode.ResourceExhausted, $"The metadata has {bytes} bytes, but the limit is {limit}.") { MayHaveExecuted = false, Origin = FaultOrigin.Local };
-
     /// <summary>A server of 0.1 or 0.2 would take the outside caller for the gateway.</summary>
     public static RpcFaultException CannotForward(object server) =>
         new(RpcStatusCode.Unavailable, $"The server at {server} can't take forwarded calls, because it would give them this process's rights. Update its RpcNet to 0.3 or later.")

@@ -58,6 +58,9 @@ internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger l
             case RpcFaultException shortage when RequestMemory.IsShortage(shortage):
                 _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
                 return NoMemory;
+            case RpcFaultException { Status: RpcStatusCode.ResourceExhausted } when LargeMetadata.IsCauseOf(status.Detail):
+                _failures.Log(count => GatewayLog.NotForwarded(logger, method.FullName, channel.Target.ToString(), status.Detail, count));
+                return new Status(status.StatusCode, LargeMetadata.ToOutside(status.Detail));
             case null or OperationCanceledException:
             case RpcFaultException { MayHaveExecuted: true } fault when Faults.IsAnswer(fault):
             case RpcFaultException { Status: not (RpcStatusCode.Unavailable or RpcStatusCode.Unimplemented or RpcStatusCode.Internal or RpcStatusCode.DeadlineExceeded) }:

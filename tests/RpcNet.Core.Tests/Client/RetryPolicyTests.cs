@@ -43,7 +43,7 @@ public sealed class RetryPolicyTests
     private static IEnumerable<RpcFaultException> AllFaults() =>
     [
         Faults.Unreachable("refused", new IOException()),
-        Faults.MetadataTooLarge(2, 1),
+        LargeMetadata.CreateFault(default, 2, 1, "server"),
         Faults.CannotForward("a server"),
         .. Both.Select(static ran => Faults.Unavailable("lost", ran, new IOException())),
         .. from status in Enum.GetValues<RpcStatusCode>()

@@ -223,8 +223,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         var buffer = Scratch.Rent();
         try
         {
-            new FrameExtension { Metadata = Context!.ResponseExtension.Metadata }.Write(buffer);
-            Connection.CheckMetadata(buffer.Count);
+            var extension = new FrameExtension { Metadata = Context!.ResponseExtension.Metadata };
+            extension.Write(buffer);
+            Connection.CheckMetadata(extension, buffer.Count);
             WriteFrame(FrameType.Headers, FrameFlags.None, 0, buffer.WrittenSpan, []);
         }
         catch (OutOfMemoryException e)
@@ -247,10 +248,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             if (context.HasResponseMetadata)
             {
                 context.ResponseExtension.Write(buffer);
+                Connection.CheckMetadata(context.ResponseExtension, buffer.Count);
             }
 
             var extensionLength = buffer.Count;
-            Connection.CheckMetadata(extensionLength);
             var (messageBytes, flags) = context.WriteResponse(Serializer, buffer, Connection.Compression, Connection.MessageLimit.Bytes);
             Connection.MessageLimit.Check(messageBytes);
             if (messageBytes > Connection.MaxInlineBytes)

@@ -171,11 +171,11 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     }
 
     /// <exception cref="RpcFaultException">ResourceExhausted: the metadata exceeds the client's limit.</exception>
-    public void CheckMetadata(int length)
+    public void CheckMetadata(in FrameExtension extension, int length)
     {
         if (length > MaxMetadataBytes)
         {
-            throw Faults.MetadataTooLarge(length, MaxMetadataBytes);
+            throw LargeMetadata.CreateFault(extension, length, MaxMetadataBytes, receiver: "client");
         }
     }
 

@@ -97,7 +97,7 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
 
         if (buffer.Count - start > _maxBytes)
         {
-            throw Faults.MetadataTooLarge(buffer.Count - start, _maxBytes);
+            throw LargeMetadata.CreateFault(extension, buffer.Count - start, _maxBytes, receiver: "server");
         }
     }
 }
