@@ -98,6 +98,10 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
         }
     }
 
+    /// <summary>Returns null for RpcNet's own calls.</summary>
+    public CallWait? StartWait(RpcMethod method) =>
+        BuiltInServices.Contains(method) ? null : new CallWait(method, isAtClient: true, time, logger);
+
     private ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
         ? new ClientSpan(RpcTelemetry.StartClient(method, _address ?? new RpcPeer(target, Port: null), logger)) { Server = address as IPEndPoint }
         : null;

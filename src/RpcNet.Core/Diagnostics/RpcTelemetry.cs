@@ -16,10 +16,14 @@ internal static partial class RpcTelemetry
 
     private const string System = "rpcnet";
 
-    // The boundaries that the conventions recommend, in seconds.
+    // The boundaries that the conventions recommend, in seconds. They end at 10 s, so more follow for jobs of up to 8 hours.
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
-        HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
+        HistogramBucketBoundaries =
+        [
+            0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10,
+            15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 14_400, 28_800,
+        ],
     };
 
     private static readonly ActivitySource Source = new(Name);
@@ -32,6 +36,12 @@ internal static partial class RpcTelemetry
     private static readonly Histogram<double> ServerDuration = Meter.CreateHistogram(
         "rpc.server.call.duration", "s", "Duration of incoming calls.", tags: null, Seconds);
 
+    private static readonly Histogram<double> WaitDuration = Meter.CreateHistogram(
+        "rpcnet.call.wait.duration", "s", "Time that calls waited for a slot or a server.", tags: null, Seconds);
+
+    private static readonly ObservableUpDownCounter<int> Waiting = Meter.CreateObservableUpDownCounter(
+        "rpcnet.client.method.waiting", WaitingCalls.Measure, "{call}", "Calls that wait at their client for a slot or a server.");
+
     private static readonly Counter<long> LateFrames = Meter.CreateCounter<long>(
         "rpcnet.client.late_frames", "{frame}", "Frames that arrived after their call had ended.");
 
@@ -41,7 +51,9 @@ internal static partial class RpcTelemetry
     private static readonly Counter<long> CompressionSavings = Meter.CreateCounter<long>(
         "rpcnet.compression.savings", "By", "Bytes saved by compression.");
 
-    public static bool IsClientEnabled => Source.HasListeners() || ClientDuration.Enabled;
+    public static bool IsClientEnabled => IsWaitEnabled || ClientDuration.Enabled || Waiting.Enabled;
+
+    public static bool IsWaitEnabled => Source.HasListeners() || WaitDuration.Enabled;
 
     public static bool IsServerEnabled => Source.HasListeners() || ServerDuration.Enabled;
 
@@ -64,7 +76,7 @@ internal static partial class RpcTelemetry
     {
         var tags = MethodTags(method);
         AddServer(ref tags, peer);
-        return Source.HasListeners() ? Start(method, tags, logger) : null;
+        return Source.HasListeners() ? Start(method.FullName, ActivityKind.Client, tags, logger) : null;
     }
 
     /// <summary>
@@ -134,6 +146,23 @@ internal static partial class RpcTelemetry
 
     public static void EndUnmeasured(Activity? activity, ILogger logger) => End(activity, default, null, logger);
 
+    /// <summary>Starts the span of a wait. It doesn't become the current activity, so it's never the parent of an attempt.</summary>
+    public static Activity? StartWait(RpcMethod method, ILogger logger)
+    {
+        var current = Activity.Current;
+        var activity = Start("rpcnet.wait", ActivityKind.Internal, [new("rpc.method", method.FullName)], logger);
+        Activity.Current = current;
+        return activity;
+    }
+
+    /// <summary>Ends the span of a wait and records its duration.</summary>
+    public static void EndWait(Activity? activity, RpcMethod method, string side, string outcome, TimeSpan duration, ILogger logger)
+    {
+        TagList tags = [new("rpc.method", method.FullName), new("rpcnet.wait.side", side), new("rpcnet.wait.outcome", outcome)];
+        Record(WaitDuration, method, duration, tags, logger);
+        End(activity, tags, error: null, logger);
+    }
+
     private static void Add(Counter<long> counter, long value, ReadOnlySpan<KeyValuePair<string, object?>> tags, ILogger logger)
     {
         try
@@ -161,11 +190,11 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static Activity? Start(RpcMethod method, in TagList tags, ILogger logger)
+    private static Activity? Start(string name, ActivityKind kind, in TagList tags, ILogger logger)
     {
         try
         {
-            return Source.StartActivity(method.FullName, ActivityKind.Client, parentContext: default, tags);
+            return Source.StartActivity(name, kind, parentContext: default, tags);
         }
         catch (Exception e)
         {

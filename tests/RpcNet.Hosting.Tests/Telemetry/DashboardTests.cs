@@ -15,7 +15,7 @@ public sealed partial class DashboardTests
         var wrong = new List<string>();
         foreach (var expression in Expressions(JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs/operate/grafana/rpcnet.json")))!))
         {
-            var attributes = new HashSet<string>(["le", "job", "instance"]);
+            var attributes = new HashSet<string>(["__name__", "le", "job", "instance"]);
             foreach (var name in MetricName().Matches(expression).Select(static m => m.Value))
             {
                 if (known.TryGetValue(name, out var instrument))
@@ -44,6 +44,17 @@ public sealed partial class DashboardTests
         Assert.Equal(Instruments.All.Select(static i => $"`{i.Name}` {i.Unit}").Order(), named.Order());
     }
 
+    [Theory]
+    [InlineData("docs/operate/grafana/rpcnet.json")]
+    [InlineData("docs/operate/telemetry.md")]
+    public void QueriesOfFailures_LeaveOutCancelledCalls(string path)
+    {
+        // A server's durations have no error.type for a cancelled call.
+        var queries = File.ReadLines(Path.Combine(Repository.Root, path)).Where(static line => FailureQuery().IsMatch(line)).ToList();
+        Assert.NotEmpty(queries);
+        Assert.All(queries, static query => Assert.Matches(@"!=\\?""CANCELLED", query));
+    }
+
     private static IEnumerable<string> Expressions(JsonNode dashboard) =>
         from panel in dashboard["panels"]!.AsArray()
         from target in panel!["targets"]?.AsArray() ?? []
@@ -53,11 +64,14 @@ public sealed partial class DashboardTests
         ByClause().Matches(expression).SelectMany(static m => m.Groups[1].Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             .Concat(Matcher().Matches(expression).Select(static m => m.Groups[1].Value));
 
-    [GeneratedRegex(@"\brpc(?:net)?_(?:client|server|cluster|worker|compression|lease|memory|topic|certificate_time)_[a-z_]+\b(?!\s*(?:=|!))")]
+    [GeneratedRegex(@"\brpc(?:net)?_(?:call|client|server|cluster|worker|compression|lease|memory|topic|certificate_time)_[a-z_]+\b(?!\s*(?:=|!))")]
     private static partial Regex MetricName();
 
     [GeneratedRegex(@"^\| (?<names>`rpc[^|]*`) \| (?<unit>[^|]*) \|", RegexOptions.Multiline)]
     private static partial Regex Row();
+
+    [GeneratedRegex("refused_calls_total|rpc_client_.*error_type")]
+    private static partial Regex FailureQuery();
 
     [GeneratedRegex(@"\bby \(([^)]*)\)")]
     private static partial Regex ByClause();

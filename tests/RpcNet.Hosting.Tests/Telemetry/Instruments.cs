@@ -48,6 +48,8 @@ internal static class Instruments
             Optional = ["server.port", "error.type", "rpcnet.refused"],
         },
         new("rpc.server.call.duration", "Histogram", "s", Call) { Optional = ["error.type"] },
+        new("rpcnet.call.wait.duration", "Histogram", "s", "rpc.method", "rpcnet.wait.side", "rpcnet.wait.outcome"),
+        new("rpcnet.client.method.waiting", "UpDownCounter", "{call}", "rpc.method"),
         new("rpcnet.client.connections", "UpDownCounter", "{connection}", "network.transport") { Optional = ["rpcnet.quic.failure"] },
         new("rpcnet.client.calls", "UpDownCounter", "{call}"),
         new("rpcnet.client.lanes", "UpDownCounter", "{lane}"),

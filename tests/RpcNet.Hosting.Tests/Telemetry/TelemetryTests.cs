@@ -67,8 +67,11 @@ public sealed class TelemetryTests
         string[] seen = ["rpc.client.call.duration", "rpc.server.call.duration", "rpcnet.cluster.members", "rpcnet.cluster.quorum", "rpcnet.worker.selections", "rpcnet.server.refused_calls", "rpcnet.client.lanes"];
         Assert.All(seen, name => Assert.Contains(measured, m => m.Instrument == name));
         Assert.Contains(measured, static m => m is { Instrument: "rpc.client.call.duration", Method: "test.v1.Greeter/Greet" } && m.Attributes.Contains("error.type"));
-        var duration = Assert.IsType<Histogram<double>>(instruments["rpc.server.call.duration"]);
-        Assert.Equal([0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10], duration.Advice!.HistogramBucketBoundaries!);
+        foreach (var bounds in instruments.Values.OfType<Histogram<double>>().Select(static h => h.Advice!.HistogramBucketBoundaries!))
+        {
+            Assert.Equal([0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10], bounds.Where(static b => b <= 10));
+            Assert.Equal(TimeSpan.FromHours(8).TotalSeconds, bounds[^1]);
+        }
 
         void Add(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {

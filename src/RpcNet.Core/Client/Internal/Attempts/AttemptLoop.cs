@@ -22,6 +22,7 @@ internal sealed class AttemptLoop(ClientCall call)
 
     /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
     private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
+    private readonly WaitRecorder? _waits = call.Span is null ? null : new WaitRecorder(call);
     private Failover? _failover;
     private bool _hasItems;
 
@@ -45,6 +46,8 @@ internal sealed class AttemptLoop(ClientCall call)
     {
         var sender = new AttemptSender<T>(call, send);
         SlotLines.Seat? seat = null;
+        var hasFailed = false;
+        _waits?.OnRunStarted();
         try
         {
             var step = fault is not null ? OnFault(attempt, fault)
@@ -53,6 +56,7 @@ internal sealed class AttemptLoop(ClientCall call)
             while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
             {
                 call.Open.SetWaiting(step is not { Kind: StepKind.Send or StepKind.SendIfConnected, Slot: null or { OnlyAsks: false } });
+                _waits?.OnStep(step);
                 if (step.Kind == StepKind.WaitForSlot)
                 {
                     attempt.Dispose();
@@ -94,6 +98,7 @@ internal sealed class AttemptLoop(ClientCall call)
                         await attempt.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
                     }
 
+                    _waits?.OnSending(step.Slot);
                     attempt = sender.Begin(attempt with { Slot = step.Slot });
                     var result = await sender.SendAsync(attempt).ConfigureAwait(false);
                     var outcome = new RunOutcome<T>(result, Fault: null, attempt.Received) { Attempt = attempt };
@@ -103,10 +108,12 @@ internal sealed class AttemptLoop(ClientCall call)
                 }
                 catch (RpcFaultException e)
                 {
+                    _waits?.OnFault(e);
                     step = OnFault(attempt, e);
                 }
             }
 
+            hasFailed = sender.Paused is not { IsCompleted: true };
             seat?.Leave();
             if (step.Yields)
             {
@@ -127,6 +134,7 @@ internal sealed class AttemptLoop(ClientCall call)
             call.Open.SetWaiting(false);
             attempt.Dispose();
             seat?.Leave();
+            _waits?.OnRunEnded(hasFailed);
             lock (_gate)
             {
                 _failover?.OnRunEnded();

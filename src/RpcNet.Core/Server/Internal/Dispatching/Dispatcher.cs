@@ -16,6 +16,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 {
     private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
     private readonly LogLimiter _memoryLog = LogLimiter.ForCalls(time);
+    private readonly ServerWaits _waits = new(time, logger);
     private volatile ICallObserver? _observer;
 
     /// <summary>A door passes it before it dispatches a call.</summary>
@@ -278,10 +279,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         method.ReadRequest(call.Context!);
         if (call.FindQueue() is { } queue)
         {
-            return Slots!.EnterAsync(queue, call);
+            return _waits.MeasureAsync(call, Slots!.EnterAsync(queue, call));
         }
 
-        return method.Overload is { IsActive: true } gate ? EnterMeasuredLimitAsync(gate, call) : default;
+        return method.Overload is { IsActive: true } gate ? _waits.MeasureAsync(call, EnterMeasuredLimitAsync(gate, call)) : default;
     }
 
     private async ValueTask<RpcFaultException?> EnterMeasuredLimitAsync(OverloadGate gate, IncomingCall call)
