@@ -41,7 +41,8 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     /// <summary>A request that is too large for the server isn't a matter of too many requests.</summary>
     private BadHttpRequestException? RefuseIfTooLarge(RpcFaultException? fault)
     {
-        if (fault is not { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false, InnerException: null })
+        if (fault is not { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local, MayHaveExecuted: false }
+            || fault.InnerException is not null)
         {
             return null;
         }

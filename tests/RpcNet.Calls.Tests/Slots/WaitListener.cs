@@ -42,7 +42,8 @@ internal sealed class WaitListener : IDisposable
         Assert.Equal(waits.Sum(static s => s.Duration.TotalSeconds), points.Sum(static p => p.GetHistogramSum()), tolerance: 0.001);
         foreach (var wait in waits)
         {
-            Assert.Equal($"{wait.Parent?.Kind} {wait.Parent?.DisplayName}", $"{Side(wait)} {wait.GetTagItem("rpc.method")}", ignoreCase: true);
+            Assert.Equal($"{Side(wait)}", $"{wait.Parent?.Kind}", ignoreCase: true);
+            Assert.Equal(wait.GetTagItem("rpc.method"), wait.Parent?.DisplayName);
             Assert.DoesNotContain(_spans, s => s.ParentSpanId == wait.SpanId);
         }
 
