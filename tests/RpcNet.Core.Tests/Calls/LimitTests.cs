@@ -189,7 +189,7 @@ public sealed class LimitTests
             var call = Eventually.All(fixture.Client.RangeAsync(0, 3, source.Token));
             if (i < Limit)
             {
-                await Eventually.True(() => fixture.Server.CallsInFlight == i + 1);
+                await Eventually.True(() => Volatile.Read(ref most) == i + 1);
             }
 
             await source.CancelAsync();
