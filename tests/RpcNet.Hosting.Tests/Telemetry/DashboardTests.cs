@@ -64,7 +64,7 @@ public sealed partial class DashboardTests
         ByClause().Matches(expression).SelectMany(static m => m.Groups[1].Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             .Concat(Matcher().Matches(expression).Select(static m => m.Groups[1].Value));
 
-    [GeneratedRegex(@"\brpc(?:net)?_(?:call|client|server|cluster|worker|compression|lease|memory|topic|certificate_time)_[a-z_]+\b(?!\s*(?:=|!))")]
+    [GeneratedRegex(@"\brpc(?:net)?_(?:agent|call|client|server|cluster|worker|compression|lease|memory|topic|certificate_time)_[a-z_]+\b(?!\s*(?:=|!))")]
     private static partial Regex MetricName();
 
     [GeneratedRegex(@"^\| (?<names>`rpc[^|]*`) \| (?<unit>[^|]*) \|", RegexOptions.Multiline)]
