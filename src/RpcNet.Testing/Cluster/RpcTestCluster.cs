@@ -20,8 +20,9 @@ namespace RpcNet.Testing;
 /// For that to work, services must wait with the <see cref="TimeProvider"/> of their container, must not use the real network, and must not
 /// block thread-pool threads. The test must await the tasks it starts and must not block on them. If test code runs alongside
 /// <see cref="AdvanceAsync(TimeSpan, CancellationToken)"/> under the test framework's <see cref="SynchronizationContext"/>, start it with
-/// <see cref="RunAsync(Func{Task})"/>. Work on a thread that a service creates counts once the thread runs. Members may be called
-/// concurrently; the cluster handles the calls one at a time.
+/// <see cref="RunAsync(Func{Task})"/>. Work on a thread that a service creates counts once the thread runs. A thread that only waits
+/// for input, as those of logging providers do, doesn't count. Members may be called concurrently;
+/// the cluster handles the calls one at a time.
 /// </para>
 /// </remarks>
 public sealed partial class RpcTestCluster : IAsyncDisposable
@@ -208,7 +209,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         }
         finally
         {
-            await TestHosting.DisposeAsync(node.DetachHost()).ConfigureAwait(false);
+            await LogFlush.DisposeHostAsync(node.DetachHost()).ConfigureAwait(false);
             Network.Kill(node.Transport!);
         }
     }
@@ -259,7 +260,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         {
             clock.Revive();
             Network.Kill(transport);
-            await TestHosting.DisposeAsync(host).ConfigureAwait(false);
+            await LogFlush.DisposeHostAsync(host).ConfigureAwait(false);
         }
 
         await Task.WhenAll(stops).ConfigureAwait(false);

@@ -73,8 +73,11 @@ public sealed class RpcTestNode
     internal async Task StartAsync(InMemoryTransport transport, NodeClock clock)
     {
         (Transport, Clock) = (transport, clock);
+        ThreadWork.BuildsHost = true;
         var host = TestHosting.Build(
-            _configure, transport, clock, _cluster.SettingsOf(this), _options.Settings, _options.Environment, Name, _options.ConfigureServices);
+            _configure, transport, clock, _cluster.SettingsOf(this), _options.Settings, _options.Environment, Name, AddServices);
+        ThreadWork.BuildsHost = false;
+        _ = host.Services.GetRequiredService<LogFlush>();
         Host = host;
         await host.StartAsync().ConfigureAwait(false);
     }
@@ -88,4 +91,10 @@ public sealed class RpcTestNode
     }
 
     internal ValueTask CloseChannelAsync() => _channel.IsValueCreated ? _channel.Value.DisposeAsync() : default;
+
+    private void AddServices(IServiceCollection services)
+    {
+        _options.ConfigureServices?.Invoke(services);
+        services.AddSingleton(_ => new LogFlush(_cluster.Tracker));
+    }
 }

@@ -5,6 +5,8 @@ internal sealed class ThreadWork
 {
     private const string NameAtWork = "RpcTestCluster work";
 
+    private static readonly AsyncLocal<bool> s_buildsHost = new();
+
     // The name that the pool restores on its threads after each item.
     private static volatile string? s_nameInPool;
 
@@ -12,6 +14,7 @@ internal sealed class ThreadWork
     private static ThreadWork? t_current;
 
     private readonly Thread _thread = Thread.CurrentThread;
+    private readonly bool _isDedicated = !Thread.CurrentThread.IsThreadPoolThread;
     private readonly Lock _gate = new();
     private WorkTracker? _tracker;
     private bool _adopted;
@@ -34,6 +37,18 @@ internal sealed class ThreadWork
         }
     }
 
+    /// <summary>Whether the calling code builds a host. The threads that it starts inherit the value.</summary>
+    public static bool BuildsHost
+    {
+        get => s_buildsHost.Value;
+        set => s_buildsHost.Value = value;
+    }
+
+    /// <summary>For a dedicated thread: whether it was started while a host was built, as by a logging provider.</summary>
+    public bool IsInfrastructure { get; } = BuildsHost;
+
+    public bool IsBlocked => _thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin);
+
     public bool IsOf(WorkTracker tracker) => _tracker == tracker;
 
     /// <summary>Handles a change of the thread's context. Changes during an adopted item don't matter.</summary>
@@ -51,6 +66,12 @@ internal sealed class ThreadWork
             tracker?.Begin();
             _tracker = tracker;
             _adopted = false;
+        }
+
+        if (_isDedicated)
+        {
+            tracker?.Dedicated.Add(this);
+            left?.Dedicated.Remove(this);
         }
 
         left?.End();

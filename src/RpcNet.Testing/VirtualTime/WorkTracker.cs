@@ -14,7 +14,8 @@ namespace RpcNet.Testing.VirtualTime;
 /// </para>
 /// <para>
 /// Not counted: a new thread before it runs its first code; a continuation posted to a <see cref="SynchronizationContext"/>; operations
-/// that the operating system has yet to complete (sockets); timers of the system clock.
+/// that the operating system has yet to complete (sockets); timers of the system clock; a thread that only waits for input
+/// (<see cref="DedicatedThreads"/>).
 /// </para>
 /// </remarks>
 internal sealed class WorkTracker
@@ -45,6 +46,8 @@ internal sealed class WorkTracker
     /// <summary>Items queued so far. <see cref="PoolEvents.Verify"/> uses it to check that queued items are reported.</summary>
     public long Queued => Interlocked.Read(ref _queued);
 
+    public DedicatedThreads Dedicated { get; } = new();
+
     /// <summary>Counts the calling thread as part of the work until the result is disposed.</summary>
     public Scope Enter() => new(this);
 
@@ -67,12 +70,20 @@ internal sealed class WorkTracker
     public bool WaitForIdle(TimeSpan patience)
     {
         var began = TimeProvider.System.GetTimestamp();
+        var waited = TimeSpan.Zero;
         var spin = new SpinWait();
         while (InFlight != 0)
         {
             // The runtime doesn't report that an item has ended, so this polls. Most items are short.
             Sweep();
-            if (InFlight != 0 && TimeProvider.System.GetElapsedTime(began) > patience)
+            var step = TimeProvider.System.GetElapsedTime(began) - waited;
+            if (Dedicated.CheckIdle(in _inFlight, step))
+            {
+                return true;
+            }
+
+            waited += step;
+            if (waited > patience)
             {
                 return false;
             }
@@ -86,13 +97,15 @@ internal sealed class WorkTracker
     /// <summary>Describes the work in flight, for an error message.</summary>
     public string Describe()
     {
+        var dedicated = Dedicated.List();
+        var ignored = dedicated.RemoveAll(static thread => thread.IsInfrastructure);
         string[] threads;
         lock (_adoptersGate)
         {
-            threads = [.. _adopters.Where(t => t.IsOf(this)).Select(static t => t.ToString())];
+            threads = [.. _adopters.Where(t => t.IsOf(this)).Concat(dedicated).Select(static t => t.ToString())];
         }
 
-        return $"{InFlight} in flight" + (threads.Length == 0 ? "" : $", on {string.Join(", ", threads)}");
+        return $"{InFlight - ignored} in flight" + (threads.Length == 0 ? "" : $", on {string.Join(", ", threads)}");
     }
 
     private void Sweep()
