@@ -12,6 +12,8 @@ internal sealed class AgentResolver(AgentDirectory directory, TagExpression tags
     /// <summary>How long the first calls wait for a slow hub if other hubs have agents for them.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
+    public bool Selects(AgentRecord agent) => tags.Matches(agent.FreezeTags());
+
     public string ExplainEmptyList() => directory.View switch
     {
         { Problem: { } problem } => problem,

@@ -25,12 +25,23 @@ internal sealed class HubDialer(
 
     public EndPoint LastHub => _last[^1];
 
+    /// <summary>How often <see cref="ConnectAsync"/> has found no hub.</summary>
+    public int Failures { get; private set; }
+
     /// <exception cref="IOException">All addresses have failed. The message has their reasons.</exception>
     public async Task<HubConnection> ConnectAsync(Action<BinaryWriter> request, RandomSource random, CancellationToken stop)
     {
-        var winner = await RaceAsync(hubs, (hub, token) => TryAsync([hub], token), random, stop).ConfigureAwait(false);
-        _last = winner.Way;
-        return winner.Connection;
+        try
+        {
+            var winner = await RaceAsync(hubs, (hub, token) => TryAsync([hub], token), random, stop).ConfigureAwait(false);
+            _last = winner.Way;
+            return winner.Connection;
+        }
+        catch (IOException)
+        {
+            Failures++;
+            throw;
+        }
 
         async Task<Found> TryAsync(EndPoint[] way, CancellationToken token)
         {

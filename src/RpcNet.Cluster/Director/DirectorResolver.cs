@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using RpcNet.Balancing;
 using RpcNet.Client;
 using RpcNet.Client.Internal;
 using RpcNet.Diagnostics;
@@ -23,7 +24,7 @@ namespace RpcNet.Cluster.Director;
 internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 {
     /// <summary>The most workers that a director returns. In a larger cluster, each client gets a different subset.</summary>
-    private const int MaxWorkers = 100;
+    public const int MaxWorkers = 100;
 
     private readonly IReadOnlyList<string> _directors;
     private readonly string _tags;
@@ -40,6 +41,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
     /// <summary>The cluster that each director belonged to when it was last followed.</summary>
     private readonly string?[] _clusters;
     private volatile Followed? _followed;
+    private volatile bool _isRefused;
     private int _endedStreams;
 
     /// <param name="directors">At least one "host:port".</param>
@@ -71,6 +73,8 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 
     public bool IsFollowing => _followed?.Watches.Exists(static w => w.View is not null) == true;
 
+    public IReadOnlyList<string> Directors => _directors;
+
     public Func<bool>? NeedsAll { get; set; }
 
     /// <summary>Whether the tags only narrow the workers.</summary>
@@ -78,6 +82,10 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 
     /// <summary>Null if the client has no token.</summary>
     public DirectorCredentials? Credentials { get; init; }
+
+    /// <summary>Whether the director that has this registry will report one of its members to this client.</summary>
+    public bool Expects(WorkerRegistry director, RpcEndpoint member) =>
+        !_isRefused && director.ListForClient(TagExpression.Parse(_tags), !IsAmongWorkers).Contains(member);
 
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -100,6 +108,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
         {
             await foreach (var _ in changes.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             {
+                _isRefused = watches.Exists(static w => w.Failure is RpcFaultException { Status: not RpcStatusCode.Unavailable });
                 if (Merge(watches) is not { } reported)
                 {
                     continue;

@@ -188,8 +188,7 @@ public sealed class DirectorServer : IDirectorService
     /// </summary>
     private List<DirectorWorker> View(TagExpression expression, bool amongAllMembers, ulong key, int most)
     {
-        var candidates = amongAllMembers && !expression.IsAny ? _registry.Members : _registry.Workers;
-        var workers = candidates.Where(w => w.State != RpcEndpointState.Gone && _registry.Matches(expression, w)).ToList();
+        var workers = _registry.ListForClient(expression, amongAllMembers);
         if (!workers.TrueForAll(_registry.IsWorker))
         {
             _registry.StartWatchingAllMembers();

@@ -283,6 +283,13 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>Narrows a tag expression to the workers.</summary>
     internal string AmongWorkers(string? tags) => TargetParts.AmongWorkers(tags, hasFilter: _filter is not null);
 
+    /// <summary>Returns the members that a director reports to a client.</summary>
+    internal List<Worker> ListForClient(TagExpression expression, bool amongAllMembers)
+    {
+        var candidates = amongAllMembers && !expression.IsAny ? Members : Workers;
+        return [.. candidates.Where(w => w.State != RpcEndpointState.Gone && Matches(expression, w))];
+    }
+
     internal bool IsWorker(RpcEndpoint endpoint) => _workerTags.Matches(endpoint.Tags);
 
     /// <summary>Whether the member is a worker, or this process has asked for members with its tags.</summary>

@@ -112,6 +112,9 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     /// <summary>The memory used by the queues of all lanes.</summary>
     internal long LaneBufferBytes => Connections.Sum(static c => c.LaneBufferBytes);
 
+    /// <summary>Whether the channel is open and has begun to look for its servers.</summary>
+    internal bool FollowsServers => !_context.IsClosed && _selector.Pool.IsStarted;
+
     internal double AvailableRetries => _context.Budget.Available;
 
     private IEnumerable<ClientConnection> Connections => Endpoints.SelectMany(e => _subchannels.Find(e)?.Connections ?? []);
@@ -196,6 +199,12 @@ public sealed partial class RpcChannel : RpcInvoker, IAsyncDisposable
     internal TService CreateAdvisedClient<TService>(IRetryAdvisor advisor, RpcCallOptions? options = null)
         where TService : class =>
         RpcContracts.Get<TService>().CreateClient(new ChannelInvoker(_context) { Advisor = advisor }, options);
+
+    /// <inheritdoc cref="EndpointPool.Refresh"/>
+    internal void RefreshServers() => _selector.Pool.Refresh();
+
+    /// <inheritdoc cref="Connector.IsBackingOff"/>
+    internal bool IsBackingOff(RpcEndpoint endpoint) => _subchannels.Find(endpoint) is Subchannel { IsBackingOff: true };
 
     /// <summary>Ejects a server for a while.</summary>
     internal void Eject(RpcEndpoint endpoint, string reason) => _selector.Health.Eject(endpoint, reason);

@@ -1,10 +1,19 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 
 namespace RpcNet.Lifetime;
 
 /// <summary>Registered in test hosts. There an agent listens too, so that a test can call it without a cluster.</summary>
 internal sealed class TestHostMarker(int port)
 {
+    private readonly ConditionalWeakTable<RpcInvoker, object?> _channels = [];
+
+    /// <summary>The host's channels. The start of another test host waits until they know that host.</summary>
+    public IEnumerable<RpcInvoker> Channels => _channels.Select(static entry => entry.Key);
+
+    /// <summary>Notes a channel without keeping it alive.</summary>
+    public void AddChannel(RpcInvoker channel) => _channels.Add(channel, null);
+
     /// <summary>A WebSocket would leave the test's network, so its URL stands for the test host of that name.</summary>
     public EndPoint Replace(Uri url) => new DnsEndPoint(url.Host, port);
 }

@@ -70,6 +70,7 @@ internal sealed class AgentTargets : IAsyncDisposable
 
     private async Task FollowAsync(IServiceProvider services)
     {
+        services.GetService<AgentProbe>()?.Directory = _directory;
         var registry = services.GetRequiredService<WorkerRegistry>();
         var local = services.GetService<AgentHub>()?.Agents;
         await registry.Endpoints.Attempted.ConfigureAwait(false);

@@ -26,7 +26,8 @@ internal sealed class HostedAgent(
     TimeProvider time,
     ILoggerFactory loggers,
     IServiceProvider services,
-    TestHostMarker? test = null) : IHealthCheck
+    TestHostMarker? test = null,
+    AgentProbe? probe = null) : IHealthCheck
 {
     /// <summary>Null before the start.</summary>
     public Agent? Agent { get; private set; }
@@ -45,6 +46,7 @@ internal sealed class HostedAgent(
             RenewWithCertificate(Agent, own);
         }
 
+        probe?.Attach(Agent, dialer, record);
         Agent.Start(record, host.Ready);
     }
 

@@ -43,6 +43,7 @@ internal sealed class ClientChannels(
     // Channels to directors are created late, perhaps while the container is being disposed.
     private readonly TimeSpan _pauseTimeout = settings.Options.Transport.GetPauseTimeout(services.GetService<IHostEnvironment>());
     private readonly TcpTransport _carrierEngine = services.GetRequiredService<CarriedListener>().Engine;
+    private readonly TestHostMarker? _test = services.GetService<TestHostMarker>();
 
     // Microsoft's container has one provider for the root. Others can have several, which share their scoped services.
     private readonly ScopeOwner? _rootOwner = services.GetService<IServiceProvider>() == services ? null : services.GetService<ScopeOwner>();
@@ -157,8 +158,8 @@ internal sealed class ClientChannels(
         var isMember = text.Scheme is TargetText.Cluster or TargetText.Director;
         var target = text.Scheme switch
         {
-            "" when services.GetService<TestHostMarker>() is { } test && WebSocketEndPoint.Read(text.Value).Value is { } url =>
-                test.Replace(url),
+            "" when _test is not null && WebSocketEndPoint.Read(text.Value).Value is { } url =>
+                _test.Replace(url),
             "" => RpcTarget.Parse(text.Value),
             TargetText.Cluster => services.GetRequiredService<WorkerRegistry>().Target(text.Tags, shareConnections: !client.NeedsOwnConnections && !SeparatesMembers),
             TargetText.Director => DirectorTarget.Create(
@@ -171,7 +172,9 @@ internal sealed class ClientChannels(
         var callsAsMember = client is { ForwardsUser: true, HasCertificate: false };
         var border = TargetRules.IsOfAgents(text, Schemes()) ? new AgentBorder(client.ForwardedKeys) : null;
         var options = Options(target, client, name, isMember, isReported: text.Scheme == TargetText.Director, callsAsMember, border);
-        return new RpcChannel(transport, options, loggers, time);
+        var channel = new RpcChannel(transport, options, loggers, time);
+        _test?.AddChannel(channel);
+        return channel;
     }
 
     /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>

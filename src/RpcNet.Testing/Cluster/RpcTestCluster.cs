@@ -99,12 +99,12 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Starts all nodes that aren't running, one after the other. The time advances as far as they need.</summary>
+    /// <summary>Starts all nodes that aren't running, one after the other. The time advances until they can be called.</summary>
     /// <exception cref="TimeoutException">A node didn't start within five minutes of virtual time.</exception>
     public Task StartAsync()
     {
         Join();
-        return StartAllAsync();
+        return StartAllAsync(_nodes.FindAll(static n => !n.IsRunning));
     }
 
     /// <summary>Starts a node for the first time, or restarts a stopped or killed one at the same address.</summary>
@@ -113,7 +113,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
     public Task StartAsync(string node)
     {
         var started = this[node];
-        return started.IsRunning ? throw new InvalidOperationException($"The node '{node}' is already running.") : StartAsync(started);
+        return started.IsRunning ? throw new InvalidOperationException($"The node '{node}' is already running.") : StartAllAsync([started]);
     }
 
     /// <summary>Stops a node, as SIGTERM does: it drains, leaves the cluster and exits. The time advances as far as it needs.</summary>
@@ -174,12 +174,15 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
         }
     }
 
-    private async Task StartAllAsync()
+    private async Task StartAllAsync(List<RpcTestNode> nodes)
     {
-        foreach (var node in _nodes.Where(static n => !n.IsRunning).ToList())
+        foreach (var node in nodes)
         {
             await StartAsync(node).ConfigureAwait(false);
         }
+
+        using var arrival = new Arrival(Network, nodes.Select(static n => n.Started!));
+        await _pump.AdvanceAsync(Arrival.Limit, arrival.Advance, CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task StartAsync(RpcTestNode node)

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Client;
+using RpcNet.Lifetime;
 using RpcNet.Testing.Hosting;
 using RpcNet.Testing.InMemory;
 using RpcNet.Testing.VirtualTime;
@@ -55,6 +56,8 @@ public sealed class RpcTestNode
 
     internal InMemoryTransport? Transport { get; private set; }
 
+    internal StartedHost? Started { get; private set; }
+
     internal NodeClock? Clock { get; private set; }
 
     /// <summary>
@@ -80,6 +83,12 @@ public sealed class RpcTestNode
         _ = host.Services.GetRequiredService<LogFlush>();
         Host = host;
         await host.StartAsync().ConfigureAwait(false);
+        Started = StartedHost.Register(host.Services);
+        if (_channel.IsValueCreated)
+        {
+            // The test's own clients must find the node too.
+            host.Services.GetRequiredService<TestHostMarker>().AddChannel(_channel.Value);
+        }
     }
 
     /// <summary>Marks the node as not running, and returns its host.</summary>

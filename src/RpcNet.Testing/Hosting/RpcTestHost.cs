@@ -27,13 +27,13 @@ public sealed class RpcTestHost : IAsyncDisposable
 {
     private readonly RpcChannel _channel;
     private readonly TimeProvider _time;
-    private readonly JoinedHosts? _joined;
+    private readonly StartedHost _started;
     private int _stopped;
 
-    private RpcTestHost(IHost host, InMemoryNetwork network, InMemoryTransport transport, TimeProvider time, JoinedHosts? joined)
+    private RpcTestHost(IHost host, InMemoryNetwork network, InMemoryTransport transport, TimeProvider time)
     {
         _time = time;
-        _joined = joined ?? (host.Services.GetService<IClusterMembership>() is { } member ? new JoinedHosts(member, time) : null);
+        _started = host.Services.GetRequiredService<StartedHost>();
         Host = host;
         Network = network;
         Transport = transport;
@@ -60,7 +60,9 @@ public sealed class RpcTestHost : IAsyncDisposable
     /// <summary>A channel to the host.</summary>
     public RpcChannel Channel => _channel;
 
-    /// <summary>Builds and starts a host.</summary>
+    private bool IsMember => Services.GetService<IClusterMembership>() is not null;
+
+    /// <summary>Builds and starts a host. Returns when the other hosts on its network can call it, or have refused it.</summary>
     /// <remarks>
     /// Before <paramref name="configure"/> runs, the configuration contains RpcNet:Listen:Address, an address of the network. The settings
     /// in the options override it. Configuration files and environment variables aren't read.
@@ -87,7 +89,12 @@ public sealed class RpcTestHost : IAsyncDisposable
             options.HostName,
             services =>
             {
-                options.Join?.UseAsSeed(services);
+                if (options.Join is { IsMember: true } seed)
+                {
+                    seed.UseAsSeed(services);
+                    services.AddSingleton<IHostedService>(static p => new Introduction(p, isStartedElsewhere: false));
+                }
+
                 options.ConfigureServices?.Invoke(services);
             });
         try
@@ -95,7 +102,8 @@ public sealed class RpcTestHost : IAsyncDisposable
             // A test doesn't advance its own clock while it awaits the disposal.
             host.Services.GetService<LocalHost>()?.Watchdog.Time = ProcessTime.Shared;
             await host.StartAsync(cancellationToken).ConfigureAwait(false);
-            return new RpcTestHost(host, network, transport, time, options.Join?._joined);
+            await Introduction.WaitAsync(host.Services, cancellationToken).ConfigureAwait(false);
+            return new RpcTestHost(host, network, transport, time);
         }
         catch
         {
@@ -113,7 +121,7 @@ public sealed class RpcTestHost : IAsyncDisposable
 
     /// <summary>
     /// Puts a host that something else builds, such as WebApplicationFactory, on this host's network. If both are members, it also joins
-    /// this host's cluster, and its start waits until the hosts that joined before know it.
+    /// this host's cluster. Its start waits until the other hosts can call it.
     /// </summary>
     /// <remarks>Replaces the other host's transport, certificates, clock, listen address, seeds and cluster name.</remarks>
     /// <example><code>factory.WithWebHostBuilder(web => web.ConfigureServices(worker.Join))</code></example>
@@ -122,7 +130,12 @@ public sealed class RpcTestHost : IAsyncDisposable
     public void Join(IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        UseAsSeed(services);
+        if (IsMember)
+        {
+            UseAsSeed(services);
+        }
+
+        services.AddSingleton<IHostedService>(static p => new Introduction(p, isStartedElsewhere: true));
         var transport = Network.CreateTransport($"host-{Guid.NewGuid():N}");
         TestHosting.UseInMemory(services, transport, _time);
         services.PostConfigure<RpcNetOptions>(options =>
@@ -168,11 +181,6 @@ public sealed class RpcTestHost : IAsyncDisposable
 
     private void UseAsSeed(IServiceCollection services)
     {
-        if (_joined is null || Services.GetService<IClusterMembership>() is null)
-        {
-            return;
-        }
-
         var seed = EndPoint ?? throw new InvalidOperationException("The host has stopped, so no other host can join it.");
         var name = Services.GetRequiredService<IOptions<RpcNetOptions>>().Value.Cluster.ClusterName;
         services.AddOptions<RpcNetOptions>().PostConfigure<IServiceProviderIsService>((options, registered) =>
@@ -183,9 +191,12 @@ public sealed class RpcTestHost : IAsyncDisposable
             }
             else
             {
-                options.Agent.Members = [seed.ToString()];
+                options.Agent.Members = [(FindHub() ?? seed).ToString()];
             }
         });
-        services.AddSingleton(p => _joined.CreateIntroduction(p.GetService<IClusterMembership>()));
     }
+
+    /// <summary>Returns the address of a member that accepts agents, this host if possible.</summary>
+    private IPEndPoint? FindHub() =>
+        StartedHost.ListOn(Network).Prepend(_started).FirstOrDefault(host => host.Hub is not null && _started.HasMember(host))?.Address;
 }

@@ -9,7 +9,7 @@ public sealed class RpcTestHostOptions
     /// <summary>The host's network; null creates one. Hosts on the same network can call each other.</summary>
     public InMemoryNetwork? Network { get; init; }
 
-    /// <summary>A running host whose network, clock and cluster this one shares. The start waits until the members know the new one.</summary>
+    /// <summary>A running host whose network, clock and cluster this one shares. An agent connects to that cluster.</summary>
     public RpcTestHost? Join { get; init; }
 
     /// <summary>The host's clock; null uses the network's.</summary>

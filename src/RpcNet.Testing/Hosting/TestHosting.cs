@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using RpcNet.Client;
+using RpcNet.Cluster.Agents;
 using RpcNet.Hosting;
 using RpcNet.Lifetime;
 using RpcNet.Testing.InMemory;
@@ -45,6 +46,8 @@ internal static class TestHosting
         services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
         services.Replace(ServiceDescriptor.Singleton(time));
         services.AddSingleton(new TestHostMarker(Port));
+        services.AddSingleton(new AgentProbe());
+        services.AddSingleton(provider => new StartedHost(provider, transport));
         if (TcpTransport.UnsupportedReason is not null)
         {
             // Calls to agents use real TLS even in memory, and this system has no TLS 1.3.

@@ -17,6 +17,9 @@ public sealed partial class InMemoryNetwork
     /// </summary>
     public long InFlight => Interlocked.Read(ref _resuming) + Interlocked.Read(ref _delayed);
 
+    /// <summary>A number that grows whenever a message arrives or an operation completes.</summary>
+    internal long Activity => Interlocked.Read(ref _activity);
+
     /// <summary>
     /// Waits until nothing seems to happen until the clock moves: no completed operation has continuations left to run, and the work that
     /// they queued to the thread pool has probably run. Doesn't wait for delayed messages.

@@ -43,6 +43,8 @@ public sealed partial class InMemoryTransport : ITransport
     /// <summary>Whether the process was killed.</summary>
     internal bool IsHalted => _halted;
 
+    internal bool IsKilled => Volatile.Read(ref _killed);
+
     /// <summary>Whether the whole machine stands still, so that peers can't tell it from one that has failed.</summary>
     internal bool IsSuspended { get; set; }
 

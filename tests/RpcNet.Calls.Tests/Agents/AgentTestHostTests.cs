@@ -21,7 +21,7 @@ public sealed class AgentTestHostTests
             builder.Services.AddRpcNet().AddCluster(static o => o.NodeId = "hub").AcceptAgents().Services.AddRpcClient<IMirror>("agents:"));
         await using var agent = await RpcTestHost.StartAsync(ConfigureAgent, new RpcTestHostOptions { Join = hub });
 
-        Assert.Equal("client/hub", await AgentTrustTests.CallAsync(hub.Services));
+        Assert.Equal("client/hub", await CallAsync(hub.Services));
     }
 
     [Fact]
@@ -35,9 +35,11 @@ public sealed class AgentTestHostTests
             static b => b.Services.AddRpcNet().AddService<IMirror, Mirror>().AddAgent(Url).Services.AddRpcClient<IMirror>(Url),
             new RpcTestHostOptions { Network = hub.Network });
 
-        Assert.StartsWith("client/", await AgentTrustTests.CallAsync(hub.Services), StringComparison.Ordinal);
-        Assert.Equal("client/", await AgentTrustTests.CallAsync(agent.Services));
+        Assert.StartsWith("client/", await CallAsync(hub.Services), StringComparison.Ordinal);
+        Assert.Equal("client/", await CallAsync(agent.Services));
     }
+
+    private static async Task<string> CallAsync(IServiceProvider caller) => await caller.GetRequiredService<IMirror>().DescribeCallerAsync();
 
     private static void ConfigureAgent(HostApplicationBuilder builder) =>
         builder.Services.AddRpcNet().AddService<IMirror, Mirror>().AddAgent("hub.example:61000");

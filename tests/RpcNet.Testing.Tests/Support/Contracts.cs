@@ -33,3 +33,9 @@ public sealed class SlowEcho(EchoWork work) : IEcho
         }
     }
 }
+
+[RpcService("testing.v1.Named")]
+public interface INamed
+{
+    Task<string> GetNameAsync();
+}

@@ -110,6 +110,9 @@ internal sealed class EndpointPool : IAsyncDisposable
     /// <summary>Completes when the first attempt to resolve has succeeded or failed.</summary>
     public Task Attempted => _resolution.Attempted;
 
+    /// <summary>Whether the pool has a list of endpoints, or has asked for one.</summary>
+    public bool IsStarted => IsFixed || _resolution.IsStarted;
+
     /// <summary>Whether anyone listens to selections.</summary>
     public bool SelectionsAreObserved => !IsFixed && (DecisionMade is not null || RoutingMetrics.Selections.Enabled);
 
@@ -224,6 +227,15 @@ internal sealed class EndpointPool : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the endpoints. All selectors know them.</summary>
+    public List<RpcEndpoint> List()
+    {
+        lock (_gate)
+        {
+            return [.. _endpoints.Values];
+        }
+    }
+
     /// <summary>Applies a complete list of endpoints.</summary>
     public void Apply(IReadOnlyList<ResolvedEndpoint> endpoints)
     {
@@ -305,16 +317,8 @@ internal sealed class EndpointPool : IAsyncDisposable
     }
 
     /// <summary>Describes why no endpoint can take a call, and which endpoints there are.</summary>
-    public string DescribeShortage(EndpointSelector selector, int tried)
-    {
-        List<RpcEndpoint> all;
-        lock (_gate)
-        {
-            all = [.. _endpoints.Values];
-        }
-
-        return Shortage.Describe(selector.Name, selector.Endpoints, tried, all, Resolved.IsCompleted, _resolution.Failure);
-    }
+    public string DescribeShortage(EndpointSelector selector, int tried) =>
+        Shortage.Describe(selector.Name, selector.Endpoints, tried, List(), Resolved.IsCompleted, _resolution.Failure);
 
     public ValueTask DisposeAsync()
     {

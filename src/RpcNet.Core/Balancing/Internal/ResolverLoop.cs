@@ -27,6 +27,8 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
 
     public IRpcResolver? Resolver { get; private set; }
 
+    public bool IsStarted => Volatile.Read(ref _following) is not null;
+
     /// <summary>Completes when the first list has arrived.</summary>
     public Task Resolved => _resolved.Task;
 

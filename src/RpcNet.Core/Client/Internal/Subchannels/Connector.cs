@@ -55,6 +55,10 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.IsUnanswered"/>
     public bool IsUnanswered => _lastFailure is not null && !IsKnownDown && time.GetTimestamp() < _unansweredUntil;
 
+    /// <summary>Whether even an urgent call would get the last failure instead of a new attempt to connect.</summary>
+    public bool IsBackingOff =>
+        _lastFailure is not null && time.GetTimestamp() < _retryAt && time.GetElapsedTime(_attemptedAt) < UrgentBackOff;
+
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
     /// <summary>Returns the connection, and connects first if necessary.</summary>
