@@ -36,7 +36,6 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             (section as IConfigurationSection)?.Path,
             onBroken: problem => HostingLog.ReloadRefused(_logger, problem),
             onLoaded: _changed.Raise);
-        _subscriptions.Add(_files);
         foreach (var source in registration.Servers.Values.Select(static s => s.Section).Append(section).OfType<IConfiguration>())
         {
             _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
@@ -48,6 +47,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     public async ValueTask DisposeAsync()
     {
         _subscriptions.ForEach(static s => s.Dispose());
+        _files?.Dispose();
         await _stop.CancelAsync().ConfigureAwait(false);
         await _following.ConfigureAwait(false);
         _stop.Dispose();
