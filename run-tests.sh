@@ -83,7 +83,8 @@ if ((setup)); then
   prepare native "the tests that need the system's QUIC library"
   prepare browser "the tests of web pages"
   prepare hosts "the tests on real hosts"
-  if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests || wanted RpcNet.EndToEnd.Tests; then
+  if wanted RpcNet.Coordination.Tests || wanted RpcNet.Compatibility.Tests || wanted RpcNet.EndToEnd.Tests ||
+    wanted RpcNet.Shop.Tests; then
     prepare stores "the tests with PostgreSQL or Kubernetes"
   fi
   ! wanted RpcNet.AspNetCore.Tests || prepare proxies "the tests with nginx and tinyproxy"

@@ -24,8 +24,10 @@ IHost CreateFrontEnd()
 {
     var builder = WebApplication.CreateBuilder(args);
     AddLogging(builder);
-    FrontEnd.Configure(builder);
+
+    // Services stop in reverse order, so the jobs are cancelled before the workers stop.
     builder.Services.AddHostedService<WorkerProcesses>();
+    FrontEnd.Configure(builder);
     var app = builder.Build();
     FrontEnd.Map(app);
     return app;

@@ -14,7 +14,10 @@ internal sealed class Databases : IDisposable
     {
         ["ConnectionStrings:Orders"] = Source("orders"),
         ["ConnectionStrings:Inventory"] = Source("inventory"),
+        ["ConnectionStrings:Jobs"] = Jobs,
     };
+
+    public string Jobs => Source("jobs");
 
     public OrdersDatabase OpenOrders() => new(new DbContextOptionsBuilder<OrdersDatabase>().UseSqlite(Source("orders")).Options);
 

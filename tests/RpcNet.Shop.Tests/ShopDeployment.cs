@@ -13,7 +13,8 @@ internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable
 
     public Databases Databases { get; } = new();
 
-    public ShopProcess FrontEnd => _processes[0];
+    /// <summary>The front end that was started last.</summary>
+    public ShopProcess FrontEnd { get; private set; } = null!;
 
     public void Dispose()
     {
@@ -28,18 +29,19 @@ internal sealed class ShopDeployment(ITestOutputHelper output) : IDisposable
 
     public void AssertNoErrors() => Assert.DoesNotContain(_processes.SelectMany(static p => p.Lines), static line => Regex.IsMatch(line, @" (ERR|FTL) \["));
 
-    public async Task<HttpClient> StartFrontEndAsync(string engine, int workers)
+    public async Task<HttpClient> StartFrontEndAsync(string engine, int workers, params string[] settings)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
-        var web = Start(engine, "--Urls=http://127.0.0.1:0", $"--RpcNet:Listen:Address={_seed}", $"--Workers={workers}");
+        var web = Start(engine, ["--Urls=http://127.0.0.1:0", $"--RpcNet:Listen:Address={_seed}", $"--Workers={workers}", .. settings]);
+        FrontEnd = web;
         var http = new HttpClient { BaseAddress = new Uri((await web.ExpectAsync(@"http://127\.0\.0\.1:\d+")).Value) };
         return await Customers.SignInAsync(http);
     }
 
     /// <summary>Waits for what a readiness probe checks.</summary>
-    public async Task<ShopProcess> StartWorkerAsync(string engine, string role)
+    public async Task<ShopProcess> StartWorkerAsync(string engine, string role, params string[] settings)
     {
-        var worker = Start(engine, $"--Role={role}");
+        var worker = Start(engine, [$"--Role={role}", .. settings]);
         await worker.ExpectAsync("Application started");
         await worker.ExpectAsync("Joined the cluster");
         return worker;

@@ -46,6 +46,12 @@ internal sealed class ShopProcess : IDisposable
     public async Task<Match> ExpectAsync(string pattern) =>
         Regex.Match(await _process.ExpectAsync(line => Regex.IsMatch(line, pattern), $"'{pattern}'", Limit), pattern);
 
+    /// <summary>Waits until the text is in <paramref name="count"/> lines of the log.</summary>
+    public Task ExpectAsync(string text, int count) => _process.ExpectAsync(
+        () => Lines.Count(line => line.Contains(text, StringComparison.Ordinal)) >= count, $"{count} x '{text}'", Limit);
+
+    public Task KillAsync() => _process.KillAsync();
+
     /// <summary>Sends SIGTERM, and waits until the process and those that share its output have ended.</summary>
     public async Task StopAsync()
     {

@@ -25,7 +25,7 @@ public sealed class ShopTests : IAsyncLifetime
         _inventory = await RpcTestHost.StartAsync(
             InventoryWorker.Configure, new() { Settings = _databases.Settings, ConfigureServices = TestCustomer.Accept });
         _orders = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory });
-        _web = _factory.WithWebHostBuilder(web => web.ConfigureServices(_orders.Join));
+        _web = _factory.WithWebHostBuilder(web => web.UseSetting("ConnectionStrings:Jobs", _databases.Jobs).ConfigureServices(_orders.Join));
         _http = await Customers.SignInAsync(_web.CreateClient());
     }
 
@@ -93,6 +93,21 @@ public sealed class ShopTests : IAsyncLifetime
     {
         var reservation = new Reservation(Guid.NewGuid(), "teapot", 1);
         await _inventory.CreateClient<IInventory>(TestCustomer.Ada).ReserveAsync(reservation, Token);
+        await _inventory.CreateClient<IInventory>(TestCustomer.Ada).ReserveAsync(reservation, Token);
+
+        Assert.Equal(2, await CountTeapotsAsync());
+    }
+
+    [Fact]
+    public async Task Reservation_RepeatedAfterACrashBehindItsCommit_UpdatesTheCache()
+    {
+        var reservation = new Reservation(Guid.NewGuid(), "teapot", 1);
+        Assert.Equal(3, await CountTeapotsAsync());
+        await using var database = _databases.OpenInventory();
+        database.Reservations.Add(reservation);
+        database.Products.Update(new Product("teapot", 2));
+        await database.SaveChangesAsync(Token);
+
         await _inventory.CreateClient<IInventory>(TestCustomer.Ada).ReserveAsync(reservation, Token);
 
         Assert.Equal(2, await CountTeapotsAsync());

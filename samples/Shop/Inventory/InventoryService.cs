@@ -34,6 +34,8 @@ internal sealed class InventoryService(
         await using var transaction = await database.Database.BeginTransactionAsync(cancellationToken);
         if (await database.Reservations.AnyAsync(r => r.OrderId == orderId, cancellationToken))
         {
+            // The first call may have crashed between its commit and the cache.
+            await cache.RemoveAsync(ProductsKey, CancellationToken.None);
             return;
         }
 

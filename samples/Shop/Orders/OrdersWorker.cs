@@ -8,7 +8,7 @@ public static class OrdersWorker
 
     public static void Configure(IHostApplicationBuilder builder)
     {
-        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddValidation()
+        builder.Services.AddRpcNet().AddService<IOrders, OrderService>().AddService<IGifts, GiftService>().AddValidation()
             .AddCluster(cluster => cluster.Tags["role"] = Role).AcceptForwardedUsers();
         builder.Services.AddRpcClient<IInventory>("cluster:role=inventory").ForwardUser();
         builder.Services.AddSqlite<OrdersDatabase>(builder.Configuration.GetConnectionString("Orders"));

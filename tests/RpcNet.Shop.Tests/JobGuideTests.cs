@@ -1,0 +1,21 @@
+using System.Text.RegularExpressions;
+
+namespace RpcNet.Shop.Tests;
+
+public sealed class JobGuideTests
+{
+    [Fact]
+    public void Guide_ItsCode_IsInTheSample()
+    {
+        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs", "write-services", "durable-jobs.md"));
+        var files = Directory.GetFiles(Path.Combine(Repository.Root, "samples", "Shop", "Jobs"));
+        var sample = RemoveSpaces(string.Concat(files.Select(File.ReadAllText)));
+
+        var blocks = Regex.Matches(guide, "```csharp(.*?)```", RegexOptions.Singleline);
+
+        Assert.NotEmpty(blocks);
+        Assert.All(blocks, block => Assert.Contains(RemoveSpaces(block.Groups[1].Value), sample));
+    }
+
+    private static string RemoveSpaces(string code) => Regex.Replace(code, @"\s", "");
+}
