@@ -94,7 +94,9 @@ public sealed partial class InMemoryTransport : ITransport
         lock (_gate)
         {
             _killed = true;
-            listeners = [.. _listeners];
+
+            // A halted host closes its listeners when it's disposed. If they failed, it would set this process's exit code.
+            listeners = _halted ? [] : [.. _listeners];
             connections = [.. _connections];
         }
 
