@@ -25,7 +25,8 @@ public sealed class ShopTests : IAsyncLifetime
         _inventory = await RpcTestHost.StartAsync(
             InventoryWorker.Configure, new() { Settings = _databases.Settings, ConfigureServices = TestCustomer.Accept });
         _orders = await RpcTestHost.StartAsync(OrdersWorker.Configure, new() { Settings = _databases.Settings, Join = _inventory });
-        _web = _factory.WithWebHostBuilder(web => web.UseSetting("ConnectionStrings:Jobs", _databases.Jobs).ConfigureServices(_orders.Join));
+        _web = _factory.WithWebHostBuilder(
+            web => web.UseSetting("ConnectionStrings:Jobs", _databases.Jobs).ConfigureServices(_orders.Join));
         _http = await Customers.SignInAsync(_web.CreateClient());
     }
 

@@ -33,7 +33,8 @@ internal sealed class CallTotals(IEnumerable<MethodTraffic> rows)
     public double Alarms => SumRates(NeedsAction);
 
     /// <summary>The number of failed calls by status, the most frequent first.</summary>
-    public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls).Where(static c => IsError(c.Key))
+    public IEnumerable<(RpcStatusCode Status, long Calls)> Failures => _rows.SelectMany(static m => m.Calls)
+        .Where(static c => IsError(c.Key))
         .Concat(_rows.Where(static m => m.CancelledByServer > 0)
             .Select(static m => KeyValuePair.Create(RpcStatusCode.Cancelled, m.CancelledByServer)))
         .GroupBy(static c => c.Key, static c => c.Value).Select(static g => (Status: g.Key, Calls: g.Sum())).OrderByDescending(static f => f.Calls);

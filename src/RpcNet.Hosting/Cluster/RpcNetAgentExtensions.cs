@@ -52,7 +52,7 @@ public static class RpcNetAgentExtensions
         if (!registration.AcceptsAgents)
         {
             registration.AcceptsAgents = true;
-            builder.Services.AddSingleton<AcceptedAgentsSetting>();
+            builder.Services.AddSingleton(CreateSetting);
             builder.Services.AddSingleton(CreateHub);
             builder.Services.AddSingleton(CreateRoster);
             builder.Services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
@@ -63,6 +63,12 @@ public static class RpcNetAgentExtensions
         }
 
         return builder;
+    }
+
+    private static AcceptedAgentsSetting CreateSetting(IServiceProvider p)
+    {
+        var options = p.GetRequiredService<RpcNetSettings>().Options.AcceptedAgents;
+        return new AcceptedAgentsSetting(new AgentPermissions(options.AllowedTags, options.MaxAgents));
     }
 
     private static RosterKeeper CreateRoster(IServiceProvider p) => new(

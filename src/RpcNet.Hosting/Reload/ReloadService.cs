@@ -195,7 +195,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             return;
         }
 
-        agents.Replace(settings.Options.AcceptedAgents);
+        agents.Replace(settings.Options.AcceptedAgents.AllowedTags, settings.Options.AcceptedAgents.MaxAgents);
         HostingLog.AgentsReloaded(_logger, string.Join(", ", keys.Order(StringComparer.Ordinal)));
         if (agents.Current is { IsRestricted: true, Keys.Count: 0 })
         {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
+using RpcNet.Cluster.Agents;
 using RpcNet.Hosting.Configuration;
 using RpcNet.Hosting.Server;
 using RpcNet.Server;

@@ -18,7 +18,9 @@ internal sealed class Introduction(IServiceProvider services, bool isStartedElse
     {
         var host = StartedHost.Register(services);
         var network = host.Transport.Network;
-        var clock = services.GetRequiredService<TimeProvider>();
+
+        // The clock that the host has chosen for RpcNet. See HostClock.
+        var clock = services.GetKeyedService<Tuple<TimeProvider>>("RpcNet")?.Item1 ?? TimeProvider.System;
         var real = ProcessTime.Shared;
         var began = real.GetTimestamp();
         var beganOnClock = clock.GetTimestamp();

@@ -39,7 +39,8 @@ public sealed class AgentTestHostTests
         Assert.Equal("client/", await CallAsync(agent.Services));
     }
 
-    private static async Task<string> CallAsync(IServiceProvider caller) => await caller.GetRequiredService<IMirror>().DescribeCallerAsync();
+    private static async Task<string> CallAsync(IServiceProvider caller) =>
+        await caller.GetRequiredService<IMirror>().DescribeCallerAsync();
 
     private static void ConfigureAgent(HostApplicationBuilder builder) =>
         builder.Services.AddRpcNet().AddService<IMirror, Mirror>().AddAgent("hub.example:61000");

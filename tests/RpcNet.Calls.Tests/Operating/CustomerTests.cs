@@ -29,7 +29,8 @@ public sealed class CustomerTests : TargetTests, IAsyncDisposable
         var client = _d.Client(TargetKind.Agents);
         await _d.FaultAsync(() => client.RunAsync(new Job()));
         await _d.AdvanceAsync(2);
-        Assert.Equal(2, (await _d.AgentEventsAsync()).Count(static e => e.Contains("may not claim the tag tier", StringComparison.Ordinal)));
+        var events = await _d.AgentEventsAsync();
+        Assert.Equal(2, events.Count(static e => e.Contains("may not claim the tag tier", StringComparison.Ordinal)));
 
         await _allowed.EditAsync(_d, permission);
         await _d.AdvanceAsync(4);

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using RpcNet.Hosting.Configuration;
+using RpcNet.Cluster.Agents;
 using RpcNet.Hosting.Tests.Support;
 using RpcNet.Server;
 using RpcNet.Testing;

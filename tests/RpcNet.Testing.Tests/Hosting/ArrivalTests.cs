@@ -94,7 +94,8 @@ public sealed class ArrivalTests
         cluster.Add("hub", static b => b.Services.AddRpcNet().AddCluster());
         var left = cluster.Add("left", static b => b.Services.AddRpcNet().AddCluster());
         await cluster.StartAsync();
-        await cluster.AdvanceUntilAsync(left.Services.GetRequiredService<IClusterMembership>().LeaveAsync().AsTask(), TimeSpan.FromMinutes(1));
+        await cluster.AdvanceUntilAsync(
+            left.Services.GetRequiredService<IClusterMembership>().LeaveAsync().AsTask(), TimeSpan.FromMinutes(1));
         cluster.Add("one", static b => b.Services.AddRpcNet().AddCluster());
         var began = cluster.Time.GetTimestamp();
 
@@ -109,7 +110,8 @@ public sealed class ArrivalTests
         await using var cluster = new RpcTestCluster();
         var test = cluster.RunAsync(async () =>
         {
-            await using var hub = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddCluster(), new() { Network = cluster.Network });
+            await using var hub = await RpcTestHost.StartAsync(
+                static b => b.Services.AddRpcNet().AddCluster(), new() { Network = cluster.Network });
             var began = cluster.Time.GetTimestamp();
             await using var one = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AddCluster(), new() { Join = hub });
             Assert.InRange(cluster.Time.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(0.5));
@@ -124,7 +126,8 @@ public sealed class ArrivalTests
         await using var hub = await RpcTestHost.StartAsync(static b => b.Services.AddRpcNet().AcceptAgents());
         await using var web = await RpcTestHost.StartAsync(
             static b => b.Services.AddRpcNet().AddCluster().Services.AddRpcClient<INamed>("agents:name=one"), new() { Join = hub });
-        await using var agent = await RpcTestHost.StartAsync(static b => Serve(b.Services.AddRpcNet(), "agents:", "one"), new() { Join = web });
+        await using var agent = await RpcTestHost.StartAsync(
+            static b => Serve(b.Services.AddRpcNet(), "agents:", "one"), new() { Join = web });
 
         Assert.Equal("one", await web.Services.GetRequiredService<INamed>().GetNameAsync());
     }

@@ -8,7 +8,8 @@ class Series {
   points = [];
 
   add(time, calls) {
-    this.points.push({ time, rate: calls?.rate ?? 0, errors: calls?.errors ?? 0, alarms: calls?.alarms ?? 0, isOpen: Boolean(calls?.open) });
+    this.points.push({ time, rate: calls?.rate ?? 0, errors: calls?.errors ?? 0, alarms: calls?.alarms ?? 0,
+      isOpen: Boolean(calls?.open) });
     while (this.points[0].time < time - kept) this.points.shift();
   }
 

@@ -59,7 +59,8 @@ internal sealed class Changes(WatchRequest request)
                 .. round.Members.Where(static m => m.Info.State != MemberState.Failed && (m.Problem is not null || m.Last?.Report is { Methods: not null, OwnCalls: null }))
                     .Select(static m => m.Info.Id),
             ],
-            Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples).OrderBy(static s => !CallTotals.IsError(s.Status)).ThenByDescending(static s => s.Time).Take(MaxSamples)],
+            Samples = [.. grown.SelectMany(static c => c.Value.Report.Samples)
+                .OrderBy(static s => !CallTotals.IsError(s.Status)).ThenByDescending(static s => s.Time).Take(MaxSamples)],
         };
     }
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
-using RpcNet.Hosting.Configuration;
 using RpcNet.Threading;
 
 namespace RpcNet.Hosting.Admin;

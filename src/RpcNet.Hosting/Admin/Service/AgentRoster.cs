@@ -1,5 +1,4 @@
 using RpcNet.Cluster.Agents;
-using RpcNet.Hosting.Configuration;
 
 namespace RpcNet.Hosting.Admin;
 

@@ -1,22 +1,21 @@
-using RpcNet.Cluster.Agents;
 using RpcNet.Input;
 
-namespace RpcNet.Hosting.Configuration;
+namespace RpcNet.Cluster.Agents;
 
 /// <summary>Decides which tags an agent may claim.</summary>
-internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool staysRestricted = false)
+internal sealed class AgentPermissions(IDictionary<string, string> allowedTags, int maxAgents, bool staysRestricted = false)
 {
     /// <summary>The key that matches all agents.</summary>
     public const string Everyone = "*";
 
-    private readonly ILookup<string, string> _keys = options.AllowedTags.Keys.ToLookup(static key => key, StringComparer.OrdinalIgnoreCase);
+    private readonly ILookup<string, string> _keys = allowedTags.Keys.ToLookup(static key => key, StringComparer.OrdinalIgnoreCase);
 
-    public int MaxAgents => options.MaxAgents;
+    public int MaxAgents => maxAgents;
 
     /// <summary>Whether an agent may claim only the tags that are listed for it.</summary>
-    public bool IsRestricted => staysRestricted || options.AllowedTags.Count > 0;
+    public bool IsRestricted => staysRestricted || allowedTags.Count > 0;
 
-    public IReadOnlyList<string> Keys { get; } = [.. options.AllowedTags.Keys];
+    public IReadOnlyList<string> Keys { get; } = [.. allowedTags.Keys];
 
     /// <summary>Splits a list such as "gpu, zone=office" into names and values.</summary>
     public static IEnumerable<string[]> Split(string? list) =>
@@ -37,7 +36,7 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
     public string? RefuseTags(string name, IEnumerable<KeyValuePair<string, string>> tags)
     {
         // An application may change the dictionary itself.
-        var allowed = options.AllowedTags.Where(r => MethodPatterns.Matches(r.Key, name)).SelectMany(static r => Split(r.Value)).ToList();
+        var allowed = allowedTags.Where(r => Matches(r.Key, name)).SelectMany(static r => Split(r.Value)).ToList();
         foreach (var (tag, values) in tags)
         {
             var isAllowed = IsRestricted ? values.Split(',').All(value => IsListed(tag, value)) : !IsSame(tag, "capacity");
@@ -51,6 +50,9 @@ internal sealed class AgentPermissions(RpcNetAcceptedAgentsOptions options, bool
 
         bool IsListed(string tag, string value) => allowed.Exists(a => IsSame(a[0], tag) && (a is [_] || TagText.AreEqual(a[1], value)));
     }
+
+    private static bool Matches(string key, string name) =>
+        key.EndsWith('*') ? name.StartsWith(key.AsSpan(..^1), StringComparison.OrdinalIgnoreCase) : IsSame(key, name);
 
     private static bool IsSame(string tag, string other) => tag.Equals(other, StringComparison.OrdinalIgnoreCase);
 }
