@@ -25,7 +25,11 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     private Task? _draining;
     private Task? _closing;
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Open(mayPostpone: parts.HasApplicationServices, cancellationToken);
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        parts.Reload.Watch();
+        return Open(mayPostpone: parts.HasApplicationServices, cancellationToken);
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => _isPostponed ? Open(mayPostpone: false, cancellationToken) : Task.CompletedTask;
 

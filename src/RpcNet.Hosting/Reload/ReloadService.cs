@@ -26,11 +26,14 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private Dictionary<string, string?> _inForce = [];
     private SettingsFiles? _files;
     private ClusterOptions? _published;
+    private Task _nextChange = Task.CompletedTask;
     private Task _following = Task.CompletedTask;
 
-    public void Start()
+    /// <summary>Notes edits from now on, because a host can take long to start.</summary>
+    public void Watch()
     {
         _inForce = Read();
+        _nextChange = _changed.Next;
         _files = new SettingsFiles(
             section is null ? [] : targets.Initial.Origins.Providers,
             (section as IConfigurationSection)?.Path,
@@ -40,9 +43,10 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         {
             _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
         }
-
-        _following = FollowAsync();
     }
+
+    /// <summary>Begins to apply the edits.</summary>
+    public void Start() => _following = FollowAsync();
 
     public async ValueTask DisposeAsync()
     {
@@ -91,11 +95,10 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     {
         try
         {
-            var changed = _changed.Next;
             while (true)
             {
-                await changed.WaitAsync(_stop.Token).ConfigureAwait(false);
-                changed = _changed.Next;
+                await _nextChange.WaitAsync(_stop.Token).ConfigureAwait(false);
+                _nextChange = _changed.Next;
                 await ApplyAsync(Read()).ConfigureAwait(false);
             }
         }

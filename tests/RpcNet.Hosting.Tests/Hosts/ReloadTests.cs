@@ -59,6 +59,28 @@ public sealed class ReloadTests : IDisposable
         Assert.Equal(expected, string.Join(' ', tags.Select(static t => $"{t.Key}={t.Value}").Order()));
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task Configuration_ChangedWhileTheHostStarts_Applies()
+    {
+        await using var host = await StartAsync(builder =>
+        {
+            builder.Services.AddRpcNet().AddCluster();
+
+            // The host logs that it listens, after it has read its settings and before its start is complete.
+            builder.Logging.AddFilter((_, _, _) =>
+            {
+                if (_log.Has(2001) && _root["RpcNet:Cluster:Tags:zone"] is null)
+                {
+                    Change(("RpcNet:Cluster:Tags:zone", "b"));
+                }
+
+                return true;
+            });
+        });
+
+        await Eventually.True(() => host.Services.GetRequiredService<IClusterMembership>().Local.GetTag("zone") == "b");
+    }
+
     [Fact]
     public async Task Limits_Changed_HoldForNewConnectionsAndNewCalls()
     {
