@@ -1,4 +1,5 @@
 using System.Text;
+using RpcNet.Queues;
 using RpcNet.Transports;
 
 namespace RpcNet.Framing;
@@ -23,10 +24,21 @@ internal sealed class ControlStream(ITransportStream stream) : IAsyncDisposable
     }
 
     /// <summary>Asks the peer to make no new calls on this connection.</summary>
-    public async Task SendGoAwayAsync(string reason, CancellationToken cancellationToken)
+    public Task SendGoAwayAsync(string reason, CancellationToken cancellationToken) =>
+        SendAsync(FrameType.GoAway, Encoding.UTF8.GetBytes(reason), cancellationToken);
+
+    /// <summary>Tells the client which methods have concurrency limits now.</summary>
+    public async Task SendLimitsAsync(SlotSettings slots)
+    {
+        using var payload = new PooledBufferWriter();
+        (PeerSettings.Default with { Slots = slots }).Write(payload);
+        await SendAsync(FrameType.Limits, payload.WrittenMemory, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
         using var buffer = new PooledBufferWriter();
-        AppendFrame(buffer, FrameType.GoAway, Encoding.UTF8.GetBytes(reason));
+        AppendFrame(buffer, type, payload.Span);
         await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {

@@ -19,6 +19,7 @@ internal enum FrameType : byte
     Accepted = 10,
     Settings = 0x20,
     GoAway = 0x21,
+    Limits = 0x22,
 }
 
 /// <summary>Flags of a frame. Unknown ones are ignored.</summary>

@@ -12,6 +12,21 @@ internal sealed record SlotSettings(long ServerId, ImmutableHashSet<uint> Method
 
     public static SlotSettings None { get; } = new(0, []);
 
+    public long ServerId { get; private set; } = ServerId;
+
+    public ImmutableHashSet<uint> Methods { get; private set; } = Methods;
+
+    /// <summary>At a client, adds what a LIMITS frame says. Calls may read the settings meanwhile.</summary>
+    public void Extend(SlotSettings? news)
+    {
+        // A server's list only grows, so the longest is the latest.
+        if (news is not null && news.Methods.IsProperSupersetOf(Methods))
+        {
+            ServerId = news.ServerId;
+            Methods = news.Methods;
+        }
+    }
+
     /// <summary>32-bit FNV-1a over UTF-16 code units.</summary>
     public static uint HashOf(string name)
     {

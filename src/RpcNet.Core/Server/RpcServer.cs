@@ -186,14 +186,14 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     internal Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken) =>
         DrainDoorsAsync(reason, timeout, includesOwnHost: false, cancellationToken);
 
-    /// <summary>Follows a change of the methods' limits. Clients learn which methods have one when they connect.</summary>
+    /// <summary>Follows a change of the methods' limits. Clients must know which methods have one.</summary>
     internal void OnLimitsChanged()
     {
         if (Dispatcher.Slots!.Announce(Services.Methods))
         {
             foreach (var connection in _connections.Values)
             {
-                connection.AskToReconnect("a method has got a concurrency limit");
+                connection.AnnounceLimits(Dispatcher.Slots.Settings);
             }
         }
     }

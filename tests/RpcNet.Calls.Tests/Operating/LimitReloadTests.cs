@@ -51,6 +51,21 @@ public sealed class LimitReloadTests : TargetTests
         Assert.Equal(Math.Min(SlotsOf(after), d.Runs.Count), runningAtStarts.Max());
     }
 
+    [Fact]
+    public async Task Limit_AddedWhileAClientIsConnected_MakesItsCallsWaitAtTheClient()
+    {
+        var limits = new SharedSection("Server:ConcurrencyLimits");
+        await using var d = await Deployment.StartAsync(workers: 1, limits.AddTo);
+        var client = d.Client(TargetKind.Address);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        await limits.EditAsync(d, SettingsOf($"{Service} 2"));
+        var calls = await BeginAsync(d, client, 1000);
+
+        Assert.Equal(2, d.Workers[0].Get<RpcServer>().CallsInFlight);
+        await d.FinishAsync(calls);
+    }
+
     public static TheoryData<int> Seeds => [.. TestRun.Seeds(fast: 2, slow: 60)];
 
     [Theory]

@@ -1,4 +1,5 @@
 using RpcNet.Framing;
+using RpcNet.Queues;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
 
@@ -47,6 +48,8 @@ internal sealed partial class ServerConnection
     /// <summary>Asks the client to make its next calls on a new connection. Calls on this one are still served.</summary>
     public void AskToReconnect(string reason) => Track(SendGoAwayAsync(reason, CancellationToken.None));
 
+    public void AnnounceLimits(SlotSettings slots) => Track(SendControlAsync(control => control.SendLimitsAsync(slots)));
+
     /// <param name="givesUpOnSilence">
     /// True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.
     /// </param>
@@ -66,13 +69,16 @@ internal sealed partial class ServerConnection
         }
     }
 
-    private async Task SendGoAwayAsync(string reason, CancellationToken cancellationToken)
+    private Task SendGoAwayAsync(string reason, CancellationToken cancellationToken) =>
+        SendControlAsync(control => control.SendGoAwayAsync(reason, cancellationToken));
+
+    private async Task SendControlAsync(Func<ControlStream, Task> send)
     {
         try
         {
             if (_control is { } control)
             {
-                await control.SendGoAwayAsync(reason, cancellationToken).ConfigureAwait(false);
+                await send(control).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e.IsOutOfMemory())

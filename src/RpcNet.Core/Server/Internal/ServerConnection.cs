@@ -233,6 +233,11 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 Slots = Server.Dispatcher.Slots?.Settings ?? SlotSettings.None,
             };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
+            if (Server.Dispatcher.Slots?.Settings is { } slots && slots != settings.Slots)
+            {
+                AnnounceLimits(slots);
+            }
+
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
             {
                 await _control.SendGoAwayAsync(Server.DrainReason!, CallsEnded).ConfigureAwait(false);

@@ -452,6 +452,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                     }
 
                     break;
+                case FrameType.Limits when _peerSettings.Task is { IsCompletedSuccessfully: true, Result.Slots: { } slots }:
+                    slots.Extend(PeerSettings.Read(frame.Payload).Slots);
+                    break;
                 case FrameType.GoAway when _goAway is null:
                     _goAway = Encoding.UTF8.GetString(frame.Payload.Span);
                     LogGoAway(_logger, _options.EndPoint.ToString()!, _goAway);
