@@ -16,7 +16,7 @@ public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
     private readonly ConcurrentQueue<ITransportConnection> _connections = new();
     private readonly ConcurrentQueue<double> _streams = new();
 
-    public static TheoryData<int> Sizes => TestRun.IsSweep ? [30, 60, 100] : [20];
+    public static TheoryData<int> Sizes => TestRun.IsSweep ? [30, 60, 100] : [30];
 
     private string? Holder => _members.Running.SingleOrDefault(m => _members.Get<IClusterMembership>(m).Local.HasTag("singleton", "Idle"));
 
@@ -24,6 +24,7 @@ public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
     [MemberData(nameof(Sizes))]
     public async Task Topic_NeedsAboutOneConnectionForEachPair(int size)
     {
+        var began = _members.Cluster.Time.GetTimestamp();
         await StartAsync(size, static rpc => Listener<string>.AddTo(rpc.AddClusterTopic<string>()));
         var listeners = _members.Running.Select(_members.Get<Listener<string>>).ToList();
         foreach (var listener in listeners)
@@ -31,7 +32,8 @@ public sealed class ScaleTests(ITestOutputHelper output) : IAsyncDisposable
             await _members.RunAsync(() => listener.Topic.PublishAsync("hello"));
         }
 
-        await _members.AdvanceAsync(10);
+        // The start takes time too, in which gossip opens connections.
+        await _members.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10) - _members.Cluster.Time.GetElapsedTime(began));
 
         var pairs = size * (size - 1) / 2;
         output.WriteLine($"{size} members, {pairs} pairs: {_connections.Count} connections opened in 10 s");
