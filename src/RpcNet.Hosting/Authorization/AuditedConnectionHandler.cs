@@ -33,6 +33,9 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
     /// <summary>Null for the process's own server.</summary>
     public string? ServerName { get; init; }
 
+    /// <summary>Called before a connection is closed because its certificate was revoked.</summary>
+    public Action<ITransportConnection>? OnRevoked { get; init; }
+
     public SslApplicationProtocol ApplicationProtocol => _server.ApplicationProtocol;
 
     public async Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken)
@@ -87,6 +90,7 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
                 break;
             case { Kind: LapseKind.Revoked } lapse:
                 _audit.Revoked(connection, lapse.Reason);
+                OnRevoked?.Invoke(connection);
                 await connection.CloseAsync(Unauthorized).ConfigureAwait(false);
                 break;
         }

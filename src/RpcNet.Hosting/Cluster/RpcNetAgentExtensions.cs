@@ -55,14 +55,29 @@ public static class RpcNetAgentExtensions
             builder.Services.AddSingleton(CreateSetting);
             builder.Services.AddSingleton(CreateHub);
             builder.Services.AddSingleton(CreateRoster);
-            builder.Services.AddSingleton<IConnectionHandler>(static p => new AuditedConnectionHandler(
-                p.GetRequiredService<AgentHub>(),
-                p.GetRequiredService<AuthorizationAudit>(),
-                p.GetRequiredService<IRpcCertificates>(),
-                p.GetClock()));
+            builder.Services.AddSingleton<IConnectionHandler>(CreateHandler);
         }
 
         return builder;
+    }
+
+    private static AuditedConnectionHandler CreateHandler(IServiceProvider p)
+    {
+        var roster = p.GetRequiredService<RosterKeeper>();
+        return new AuditedConnectionHandler(
+            p.GetRequiredService<AgentHub>(),
+            p.GetRequiredService<AuthorizationAudit>(),
+            p.GetRequiredService<IRpcCertificates>(),
+            p.GetClock())
+        {
+            OnRevoked = connection =>
+            {
+                if (connection.RemoteCertificate is { } certificate && AgentName.Find(certificate) is { } agent)
+                {
+                    roster.OnRefused(agent.Name, $"the certificate of '{agent.Name}' was revoked");
+                }
+            },
+        };
     }
 
     private static AcceptedAgentsSetting CreateSetting(IServiceProvider p)

@@ -54,6 +54,37 @@ public sealed class RenewalTests : IAsyncDisposable
         Assert.True(await shown);
     }
 
+    [Theory]
+    [Tier(Tier.Sweep)]
+    [InlineData("revoked")]
+    [InlineData("expired")]
+    public async Task Agent_WhoseCertificateLapses_IsMissingForThatReasonUntilItHasANewOne(string lapse)
+    {
+        await _company.StartHubAsync();
+        Issue(lapse == "expired" ? TimeSpan.FromSeconds(10) : null);
+        await _company.StartAsync("agent a", rpc => rpc.AddAgent($"{_company.Address}"));
+        await AgentTrustTests.CallAsync(_company.Hub);
+        if (lapse == "revoked")
+        {
+            _company.Revoke("a", at: "member hub");
+        }
+
+        Assert.EndsWith(lapse, Assert.Single(AgentProblems.Describe(await WaitAsync(static v => v.AwayAgents is [_]))));
+
+        Issue(validity: null);
+        Assert.Empty(AgentProblems.Describe(await WaitAsync(static v => v.AwayAgents is [])));
+
+        void Issue(TimeSpan? validity) =>
+            _company.Authority.IssueAgent(_company.Issue("agent a"), "a", validity, overwrite: true).Dispose();
+
+        Task<ClusterView> WaitAsync(Func<ClusterView, bool> condition)
+        {
+            var view = ClusterView.Empty;
+            var updates = _company.Hub.GetRequiredService<IAdminService>().WatchAsync(new() { Follow = true, Agents = true });
+            return Eventually.Soon(updates.Select(update => view = view.Apply(update)).FirstAsync(condition).AsTask());
+        }
+    }
+
     [Fact]
     [Tier(Tier.Sweep)]
     public async Task Certificates_OfAgentAndCallerExpireAfterARenewal_NoCallFails()

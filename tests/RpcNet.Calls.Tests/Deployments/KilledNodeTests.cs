@@ -1,15 +1,21 @@
+using Microsoft.Extensions.Logging;
+
 namespace RpcNet.Calls.Tests.Deployments;
 
 public sealed class KilledNodeTests
 {
+    /// <summary>A host sets the exit code after a critical message. Other tests share that code, so this one watches the log.</summary>
     [Fact]
-    public async Task Cluster_DisposedAfterAKill_LeavesTheExitCodeAlone()
+    public async Task Cluster_DisposedAfterAKill_ReportsNoFailureOfTheProcess()
     {
-        await using (var d = await Deployment.StartAsync(workers: 1))
+        var hasFailed = false;
+        await using (var d = await Deployment.StartAsync(workers: 1, worker => worker.Before = builder => Watch(builder.Logging)))
         {
             await d.Cluster.KillAsync(d.Workers[0].Name);
         }
 
-        Assert.Equal(0, Environment.ExitCode);
+        Assert.False(hasFailed);
+
+        void Watch(ILoggingBuilder logging) => logging.AddDebug().AddFilter(level => hasFailed |= level == LogLevel.Critical);
     }
 }

@@ -141,7 +141,13 @@ internal sealed class AgentRoster(string hub, AgentPermissions permissions)
             return AgentChange.Connected;
         }
 
-        return agent.CertificateExpires > before.Agent.CertificateExpires ? AgentChange.Renewed : null;
+        if (agent.CertificateExpires > before.Agent.CertificateExpires)
+        {
+            _refusals.Remove(agent.Name);
+            return AgentChange.Renewed;
+        }
+
+        return null;
     }
 
     private AgentChange? Miss(Entry entry, IReadOnlySet<string> stopped, DateTimeOffset now)
