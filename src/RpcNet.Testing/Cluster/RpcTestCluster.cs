@@ -261,6 +261,7 @@ public sealed partial class RpcTestCluster : IAsyncDisposable
 
         foreach (var (host, transport, clock) in _detachedHosts)
         {
+            Network.Halt(transport);
             clock.Revive();
             Network.Kill(transport);
             await LogFlush.DisposeHostAsync(host).ConfigureAwait(false);

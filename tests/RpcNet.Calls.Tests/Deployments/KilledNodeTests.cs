@@ -5,13 +5,15 @@ namespace RpcNet.Calls.Tests.Deployments;
 public sealed class KilledNodeTests
 {
     /// <summary>A host sets the exit code after a critical message. Other tests share that code, so this one watches the log.</summary>
-    [Fact]
-    public async Task Cluster_DisposedAfterAKill_ReportsNoFailureOfTheProcess()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Cluster_DisposedAfterAKillOrPause_ReportsNoFailureOfTheProcess(bool isPaused)
     {
         var hasFailed = false;
         await using (var d = await Deployment.StartAsync(workers: 1, worker => worker.Before = builder => Watch(builder.Logging)))
         {
-            await d.Cluster.KillAsync(d.Workers[0].Name);
+            await (isPaused ? d.Cluster.PauseAsync(d.Workers[0].Name) : d.Cluster.KillAsync(d.Workers[0].Name));
         }
 
         Assert.False(hasFailed);
