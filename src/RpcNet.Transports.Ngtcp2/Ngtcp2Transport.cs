@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Transports.Ngtcp2.Internal.Endpoints;
+using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
 namespace RpcNet.Transports.Ngtcp2;
@@ -9,8 +10,8 @@ namespace RpcNet.Transports.Ngtcp2;
 /// <summary>The QUIC engine for Linux, over libngtcp2 and GnuTLS.</summary>
 /// <remarks>
 /// <para>
-/// Each listener has <see cref="Ngtcp2TransportOptions.IoThreads"/> threads for socket I/O and the protocol, and the outgoing connections
-/// of a transport share as many others. The threads end with the last connection. The application's continuations run on its
+/// Each listener has threads for socket I/O and the protocol (<see cref="Ngtcp2TransportOptions.IoThreads"/>), and the outgoing connections
+/// of a transport share others. The threads end with the last connection. The application's continuations run on its
 /// synchronization context, or on the thread pool.
 /// </para>
 /// <para>
@@ -67,8 +68,8 @@ public sealed class Ngtcp2Transport : ITransport
     /// <inheritdoc/>
     public bool CompletesOnCallersContext => true;
 
-    /// <summary>Whether the I/O thread of outgoing connections runs.</summary>
-    internal bool HasClientThread => _client.HasThread;
+    /// <summary>The I/O threads of outgoing connections; null while there are none.</summary>
+    internal LoopGroup? ClientLoops => _client.Loops;
 
     /// <inheritdoc/>
     public ValueTask<ITransportListener> ListenAsync(

@@ -46,14 +46,13 @@ public sealed class Ngtcp2TransportOptions
     public Ngtcp2CongestionControl CongestionControl { get; init; }
 
     /// <summary>
-    /// The number of I/O threads of each listener, and of all outgoing connections together. A connection stays on one thread, and the
-    /// kernel distributes a listener's clients over the threads by address. Several threads help where packets keep more than one
-    /// processor busy. With few clients, some threads may stay idle. <see cref="MaxHalfOpenConnections"/> and
-    /// <see cref="RetryThreshold"/> apply to each thread.
+    /// The number of I/O threads of each listener, and of all outgoing connections together. With 0, there's one thread, and under load up
+    /// to one for each processor. With another number, each connection stays on its thread, and <see cref="MaxHalfOpenConnections"/> and
+    /// <see cref="RetryThreshold"/> count once for each thread.
     /// </summary>
-    /// <value>Default 1; 1 … 64.</value>
-    [AllowedRange(1, 64)]
-    public int IoThreads { get; init; } = 1;
+    /// <value>Default 0; 0 … 64.</value>
+    [AllowedRange(0, 64)]
+    public int IoThreads { get; init; }
 
     /// <summary>
     /// How long an I/O thread polls for packets after stream data was received or acknowledged, before it sleeps. On a short path the
@@ -159,6 +158,17 @@ public sealed class Ngtcp2TransportOptions
     /// <summary>Whether one system call sends many packets (UDP_SEGMENT), if the network device supports it.</summary>
     /// <value>Default true.</value>
     public bool SegmentationOffload { get; init; } = true;
+
+    /// <summary>The number of processors that the threads can use.</summary>
+    internal int Processors { get; init; } = Environment.ProcessorCount;
+
+    /// <summary>False for tests that move the connections themselves.</summary>
+    internal bool Balances { get; init; } = true;
+
+    internal int MaxIoThreads => IoThreads == 0 ? Processors : IoThreads;
+
+    /// <summary>Whether the number of I/O threads changes with the load.</summary>
+    internal bool FollowsLoad => IoThreads == 0 && Processors > 1;
 
     internal int NativeCongestionControl => CongestionControl switch
     {

@@ -70,12 +70,12 @@ public sealed class RpcNetTransportOptions
     public int StreamReceiveWindow { get; set; } = 1 << 20;
 
     /// <summary>
-    /// I/O threads of each listener, and again of all outgoing connections together. Raise it on a machine with idle cores whose one I/O thread
-    /// is always busy. Only the ngtcp2 engine has it.
+    /// I/O threads of each listener, and again of all outgoing connections together. With 0, there's one thread, and under load
+    /// up to one for each processor. Only the ngtcp2 engine has it.
     /// </summary>
-    /// <value>1 … 64; default 1.</value>
-    [AllowedRange(1, 64)]
-    public int IoThreads { get; set; } = 1;
+    /// <value>0 … 64; default 0.</value>
+    [AllowedRange(0, 64)]
+    public int IoThreads { get; set; }
 
     /// <summary>
     /// Whether ngtcp2's I/O threads run the handlers of small unary calls, and the code that awaits their answers, as long as they're short.
@@ -119,7 +119,7 @@ public sealed class RpcNetTransportOptions
     /// <summary>Names and values of the settings that differ from their defaults, and that an engine other than ngtcp2 lacks.</summary>
     internal IEnumerable<string> ListUnsupported(RpcTransportEngine engine)
     {
-        if (IoThreads != 1)
+        if (IoThreads > 1)
         {
             yield return $"{nameof(IoThreads)} = '{IoThreads}'";
         }

@@ -10,7 +10,7 @@ public sealed class RpcNetOptionsRulesTests
         { "RpcNet:Transport:Engine = '7': must be Auto, SystemNetQuic, Ngtcp2 or Tcp.", o => o.Transport.Engine = (RpcTransportEngine)7 },
         { "RpcNet:Transport:IdleTimeout = '02:00:00': must be from", o => o.Transport.IdleTimeout = TimeSpan.FromHours(2) },
         { "RpcNet:Transport:StreamReceiveWindow = '1': must be from 16384 to 1073741824.", o => o.Transport.StreamReceiveWindow = 1 },
-        { "RpcNet:Transport:IoThreads = '65': must be from 1 to 64.", o => o.Transport.IoThreads = 65 },
+        { "RpcNet:Transport:IoThreads = '65': must be from 0 to 64.", o => o.Transport.IoThreads = 65 },
         { "RpcNet:Certificates:KeyPath = 'k': needs RpcNet:Certificates:Path", o => o.Certificates.KeyPath = "k" },
         { "RpcNet:Certificates:Subject = 's': contradicts RpcNet:Certificates:Path", o => (o.Certificates.Path, o.Certificates.Subject) = ("a", "s") },
         { "RpcNet:Certificates:Names:a.test: needs Path, Subject, Thumbprint or TrustedCaPath.", o => o.Certificates.Names["a.test"] = new() },

@@ -30,7 +30,7 @@ public sealed class SchemaTests
     [Theory]
     [InlineData("""{"RpcNet":{"Listen":{"Address":"127.0.0.1:1"},"Transport":{"IoThreads":7}}}""", null)]
     [InlineData("""{"RpcNet":{"Servers":{"internal":{"Address":"127.0.0.1:2"}}}}""", null)]
-    [InlineData("""{"RpcNet":{"Transport":{"IoThreads":0}}}""", "$.RpcNet.Transport.IoThreads: minimum")]
+    [InlineData("""{"RpcNet":{"Transport":{"IoThreads":-1}}}""", "$.RpcNet.Transport.IoThreads: minimum")]
     [InlineData("""{"RpcNet":{"Transport":{"IoThreads":65}}}""", "$.RpcNet.Transport.IoThreads: maximum")]
     [InlineData("""{"RpcNet":{"Listn":{}}}""", "$.RpcNet.Listn: additionalProperties")]
     [InlineData("""{"RpcNet":{"Transport":{"Engine":"Carrier"}}}""", "$.RpcNet.Transport.Engine: enum")]

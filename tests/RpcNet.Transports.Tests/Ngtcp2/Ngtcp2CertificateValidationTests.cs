@@ -42,12 +42,12 @@ public sealed class Ngtcp2CertificateValidationTests : IDisposable
         };
         var connecting = Assert.ThrowsAsync<TransportException>(() => pair.Transport.ConnectAsync(options).AsTask());
         Assert.True(await _validating.WaitAsync(s_limit));
-        Assert.Equal(1, listener.HalfOpen);
+        Assert.Equal(1, listener.Handshakes.HalfOpen);
         var failure = await connecting.WaitAsync(s_limit);
 
         Assert.Equal(TransportError.ConnectionRefused, failure.Error);
         using var limit = new CancellationTokenSource(s_limit);
-        await Eventually.True(() => listener.HalfOpen <= 0, limit.Token);
+        await Eventually.True(() => listener.Handshakes.HalfOpen <= 0, limit.Token);
 
         // A result that comes later has no effect.
         var accepting = pair.Listener.AcceptAsync(limit.Token).AsTask();
@@ -55,7 +55,7 @@ public sealed class Ngtcp2CertificateValidationTests : IDisposable
         await using var client = await pair.Transport.ConnectAsync(options, limit.Token);
         await using var server = await accepting;
         await Ngtcp2PacketTests.EchoAsync(client, server).WaitAsync(s_limit);
-        Assert.Equal(0, listener.HalfOpen);
+        Assert.Equal(0, listener.Handshakes.HalfOpen);
     }
 
     private static async Task<Ngtcp2Pair> StartAsync(PeerCertificateValidator validate) =>

@@ -20,7 +20,7 @@ public sealed class Ngtcp2EngineTests
         { "SecretKey", new Ngtcp2TransportOptions { SecretKey = new byte[31] } },
         { "BusyPoll", new Ngtcp2TransportOptions { BusyPoll = TimeSpan.FromMilliseconds(2) } },
         { "BusyPoll", new Ngtcp2TransportOptions { BusyPoll = TimeSpan.FromTicks(-1) } },
-        { "IoThreads", new Ngtcp2TransportOptions { IoThreads = 0 } },
+        { "IoThreads", new Ngtcp2TransportOptions { IoThreads = -1 } },
     };
 
     [Theory]
@@ -122,14 +122,14 @@ public sealed class Ngtcp2EngineTests
 
         var made = ClientThreads().Except(before).ToList();
         Assert.NotEmpty(made);
-        Assert.True(transport.HasClientThread);
+        Assert.NotNull(transport.ClientLoops);
         foreach (var client in clients)
         {
             await client.DisposeAsync();
         }
 
         using var limit = new CancellationTokenSource(s_limit);
-        await Eventually.True(() => !transport.HasClientThread, limit.Token);
+        await Eventually.True(() => transport.ClientLoops is null, limit.Token);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class Ngtcp2HandshakeTests
         using var limit = new CancellationTokenSource(s_limit);
         while (most < Bound || proxy.ToTargetStatistics.Received < 40)
         {
-            most = Math.Max(most, listener.HalfOpen);
+            most = Math.Max(most, listener.Handshakes.HalfOpen);
             await Task.Delay(1, limit.Token);
         }
 
@@ -39,7 +39,7 @@ public sealed class Ngtcp2HandshakeTests
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connect);
         }
 
-        await Eventually.True(() => listener.HalfOpen <= 0, limit.Token);
+        await Eventually.True(() => listener.Handshakes.HalfOpen <= 0, limit.Token);
 
         var (client, server) = await pair.ConnectAsync().WaitAsync(s_limit);
         await Ngtcp2PacketTests.EchoAsync(client, server);
@@ -67,7 +67,7 @@ public sealed class Ngtcp2HandshakeTests
         using var limit = new CancellationTokenSource(s_limit);
         while (most < Bound / 2 || proxy.ToTargetStatistics.Received < 40)
         {
-            most = Math.Max(most, listener.HalfOpen);
+            most = Math.Max(most, listener.Handshakes.HalfOpen);
             await Task.Delay(1, limit.Token);
         }
 

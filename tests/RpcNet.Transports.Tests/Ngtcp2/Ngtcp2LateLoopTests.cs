@@ -23,7 +23,7 @@ public sealed class Ngtcp2LateLoopTests
     {
         Assert.SkipUnless(Ngtcp2Transport.IsSupported, Ngtcp2Transport.UnsupportedReason ?? "");
         var clock = new AheadClock();
-        await using var listener = await new Ngtcp2Transport(timeProvider: clock).ListenAsync(new TransportListenerOptions
+        await using var listener = await new Ngtcp2Transport(new() { IoThreads = 1 }, timeProvider: clock).ListenAsync(new TransportListenerOptions
         {
             ApplicationProtocols = [Ngtcp2Pair.Protocol],
             EndPoint = Ngtcp2Pair.ListenerOptions().EndPoint,

@@ -33,86 +33,6 @@ public sealed class Ngtcp2ThreadsTests
     }
 
     [Fact]
-    public async Task Rebinding_ToAnAddressOfAnotherThread_PacketsFindTheirConnection()
-    {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: s_four);
-        await using var proxy = new UdpFaultProxy(pair.Listener.LocalEndPoint);
-        var (client, server) = await pair.ConnectAsync(Ngtcp2Pair.ConnectOptions(proxy.EndPoint)).WaitAsync(s_limit);
-        var listener = (Listener)pair.Listener;
-        Assert.Equal(0, listener.ForwardedPackets);
-
-        // Each new port belongs to another thread with a probability of 3/4.
-        for (var i = 0; listener.ForwardedPackets == 0; i++)
-        {
-            Assert.True(i < 50, "no address fell on another thread");
-            proxy.Rebind();
-            for (var j = 0; j < 5; j++)
-            {
-                await Ngtcp2PacketTests.EchoAsync(client, server);
-            }
-        }
-
-        for (var i = 0; i < 20; i++)
-        {
-            await Ngtcp2PacketTests.EchoAsync(client, server);
-        }
-
-        Assert.False(server.Closed.IsCompleted);
-    }
-
-    [Fact]
-    public async Task Packets_ForABusyThread_AreLimited()
-    {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: s_four);
-        var (_, server) = await pair.ConnectAsync().WaitAsync(s_limit);
-        var loop = ((Connection)server).Loop;
-        var ports = ((Listener)pair.Listener).Ports;
-        var busy = Array.FindIndex([.. ports], port => port.Loop == loop);
-        using var release = new ManualResetEventSlim();
-        loop.Post(() => release.Wait(s_limit));
-        try
-        {
-            // A short header with a connection ID of the busy thread. Some of the packets arrive on that thread's own socket.
-            var packet = new byte[100];
-            packet[0] = 0x40;
-            packet[1] = (byte)busy;
-            var sockets = Enumerable.Range(0, 16).Select(_ => Client(pair.Listener.LocalEndPoint)).ToArray();
-            for (var i = 0; i < 1000; i++)
-            {
-                foreach (var socket in sockets)
-                {
-                    await socket.SendAsync(packet);
-                }
-
-                Assert.InRange(ports[busy].PendingPackets, 0, 1025);
-            }
-
-            Assert.True(ports[busy].PendingPackets > 0, "nothing fell on another thread");
-            foreach (var socket in sockets)
-            {
-                socket.Dispose();
-            }
-        }
-        finally
-        {
-            release.Set();
-        }
-
-        using var limit = new CancellationTokenSource(s_limit);
-        while (ports[busy].PendingPackets != 0)
-        {
-            await Task.Delay(1, limit.Token);
-        }
-
-        static UdpClient Client(IPEndPoint target)
-        {
-            var client = new UdpClient();
-            client.Connect(target);
-            return client;
-        }
-    }
-
-    [Fact]
     public async Task Listener_Disposed_PortIsFreeAndAnotherTakesIt()
     {
         var first = await Ngtcp2Pair.StartAsync(engine: s_four);
@@ -158,13 +78,13 @@ public sealed class Ngtcp2ThreadsTests
     public void Mark_AnyByte_LeadsBackToItsThread()
     {
         Assert.SkipUnless(Ngtcp2Transport.IsSupported, Ngtcp2Transport.UnsupportedReason ?? "");
-        foreach (var count in (int[])[1, 2, 3, 7, 64])
+        foreach (var count in (int[])[1, 2, 3, 7, 64, 256])
         {
             for (var random = 0; random <= byte.MaxValue; random++)
             {
                 for (var index = 0; index < count; index++)
                 {
-                    Assert.Equal(index, PortGroup.Mark((byte)random, index, count) % count);
+                    Assert.Equal(index, PacketSteering.ShardOf([0x40, PacketSteering.Mark((byte)random, index, count), .. new byte[20]], count));
                 }
             }
         }

@@ -12,7 +12,8 @@ public sealed unsafe class SendBufferTests
     [InlineData(Chunk.Size - 1)]
     public void Gather_LargestPacket_IsInAsManyChunksAsLibngtcp2Frees(int alreadySent)
     {
-        var pool = new ChunkAccount(new ChunkPool(), MemoryBudget.Create(limit: null));
+        var chunks = new ChunkPool();
+        var pool = new ChunkAccount(() => chunks, MemoryBudget.Create(limit: null));
         var buffer = default(SendBuffer);
         buffer.Append(new byte[alreadySent + (2 * SendBuffer.MaxPayload)], pool);
         buffer.MarkSent(alreadySent);
@@ -28,7 +29,8 @@ public sealed unsafe class SendBufferTests
     public void SendBuffer_RandomWritesSendsAndAcks_KeepsOrderAndAddress()
     {
         var random = new Random(5);
-        var pool = new ChunkAccount(new ChunkPool(), MemoryBudget.Create(limit: null));
+        var chunks = new ChunkPool();
+        var pool = new ChunkAccount(() => chunks, MemoryBudget.Create(limit: null));
         var buffer = default(SendBuffer);
         var written = new List<byte>();
         var sent = new List<(nint Address, byte Value)>();

@@ -41,14 +41,16 @@ internal sealed class ChunkPool
     private const int Spares = 8;
 
     /// <summary>16 MiB, or less in a small container.</summary>
-    private static readonly long Retained = Math.Min(2048, Spares + (MemoryBudget.Process.Limit / 16 / Chunk.Size));
+    private readonly long _retained;
 
     private readonly Lock _gate = new();
     private Chunk? _free;
     private int _count;
 
-    public ChunkPool()
+    /// <param name="sharers">The number of pools that together may keep a sixteenth of the memory budget.</param>
+    public ChunkPool(int sharers = 1)
     {
+        _retained = Math.Min(2048, Spares + (MemoryBudget.Process.Limit / 16 / sharers / Chunk.Size));
         try
         {
             for (var i = 0; i < Spares; i++)
@@ -95,7 +97,7 @@ internal sealed class ChunkPool
 
         lock (_gate)
         {
-            if (_count < Retained)
+            if (_count < _retained)
             {
                 chunk.Next = _free;
                 _free = chunk;

@@ -3,13 +3,15 @@ using RpcNet.Memory;
 namespace RpcNet.Transports.Ngtcp2.Internal.Buffers;
 
 /// <summary>Rents the chunks of one connection, and counts them against the memory budget until it's disposed.</summary>
-internal sealed class ChunkAccount(ChunkPool pool, MemoryBudget budget) : IDisposable
+/// <param name="pool">Returns the pool of the connection's current loop. A chunk may go back to another pool than it came from.</param>
+/// <param name="budget">The memory budget.</param>
+internal sealed class ChunkAccount(Func<ChunkPool> pool, MemoryBudget budget) : IDisposable
 {
     private readonly MemoryAccount _memory = new(budget);
 
     public Chunk Rent()
     {
-        var chunk = pool.Rent();
+        var chunk = pool().Rent();
         _memory.Add(Chunk.Size);
         return chunk;
     }
@@ -17,7 +19,7 @@ internal sealed class ChunkAccount(ChunkPool pool, MemoryBudget budget) : IDispo
     public void Return(Chunk chunk)
     {
         _memory.Add(-Chunk.Size);
-        pool.Return(chunk);
+        pool().Return(chunk);
     }
 
     public void Dispose() => _memory.Dispose();

@@ -22,7 +22,6 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     // In nanoseconds. Each failed allocation costs a full garbage collection.
     private const ulong AbortRetryDelay = 100_000_000;
 
-    private readonly ConnectionOwner _owner;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PeerCertificates? _peerCertificates;
     private OutOfMemoryException? _abortCause;
@@ -30,24 +29,24 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     private bool _isHalfOpen;
 
     public Connection(
-        EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, TransportConnectionOptions options, in SockAddr local,
+        Shard shard, UdpSocket? socket, ConnectionOwner owner, TransportConnectionOptions options, in SockAddr local,
         in SockAddr remote, string? targetHost)
+        : base(shard)
     {
-        Loop = loop;
         Options = options;
         IsServer = options is TransportListenerOptions;
-        _owner = owner;
+        Owner = owner;
         _isHalfOpen = IsServer;
-        Native = new NativeConnection(loop);
+        Native = new NativeConnection(shard);
         Path = new ConnectionPath(this, owner, socket, in local, in remote);
-        MaxPayload = loop.Options.MaxUdpPayloadSizeTo(RemoteEndPoint.Address);
+        MaxPayload = Loop.Options.MaxUdpPayloadSizeTo(RemoteEndPoint.Address);
         Handshake = new Handshake(this, owner, targetHost);
         Closer = new ConnectionCloser(this);
         LocalIds = new LocalConnectionIds(this, owner);
         PeerIds = new PeerConnectionIds(Native);
-        Chunks = new ChunkAccount(loop.Chunks, options.Memory);
-        FlowControl = new FlowControl(loop, Native, options);
-        Scheduler = new SendScheduler(loop, Native);
+        Chunks = new ChunkAccount(() => Loop.Chunks, options.Memory);
+        FlowControl = new FlowControl(shard, Native, options);
+        Scheduler = new SendScheduler(shard, Native);
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);
         KeepAlive = new KeepAlive(this);
@@ -57,7 +56,9 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         LostStreams = new LostStreams(this);
     }
 
-    public EndpointLoop Loop { get; }
+    public ConnectionOwner Owner { get; }
+
+    public override UdpSocket? OwnSocket => Path.OwnSocket;
 
     public ChunkAccount Chunks { get; }
 
@@ -70,6 +71,9 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
 
     /// <summary>How a listener's client has proved its address.</summary>
     public AddressProof Proof { get; init; }
+
+    /// <summary>The address that the client has proved, if any.</summary>
+    public IPAddress? ProvenAddress { get; set; }
 
     public NativeConnection Native { get; }
 
@@ -192,7 +196,8 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     /// <exception cref="TransportException">libngtcp2 refused. The connection is freed.</exception>
     public unsafe void Start(TlsSession session, NgCid* dcid, NgCid* scid, uint version, NgSettings* settings, NgTransportParams* parameters)
     {
-        Loop.AddConnection();
+        Loop.AddConnection(this);
+        Owner.OnStarted();
         SockAddr local = Path.Local, remote = Path.Remote;
         var path = ConnectionPath.Of(&local, &remote);
         Handshake.Use(session);
@@ -360,7 +365,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         if (!IsServer && Handshake.IsPeerAccepted)
         {
             // Not now: the connection may not be used before the callback returns.
-            Loop.Post(Establish);
+            Shard.Post(Establish);
         }
     }
 
@@ -376,7 +381,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     {
         EndHalfOpen();
         Streams.Fail(reason);
-        _owner.OnFinished(this, reason, IsEstablished);
+        Owner.OnFinished(this, reason, IsEstablished);
         _ready.TrySetException(reason);
         _ = _ready.Task.Exception;
     }
@@ -399,7 +404,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         Chunks.Dispose();
         FlowControl.Budget.Close();
         Handshake.Free();
-        _owner.OnFreed(this, Path.Socket);
+        Owner.OnFreed(this);
     }
 
     private unsafe void ReadPacket(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
@@ -441,6 +446,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
             KeepAlive.EndStall();
         }
 
+        Shard.Packets++;
         Sender.OnReceived(length);
         Handshake.FreeSessionIfDone();
         Streams.ReportStopped();
@@ -468,7 +474,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
 
         // Before the application gets the connection, since it looks at the task.
         _ready.TrySetResult();
-        if (_owner.OnEstablished(this))
+        if (Owner.OnEstablished(this))
         {
             Loop.ScheduleWrite(this);
             return;
@@ -484,7 +490,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         if (_isHalfOpen)
         {
             _isHalfOpen = false;
-            _owner.OnHandshakeEnded(this);
+            Owner.OnHandshakeEnded(this);
         }
     }
 }

@@ -21,11 +21,11 @@ internal static unsafe class ConnectionFactory
 
     /// <summary>Starts a client's handshake.</summary>
     public static Connection Connect(
-        EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, ResumptionCache cache, TransportConnectOptions options,
+        Shard shard, UdpSocket socket, ConnectionOwner owner, ResumptionCache cache, TransportConnectOptions options,
         in SockAddr remote, string targetHost)
     {
-        loop.AssertOwned();
-        var connection = new Connection(loop, socket, owner, options, in socket.Local, in remote, targetHost);
+        shard.Loop.AssertOwned();
+        var connection = new Connection(shard, socket, owner, options, in socket.Local, in remote, targetHost);
         NgCid dcid, scid;
         ConnectionIds.Fill(&dcid, ConnectionIds.Length);
         ConnectionIds.Fill(&scid, ConnectionIds.Length);
@@ -51,13 +51,12 @@ internal static unsafe class ConnectionFactory
             connection.Start(session, &dcid, &scid, NgApi.ProtocolVersion1, &settings, &parameters);
         }
 
-        loop.ScheduleWrite(connection);
+        shard.Loop.ScheduleWrite(connection);
         return connection;
     }
 
     /// <summary>Creates a listener's connection. The caller then passes the client's packet to <see cref="Connection.Receive"/>.</summary>
-    /// <param name="loop">The loop whose thread this is.</param>
-    /// <param name="socket">The listener's socket.</param>
+    /// <param name="shard">The shard of the packet.</param>
     /// <param name="owner">The listener.</param>
     /// <param name="ticketKeys">What session tickets are encrypted with; null issues none.</param>
     /// <param name="options">The listener's options.</param>
@@ -67,13 +66,13 @@ internal static unsafe class ConnectionFactory
     /// <param name="proof">How the client has proved its address.</param>
     /// <param name="originalDcid">The connection ID that the client chose before a Retry.</param>
     public static Connection Accept(
-        EndpointLoop loop, UdpSocket socket, ConnectionOwner owner, TicketKeys? ticketKeys, TransportListenerOptions options,
+        Shard shard, ConnectionOwner owner, TicketKeys? ticketKeys, TransportListenerOptions options,
         in SockAddr local, in SockAddr remote, NgPacketHeader* header, AddressProof proof, NgCid* originalDcid)
     {
-        loop.AssertOwned();
-        var connection = new Connection(loop, socket, owner, options, in local, in remote, targetHost: null) { Proof = proof };
+        shard.Loop.AssertOwned();
+        var connection = new Connection(shard, socket: null, owner, options, in local, in remote, targetHost: null) { Proof = proof };
         NgCid scid;
-        owner.NewId(&scid);
+        owner.NewId(&scid, connection);
         var session = TlsSession.CreateServer(options, ticketKeys);
         var settings = Settings(connection);
         var parameters = TransportParams(connection);

@@ -5,8 +5,8 @@ using RpcNet.Transports.Ngtcp2.Internal.Native;
 namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 
 /// <summary>
-/// Where a connection belongs: to a listener or to the client's endpoint. The connection calls it on the I/O thread; an implementation
-/// must not call back into the connection.
+/// Where a connection belongs: to a listener or to the client's endpoint. The connection calls it on its I/O thread, so several threads
+/// may call at once. An implementation must not call back into the connection.
 /// </summary>
 internal abstract unsafe class ConnectionOwner
 {
@@ -14,14 +14,14 @@ internal abstract unsafe class ConnectionOwner
     public abstract ReadOnlySpan<byte> ResetKey { get; }
 
     /// <summary>Creates a connection ID.</summary>
-    public virtual void NewId(NgCid* id) => ConnectionIds.Fill(id, ConnectionIds.Length);
+    public virtual void NewId(NgCid* id, Connection connection) => ConnectionIds.Fill(id, ConnectionIds.Length);
 
     /// <summary>Packets with this connection ID belong to the connection.</summary>
     public virtual void AddRoute(CidKey id, Connection connection)
     {
     }
 
-    public virtual void RemoveRoute(CidKey id)
+    public virtual void RemoveRoute(CidKey id, Connection connection)
     {
     }
 
@@ -33,6 +33,11 @@ internal abstract unsafe class ConnectionOwner
 
     /// <summary>Opens another socket to the peer; null when that fails.</summary>
     public virtual UdpSocket? OpenSocket(IPEndPoint remote, IPacketSink sink) => null;
+
+    /// <summary>A connection exists now. <see cref="OnFreed"/> follows once for it.</summary>
+    public virtual void OnStarted()
+    {
+    }
 
     /// <summary>The connection is no longer half-open. Called once for each connection of a listener.</summary>
     public virtual void OnHandshakeEnded(Connection connection)
@@ -46,6 +51,6 @@ internal abstract unsafe class ConnectionOwner
     /// <summary>The connection has ended. It may still answer late packets.</summary>
     public abstract void OnFinished(Connection connection, TransportException reason, bool wasEstablished);
 
-    /// <summary>Nothing of the connection is left, and the socket may be closed.</summary>
-    public abstract void OnFreed(Connection connection, UdpSocket socket);
+    /// <summary>Nothing of the connection is left, and its own socket may be closed.</summary>
+    public abstract void OnFreed(Connection connection);
 }

@@ -20,18 +20,21 @@ internal sealed unsafe class ConnectionPath
     private SockAddr _remote;
     private ulong _nextMigrationAt;
 
-    public ConnectionPath(Connection connection, ConnectionOwner owner, UdpSocket socket, in SockAddr local, in SockAddr remote)
+    public ConnectionPath(Connection connection, ConnectionOwner owner, UdpSocket? socket, in SockAddr local, in SockAddr remote)
     {
         _connection = connection;
         _owner = owner;
         _local = local;
         _remote = remote;
-        Socket = socket;
+        OwnSocket = socket;
         LocalEndPoint = local.ToEndPoint();
         RemoteEndPoint = remote.ToEndPoint();
     }
 
-    public UdpSocket Socket { get; private set; }
+    /// <summary>A client's socket; null for a listener's connection.</summary>
+    public UdpSocket? OwnSocket { get; private set; }
+
+    public UdpSocket Socket => OwnSocket ?? _connection.Loop.ListeningSocket!;
 
     public ref readonly SockAddr Local => ref _local;
 
@@ -82,7 +85,7 @@ internal sealed unsafe class ConnectionPath
         {
             if (error is LibC.ErrNo_ConnRefused or LibC.ErrNo_HostUnreach or LibC.ErrNo_NetUnreach)
             {
-                _connection.Loop.Post(() => EndRefusedHandshake(error));
+                _connection.Shard.Post(() => EndRefusedHandshake(error));
             }
         }
         else if (_connection.State == ConnectionState.Established && error == LibC.ErrNo_ConnRefused)
@@ -93,7 +96,7 @@ internal sealed unsafe class ConnectionPath
             && error is LibC.ErrNo_AddrNotAvail or LibC.ErrNo_NetDown or LibC.ErrNo_NetUnreach)
         {
             _nextMigrationAt = _connection.Loop.Now + MigrationInterval;
-            _connection.Loop.Post(() => Migrate());
+            _connection.Shard.Post(() => Migrate());
         }
     }
 
@@ -122,7 +125,7 @@ internal sealed unsafe class ConnectionPath
 
         loop.AddSocket(next);
         loop.RemoveSocket(Socket);
-        Socket = next;
+        OwnSocket = next;
         _local = local;
         LocalEndPoint = local.ToEndPoint();
         loop.ScheduleWrite(_connection);

@@ -13,7 +13,7 @@ internal sealed unsafe class LocalConnectionIds(Connection connection, Connectio
     /// <summary>Creates an ID with its stateless reset token of 16 bytes.</summary>
     public void Create(NgCid* id, byte* resetToken)
     {
-        owner.NewId(id);
+        owner.NewId(id, connection);
         WriteResetToken(id, resetToken);
         Add(CidKey.From(id));
     }
@@ -30,14 +30,14 @@ internal sealed unsafe class LocalConnectionIds(Connection connection, Connectio
     public void Remove(CidKey id)
     {
         _ids.Remove(id);
-        owner.RemoveRoute(id);
+        owner.RemoveRoute(id, connection);
     }
 
     public void Clear()
     {
         foreach (var id in _ids)
         {
-            owner.RemoveRoute(id);
+            owner.RemoveRoute(id, connection);
         }
 
         _ids.Clear();

@@ -8,7 +8,7 @@ using RpcNet.Transports.Ngtcp2.Internal.Tls;
 namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 
 /// <summary>
-/// The outgoing connections of a transport. An I/O thread starts with its first connection and ends after its last one. Every connection
+/// The outgoing connections of a transport. Their I/O threads exist from the first connection to the last. Every connection
 /// has a connected socket, so that the kernel reports a port that nobody listens on.
 /// </summary>
 internal sealed class ClientEndpoint : ConnectionOwner
@@ -20,7 +20,6 @@ internal sealed class ClientEndpoint : ConnectionOwner
     private readonly byte[] _secret;
     private readonly ILogger _logger;
     private readonly TimeProvider _timeProvider;
-    private readonly Worker[] _workers;
 
     public ClientEndpoint(Ngtcp2TransportOptions engine, byte[] secret, ILogger logger, TimeProvider timeProvider)
     {
@@ -28,7 +27,6 @@ internal sealed class ClientEndpoint : ConnectionOwner
         _secret = secret;
         _logger = logger;
         _timeProvider = timeProvider;
-        _workers = [.. Enumerable.Range(0, engine.IoThreads).Select(static _ => new Worker())];
         Resumption = new ResumptionCache(engine.ResumptionCacheSize);
     }
 
@@ -37,16 +35,8 @@ internal sealed class ClientEndpoint : ConnectionOwner
 
     public override ReadOnlySpan<byte> ResetKey => _secret;
 
-    public bool HasThread
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return Array.Exists(_workers, static worker => worker.Loop is not null);
-            }
-        }
-    }
+    /// <summary>The I/O threads; null while there's no connection.</summary>
+    public LoopGroup? Loops { get; private set; }
 
     public async Task<ITransportConnection> ConnectAsync(TransportConnectOptions options, CancellationToken cancellationToken)
     {
@@ -101,19 +91,19 @@ internal sealed class ClientEndpoint : ConnectionOwner
     {
     }
 
-    public override void OnFreed(Connection connection, UdpSocket socket)
+    public override void OnFreed(Connection connection)
     {
-        connection.Loop.RemoveSocket(socket);
-        Release(connection.Loop);
+        connection.Loop.RemoveSocket(connection.Path.Socket);
+        Release(connection.Shard);
     }
 
     private async Task<Connection> AttemptAsync(
         Attempt attempt, TransportConnectOptions options, IPEndPoint remote, string host, long start, CancellationToken cancellationToken)
     {
         var sink = new Sink();
-        var loop = Acquire();
+        var shard = Acquire();
         var started = new TaskCompletionSource<Connection>(TaskCreationOptions.RunContinuationsAsynchronously);
-        loop.Post(() => Start(loop, sink, options, remote, host, started));
+        shard.Post(() => Start(shard, sink, options, remote, host, started));
         var connection = await started.Task.ConfigureAwait(false);
         attempt.Connection = connection;
         try
@@ -139,15 +129,15 @@ internal sealed class ClientEndpoint : ConnectionOwner
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
     private void Start(
-        EndpointLoop loop, Sink sink, TransportConnectOptions options, IPEndPoint remote, string host,
+        Shard shard, Sink sink, TransportConnectOptions options, IPEndPoint remote, string host,
         TaskCompletionSource<Connection> started)
     {
         UdpSocket? socket = null;
         try
         {
             socket = UdpSocket.Connect(remote, sink, _engine);
-            loop.AddSocket(socket);
-            sink.Connection = ConnectionFactory.Connect(loop, socket, this, Resumption, options, SockAddr.From(remote), host);
+            shard.Loop.AddSocket(socket);
+            sink.Connection = ConnectionFactory.Connect(shard, socket, this, Resumption, options, SockAddr.From(remote), host);
             started.SetResult(sink.Connection);
         }
 #pragma warning disable CA1031 // The exception belongs to the caller. The I/O thread serves other connections too.
@@ -159,64 +149,36 @@ internal sealed class ClientEndpoint : ConnectionOwner
             {
                 if (socket is not null)
                 {
-                    loop.RemoveSocket(socket);
+                    shard.Loop.RemoveSocket(socket);
                 }
 
-                Release(loop);
+                Release(shard);
             }
 
             started.SetException(e);
         }
     }
 
-    // The thread with the fewest connections.
-    private EndpointLoop Acquire()
+    private Shard Acquire()
     {
         lock (_gate)
         {
-            var worker = _workers.MinBy(static w => w.Users)!;
-            if (worker.Loop is null)
+            Loops ??= new LoopGroup("ngtcp2 client", _engine, _logger, _timeProvider);
+            return Loops.Add(static loop => new Shard(loop));
+        }
+    }
+
+    private void Release(Shard shard)
+    {
+        lock (_gate)
+        {
+            var loops = Loops!;
+            if (loops.Remove(shard) == 0)
             {
-                worker.Loop = new EndpointLoop("ngtcp2 client", _engine, _logger, _timeProvider, MayEnd);
-                worker.Loop.Start();
+                Loops = null;
+                loops.Stop();
             }
-
-            worker.Users++;
-            return worker.Loop;
         }
-    }
-
-    private void Release(EndpointLoop loop)
-    {
-        lock (_gate)
-        {
-            Array.Find(_workers, worker => worker.Loop == loop)!.Users--;
-        }
-    }
-
-    private bool MayEnd(EndpointLoop loop)
-    {
-        lock (_gate)
-        {
-            if (Array.Find(_workers, worker => worker.Loop == loop) is { } worker)
-            {
-                if (worker.Users > 0)
-                {
-                    return false;
-                }
-
-                worker.Loop = null;
-            }
-
-            return true;
-        }
-    }
-
-    private sealed class Worker
-    {
-        public EndpointLoop? Loop { get; set; }
-
-        public int Users { get; set; }
     }
 
     private sealed class Attempt

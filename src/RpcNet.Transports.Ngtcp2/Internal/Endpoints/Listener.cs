@@ -1,16 +1,16 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using RpcNet.Transports.Ngtcp2.Internal.Connections;
+using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 using RpcNet.Transports.Ngtcp2.Internal.Tls;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 
-/// <summary>Accepts connections at one address. Each I/O thread has a <see cref="ListenerShard"/> with its connections.</summary>
-internal sealed class Listener : ITransportListener
+/// <summary>Accepts connections at one address.</summary>
+internal sealed class Listener : ConnectionOwner, ITransportListener
 {
-    private readonly PortGroup _group;
-    private readonly ListenerShard[] _shards;
+    private readonly byte[] _secret;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _disposed;
 
@@ -20,11 +20,12 @@ internal sealed class Listener : ITransportListener
     {
         Options = options;
         Engine = engine;
-        Secret = secret;
+        _secret = secret;
         Logger = logger;
         TicketKeys = engine.SessionTickets ? new TicketKeys(ticketSecret) : null;
-        _group = PortGroup.Claim(options.EndPoint, engine, logger, timeProvider);
-        _shards = [.. _group.Ports.Select(port => new ListenerShard(this, port))];
+        Port = ListenerPort.Claim(options.EndPoint, engine, logger, timeProvider);
+        Handshakes = new HandshakeLimits(engine, Port.Loops.Clock);
+        Port.Listener = this;
         Ngtcp2Log.Listening(logger, LocalEndPoint, NativeLibraries.Version, NativeLibraries.Loaded?.Path);
     }
 
@@ -35,26 +36,21 @@ internal sealed class Listener : ITransportListener
     public ILogger Logger { get; }
 
     /// <summary>The secret from which stateless reset tokens and address tokens are derived.</summary>
-    public byte[] Secret { get; }
+    public override ReadOnlySpan<byte> ResetKey => _secret;
 
     /// <summary>The keys of session tickets; null if tickets are turned off.</summary>
     public TicketKeys? TicketKeys { get; }
 
-    public IPEndPoint LocalEndPoint => _group.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => Port.LocalEndPoint;
 
     public bool IsDisposed => Volatile.Read(ref _disposed) != 0;
 
     /// <summary>The established connections that the application hasn't accepted yet.</summary>
     public AcceptQueue<Connection> Accepted { get; } = new();
 
-    /// <summary>The approximate number of handshakes in progress.</summary>
-    public int HalfOpen => _shards.Sum(static shard => shard.HalfOpen);
+    public HandshakeLimits Handshakes { get; }
 
-    /// <summary>The sockets that share the address, one for each I/O thread.</summary>
-    public IReadOnlyList<ListenerPort> Ports => _group.Ports;
-
-    /// <summary>The number of packets that arrived on another thread than their connection's.</summary>
-    public long ForwardedPackets => _group.Ports.Sum(static port => port.ForwardedPackets);
+    public ListenerPort Port { get; }
 
     public async ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken = default) =>
         await Accepted.TakeAsync(cancellationToken).ConfigureAwait(false);
@@ -67,22 +63,106 @@ internal sealed class Listener : ITransportListener
             return;
         }
 
-        var untaken = Accepted.Close(Failures.Disposed("The listener"));
-        var closed = await Task.WhenAll(_shards.Select(shard => shard.CloseAsync(untaken))).ConfigureAwait(false);
+        Port.Listener = null;
+        var untaken = Accepted.Close(Failures.Disposed("The listener")).ToHashSet();
+        var keepsPort = false;
+        await ForEachConnectionAsync(connection =>
+        {
+            if (connection.Owner == this && !connection.IsEstablished)
+            {
+                connection.Closer.CloseWithTransportCode(Failures.Disposed("The listener"), QuicError.ConnectionRefused);
+            }
+            else if (untaken.Contains(connection))
+            {
+                connection.Closer.CloseWithApplicationCode(Failures.Disposed("The listener"), Options.DefaultCloseErrorCode);
+            }
+            else if (connection.IsLive || connection.Owner != this)
+            {
+                keepsPort = true;
+            }
+        }).ConfigureAwait(false);
 
         // Closed connections that still wait for late packets don't keep the port.
-        var end = Array.TrueForAll(closed, static isClosed => isClosed);
-        if (end)
+        if (!keepsPort)
         {
-            await Task.WhenAll(_shards.Select(static shard => shard.AbandonAsync())).ConfigureAwait(false);
+            await ForEachConnectionAsync(static connection => connection.Free()).ConfigureAwait(false);
         }
 
-        _group.Release(end);
-        if (end)
-        {
-            await Task.WhenAll(_group.Ports.Select(static port => port.Loop.Ended)).ConfigureAwait(false);
-        }
-
+        await Port.ReleaseAsync().ConfigureAwait(false);
         _stopped.SetResult();
     }
+
+    public override unsafe void NewId(NgCid* id, Connection connection) => ShardOf(connection).NewId(id);
+
+    public override void AddRoute(CidKey id, Connection connection) => ShardOf(connection).AddRoute(id, connection);
+
+    public override void RemoveRoute(CidKey id, Connection connection) => ShardOf(connection).RemoveRoute(id);
+
+    public override void OnStarted() => Port.OnConnectionStarted();
+
+    public override bool OnEstablished(Connection connection) => Accepted.TryAdd(connection, Options.Backlog);
+
+    public override void OnHandshakeEnded(Connection connection) => Handshakes.End(connection.ProvenAddress);
+
+    public override void OnFinished(Connection connection, TransportException reason, bool wasEstablished)
+    {
+        if (wasEstablished || IsDisposed)
+        {
+            return;
+        }
+
+        var log = Handshakes.AddFailure(out var unlogged);
+        if (unlogged > 0)
+        {
+            Ngtcp2Log.MoreHandshakesFailed(Logger, unlogged, LocalEndPoint);
+        }
+
+        if (log && reason.Error == TransportError.AuthenticationFailed)
+        {
+            Ngtcp2Log.AuthenticationFailed(Logger, connection.RemoteEndPoint, reason.Message);
+        }
+        else if (log)
+        {
+            Ngtcp2Log.HandshakeFailed(Logger, connection.RemoteEndPoint, reason.Message);
+        }
+    }
+
+    public override void OnFreed(Connection connection) => Port.OnConnectionFreed();
+
+    public override unsafe int WriteAddressToken(byte* token, in SockAddr remote)
+    {
+        if (Engine.AddressTokenLifetime == TimeSpan.Zero)
+        {
+            return 0;
+        }
+
+        fixed (byte* secret = _secret)
+        fixed (SockAddr* address = &remote)
+        {
+            var length = NgCrypto.GenerateRegularToken(
+                token, secret, (nuint)_secret.Length, (byte*)address, address->Length, Port.Loops.Clock.ReadWallClock());
+            return (int)Math.Max(length, 0);
+        }
+    }
+
+    private static ListenerShard ShardOf(Connection connection) => (ListenerShard)connection.Shard;
+
+    /// <summary>Visits each connection of the port on its I/O thread, including those of earlier listeners.</summary>
+    private Task ForEachConnectionAsync(Action<Connection> visit) => Task.WhenAll(Port.Shards.Select(shard =>
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        shard.Post(() =>
+        {
+            try
+            {
+                shard.Members.Cast<Connection>().ToList().ForEach(visit);
+                done.SetResult();
+            }
+            catch (OutOfMemoryException e)
+            {
+                done.SetException(e);
+            }
+        });
+        return done.Task;
+    }));
 }

@@ -1,139 +1,187 @@
 using System.Buffers;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using RpcNet.Transports.Ngtcp2.Internal.Connections;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 
-/// <summary>A bound socket with its I/O thread, and the connections that receive through it.</summary>
-internal sealed partial class ListenerPort : IPacketSink
+/// <summary>
+/// A bound address with its I/O threads, which passes each packet to its shard. It serves one listener at a time. After the listener is
+/// disposed, it keeps serving the accepted connections, and a new listener of this process can take over the address.
+/// </summary>
+internal sealed class ListenerPort : IPacketSink
 {
-    // Other threads forward at most this many packets. Further ones are dropped, as by a full socket.
-    private const int MaxForwarded = 1024;
+    // Enough that busy connections rarely share a shard, and that the threads' work can be even.
+    private const int ShardsPerThread = 16;
 
-    private readonly Dictionary<CidKey, Connection> _routes = [];
-    private readonly PortGroup _group;
-    private readonly int _index;
-    private readonly UdpSocket _socket;
-    private ListenerShard? _listener;
+    // What a forwarded packet takes beside its bytes.
+    private const int ForwardingOverhead = 256;
+
+    private static readonly Lock s_gate = new();
+    private static readonly Dictionary<IPEndPoint, ListenerPort> s_ports = [];
+
+    private readonly int _maxPendingBytes;
+    private volatile Listener? _listener;
+    private bool _isClaimed = true;
+    private int _connections;
     private long _forwardedPackets;
-    private int _pendingPackets;
+    private long _pendingBytes;
 
-    public ListenerPort(
-        PortGroup group, int index, IPEndPoint endPoint, Ngtcp2TransportOptions engine, ILogger logger, TimeProvider timeProvider)
+    private ListenerPort(IPEndPoint endPoint, Ngtcp2TransportOptions engine, ILogger logger, TimeProvider timeProvider)
     {
-        _group = group;
-        _index = index;
-        _socket = UdpSocket.Bind(endPoint, this, engine, shared: engine.IoThreads > 1);
+        _maxPendingBytes = engine.SocketBufferSize;
+        var sockets = new PortSockets(endPoint, this, engine);
+        LocalEndPoint = sockets.LocalEndPoint;
+        Loops = new LoopGroup($"ngtcp2 {LocalEndPoint}", engine, logger, timeProvider, sockets);
         try
         {
-            LocalEndPoint = _socket.Local.ToEndPoint();
-            Loop = new EndpointLoop($"ngtcp2 {LocalEndPoint}", engine, logger, timeProvider, End);
+            var count = engine.MaxIoThreads;
+            if (engine.FollowsLoad)
+            {
+                count = Math.Min(ShardsPerThread * count, PacketSteering.MaxShards);
+            }
+
+            var shards = new ListenerShard[count];
+            for (var index = 0; index < count; index++)
+            {
+                shards[index] = Loops.Add(loop => new ListenerShard(loop, this, index));
+            }
+
+            if (engine.IoThreads > 1)
+            {
+                // If the kernel can't steer, the threads forward packets to each other.
+                sockets.TrySteer(Loops.GetPlacement().Threads);
+            }
+
+            // The first thread is running already.
+            Interlocked.MemoryBarrier();
+            Shards = shards;
         }
         catch
         {
-            _socket.Dispose();
+            Loops.Stop();
             throw;
         }
     }
 
     public IPEndPoint LocalEndPoint { get; }
 
-    public EndpointLoop Loop { get; }
+    public LoopGroup Loops { get; }
 
-    /// <summary>Whether its loop is idle and waits for the other loops of the group to end. Guarded by the group.</summary>
-    public bool MayEnd { get; set; }
+    public ListenerShard[] Shards { get; } = [];
 
-    /// <summary>The number of packets that were forwarded to other threads.</summary>
+    /// <summary>The listener that gets new connections; null if there is none.</summary>
+    public Listener? Listener
+    {
+        get => _listener;
+        set => _listener = value;
+    }
+
+    /// <summary>The number of packets that arrived on another thread than their shard's.</summary>
     public long ForwardedPackets => Interlocked.Read(ref _forwardedPackets);
 
-    /// <summary>The number of packets from other threads that wait to be processed.</summary>
-    public int PendingPackets => Volatile.Read(ref _pendingPackets);
+    /// <summary>The size of the forwarded packets that wait to be processed.</summary>
+    public long PendingBytes => Interlocked.Read(ref _pendingBytes);
 
-    public void Start()
+    /// <summary>Binds the address, or takes it over from a disposed listener whose connections are still open.</summary>
+    public static ListenerPort Claim(IPEndPoint endPoint, Ngtcp2TransportOptions engine, ILogger logger, TimeProvider timeProvider)
     {
-        Loop.Post(() => Loop.AddSocket(_socket));
-        Loop.Start();
+        lock (s_gate)
+        {
+            if (s_ports.TryGetValue(endPoint, out var port) && !port._isClaimed)
+            {
+                port._isClaimed = true;
+                return port;
+            }
+
+            port = new ListenerPort(endPoint, engine, logger, timeProvider);
+            s_ports.Add(port.LocalEndPoint, port);
+            return port;
+        }
     }
 
-    /// <summary>Frees everything, instead of <see cref="Start"/>.</summary>
-    public void Discard()
+    /// <summary>The listener is disposed. If no connection is left, the task completes once the sockets are closed.</summary>
+    public Task ReleaseAsync()
     {
-        _socket.Dispose();
-        Loop.Discard();
+        lock (s_gate)
+        {
+            _isClaimed = false;
+            return StopIfUnused() ? Loops.WaitForEndAsync() : Task.CompletedTask;
+        }
     }
 
-    /// <summary>Assigns new connections to this listener.</summary>
-    public void Attach(ListenerShard listener) => Loop.Post(() => _listener = listener);
+    public void OnConnectionStarted() => Interlocked.Increment(ref _connections);
 
-    /// <summary>Stops accepting connections. I/O thread.</summary>
-    public void Detach()
+    public void OnConnectionFreed()
     {
-        Loop.AssertOwned();
-        _listener = null;
+        if (Interlocked.Decrement(ref _connections) == 0)
+        {
+            lock (s_gate)
+            {
+                StopIfUnused();
+            }
+        }
     }
 
-    /// <summary>Whether no other listener has connections on the port. I/O thread.</summary>
-    public bool ServesOnly(ListenerShard listener) => Loop.ConnectionCount == listener.ConnectionCount;
+    public unsafe void OnPacket(UdpSocket socket, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+    {
+        var shards = Shards;
+        if (shards.Length == 0)
+        {
+            return;
+        }
 
-    public void AddRoute(CidKey id, Connection connection) => _routes[id] = connection;
-
-    public void RemoveRoute(CidKey id) => _routes.Remove(id);
-
-    /// <summary>Changes the first byte of a connection ID, so that the connection's packets reach this port from every socket of the group.</summary>
-    public byte Mark(byte random) => PortGroup.Mark(random, _index, _group.Ports.Length);
+        var packet = new ReadOnlySpan<byte>(data, length);
+        var shard = shards[PacketSteering.ShardOf(packet, shards.Length)];
+        if (socket.Loop!.TryServe(shard))
+        {
+            shard.OnPacket(in local, in remote, ecn, data, length);
+        }
+        else if (PendingBytes < _maxPendingBytes)
+        {
+            // The shard has just moved. Packets beyond the limit are dropped, as by a full socket.
+            Forward(shard, local, remote, ecn, packet);
+        }
+    }
 
     public void OnSocketError(int error)
     {
         // The error of an unconnected socket belongs to no connection.
     }
 
-    // The owner's thread looks the connection up again, and handles packets of unknown connections.
-    private unsafe void Forward(ListenerPort owner, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+    private unsafe void Forward(ListenerShard shard, SockAddr local, SockAddr remote, byte ecn, ReadOnlySpan<byte> packet)
     {
-        if (Interlocked.Increment(ref owner._pendingPackets) > MaxForwarded)
-        {
-            Interlocked.Decrement(ref owner._pendingPackets);
-            return;
-        }
-
-        Interlocked.Increment(ref _forwardedPackets);
-        try
-        {
-            PostCopy(owner, in local, in remote, ecn, data, length);
-        }
-        catch (OutOfMemoryException)
-        {
-            Interlocked.Decrement(ref owner._pendingPackets);
-        }
-    }
-
-    private static unsafe void PostCopy(ListenerPort owner, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
-    {
+        var length = packet.Length;
         var copy = ArrayPool<byte>.Shared.Rent(length);
-        new ReadOnlySpan<byte>(data, length).CopyTo(copy);
-        var (from, to) = (local, remote);
-        owner.Loop.Post(() =>
+        var cost = copy.Length + ForwardingOverhead;
+        packet.CopyTo(copy);
+        shard.Post(() =>
         {
-            Interlocked.Decrement(ref owner._pendingPackets);
-            fixed (byte* packet = copy)
+            Interlocked.Add(ref _pendingBytes, -cost);
+            fixed (byte* data = copy)
             {
-                owner.OnPacket(owner._socket, in from, in to, ecn, packet, length);
+                shard.OnPacket(in local, in remote, ecn, data, length);
             }
 
             ArrayPool<byte>.Shared.Return(copy);
         });
+        Interlocked.Add(ref _pendingBytes, cost);
+        Interlocked.Increment(ref _forwardedPackets);
     }
 
-    private bool End(EndpointLoop loop)
+    private bool StopIfUnused()
     {
-        if (!_group.MayEnd(this))
+        if (_isClaimed || Volatile.Read(ref _connections) > 0)
         {
             return false;
         }
 
-        loop.RemoveSocket(_socket);
+        if (s_ports.GetValueOrDefault(LocalEndPoint) == this)
+        {
+            s_ports.Remove(LocalEndPoint);
+        }
+
+        Loops.Stop();
         return true;
     }
 }

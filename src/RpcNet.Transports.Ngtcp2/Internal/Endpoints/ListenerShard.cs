@@ -1,181 +1,239 @@
-using System.Net;
 using RpcNet.Transports.Ngtcp2.Internal.Connections;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
-using RpcNet.Transports.Ngtcp2.Internal.Tls;
 
 namespace RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 
-/// <summary>The connections of a listener on one I/O thread. That thread calls it, except for the methods that return a task.</summary>
-internal sealed class ListenerShard : ConnectionOwner
+/// <summary>A shard of a listener. It finds the connection of each packet, and answers the packets that have none. I/O thread.</summary>
+internal sealed unsafe class ListenerShard(EndpointLoop loop, ListenerPort port, int index) : Shard(loop)
 {
-    private readonly Listener _listener;
-    private readonly ListenerPort _port;
-    private readonly HashSet<Connection> _connections = [];
-    private readonly Dictionary<Connection, IPAddress> _proven = [];
-    private readonly ClientLimit _provenLimit;
+    // How long a client may take to answer a Retry.
+    private const ulong RetryTokenLifetime = 10_000_000_000;
 
-    public ListenerShard(Listener listener, ListenerPort port)
+    // The smallest packet that is answered with a stateless reset, which must be smaller than the packet (RFC 9000 section 10.3).
+    private const int MinResettable = 42;
+
+    private readonly Dictionary<CidKey, Connection> _routes = [];
+
+    public void AddRoute(CidKey id, Connection connection) => _routes[id] = connection;
+
+    public void RemoveRoute(CidKey id) => _routes.Remove(id);
+
+    /// <summary>Creates a connection ID whose packets reach this shard.</summary>
+    public void NewId(NgCid* id)
     {
-        _listener = listener;
-        _port = port;
-        _provenLimit = new ClientLimit(listener.Engine.MaxHalfOpenConnections);
-        port.Attach(this);
+        ConnectionIds.Fill(id, ConnectionIds.Length);
+        id->Data[0] = PacketSteering.Mark(id->Data[0], index, port.Shards.Length);
     }
 
-    public TransportListenerOptions Options => _listener.Options;
-
-    public Ngtcp2TransportOptions Engine => _listener.Engine;
-
-    public TicketKeys? TicketKeys => _listener.TicketKeys;
-
-    public override ReadOnlySpan<byte> ResetKey => _listener.Secret;
-
-    /// <summary>The number of handshakes in progress.</summary>
-    public int HalfOpen { get; set; }
-
-    /// <summary>The recently failed handshakes.</summary>
-    public FailedHandshakes Failed { get; } = new();
-
-    /// <summary>The number of connections that wait to be accepted by the application.</summary>
-    public int Waiting => _listener.Accepted.Count;
-
-    /// <summary>The number of connections that are not freed.</summary>
-    public int ConnectionCount => _connections.Count;
-
-    public void Add(Connection connection) => _connections.Add(connection);
-
-    /// <summary>
-    /// Counts a handshake of a client that has proved its address. One address can have half of the handshakes in progress. Others aren't
-    /// counted by address: whoever forges one could lock out its owner.
-    /// </summary>
-    /// <returns>Whether the handshake can begin.</returns>
-    public bool TryBegin(IPAddress client) => _provenLimit.TryEnter(client) is null;
-
-    public void Begin(Connection connection, IPAddress client) => _proven.Add(connection, client);
-
-    public void Cancel(IPAddress client) => _provenLimit.Leave(client);
-
-    public override unsafe void NewId(NgCid* id)
+    public void OnPacket(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
     {
-        base.NewId(id);
-        id->Data[0] = _port.Mark(id->Data[0]);
-    }
-
-    public override void AddRoute(CidKey id, Connection connection) => _port.AddRoute(id, connection);
-
-    public override void RemoveRoute(CidKey id) => _port.RemoveRoute(id);
-
-    public override bool OnEstablished(Connection connection) => _listener.Accepted.TryAdd(connection, Options.Backlog);
-
-    public override void OnHandshakeEnded(Connection connection)
-    {
-        HalfOpen--;
-        if (_proven.Remove(connection, out var client))
+        // A short header, as in nearly all packets. The connection ID has the length that this side chose.
+        if (length > ConnectionIds.Length && (data[0] & 0x80) == 0)
         {
-            _provenLimit.Leave(client);
-        }
-    }
+            if (_routes.TryGetValue(CidKey.FromShortHeader(data), out var known))
+            {
+                known.Receive(in local, in remote, ecn, data, length);
+            }
+            else
+            {
+                SendStatelessReset(in local, in remote, data, length);
+            }
 
-    public override void OnFinished(Connection connection, TransportException reason, bool wasEstablished)
-    {
-        if (wasEstablished || _listener.IsDisposed)
+            return;
+        }
+
+        NgVersionCid header;
+        var result = NgApi.DecodeVersionCid(&header, data, (nuint)length, ConnectionIds.Length);
+        if (result == NgError.VersionNegotiation)
+        {
+            SendVersionNegotiation(in local, in remote, &header, length);
+            return;
+        }
+
+        if (result != 0 || header.DcidLen > NgCid.MaxLength)
         {
             return;
         }
 
-        var log = Failed.Add(_port.Loop.Now, out var unlogged);
-        if (unlogged > 0)
+        if (_routes.TryGetValue(CidKey.From(new ReadOnlySpan<byte>(header.Dcid, (int)header.DcidLen)), out var connection))
         {
-            Ngtcp2Log.MoreHandshakesFailed(_listener.Logger, unlogged, _listener.LocalEndPoint);
+            connection.Receive(in local, in remote, ecn, data, length);
+            return;
         }
 
-        if (log && reason.Error == TransportError.AuthenticationFailed)
+        OnInitial(in local, in remote, ecn, data, length);
+    }
+
+    private void OnInitial(in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+    {
+        NgPacketHeader header;
+        if (port.Listener is not { } listener || NgApi.Accept(&header, data, (nuint)length) != 0)
         {
-            Ngtcp2Log.AuthenticationFailed(_listener.Logger, connection.RemoteEndPoint, reason.Message);
+            return;
         }
-        else if (log)
+
+        NgCid originalDcid;
+        var proof = AddressProof.None;
+        if (header.TokenLen > 0 && header.Token[0] == NgCrypto.TokenMagicRetry2)
         {
-            Ngtcp2Log.HandshakeFailed(_listener.Logger, connection.RemoteEndPoint, reason.Message);
+            if (!VerifyRetryToken(listener, &header, in remote, &originalDcid))
+            {
+                Refuse(in local, in remote, &header, QuicError.InvalidToken);
+                return;
+            }
+
+            proof = AddressProof.Retry;
+        }
+        else if (header.TokenLen > 0 && VerifyRegularToken(listener, &header, in remote))
+        {
+            proof = AddressProof.EarlierConnection;
+        }
+
+        if (proof == AddressProof.None && listener.Handshakes.NeedsRetry())
+        {
+            SendRetry(listener, in local, in remote, &header);
+            return;
+        }
+
+        if (listener.Handshakes.IsFull)
+        {
+            return;
+        }
+
+        if (listener.Accepted.Count >= listener.Options.Backlog)
+        {
+            Refuse(in local, in remote, &header, QuicError.ConnectionRefused);
+            return;
+        }
+
+        var client = proof == AddressProof.None ? null : remote.ToEndPoint().Address;
+        if (!listener.Handshakes.TryBegin(client))
+        {
+            return;
+        }
+
+        Connection? connection = null;
+        try
+        {
+            connection = ConnectionFactory.Accept(
+                this, listener, listener.TicketKeys, listener.Options, in local, in remote, &header, proof, &originalDcid);
+            connection.ProvenAddress = client;
+            connection.Receive(in local, in remote, ecn, data, length);
+        }
+        catch (Exception e) when (e is TransportException or OutOfMemoryException)
+        {
+            connection?.Free();
+            listener.Handshakes.End(client);
+            Ngtcp2Log.AcceptFailed(listener.Logger, remote.ToEndPoint(), e);
         }
     }
 
-    public override void OnFreed(Connection connection, UdpSocket socket) => _connections.Remove(connection);
-
-    public override unsafe int WriteAddressToken(byte* token, in SockAddr remote)
+    // An invalid or expired token is not an error: the client is treated as if it had sent none (RFC 9000 section 8.1.3).
+    private bool VerifyRegularToken(Listener listener, NgPacketHeader* header, in SockAddr remote)
     {
-        if (Engine.AddressTokenLifetime == TimeSpan.Zero)
+        if (header->Token[0] != NgCrypto.TokenMagicRegular || listener.Engine.AddressTokenLifetime == TimeSpan.Zero)
         {
-            return 0;
+            return false;
         }
 
-        fixed (byte* secret = _listener.Secret)
+        fixed (byte* secret = listener.ResetKey)
         fixed (SockAddr* address = &remote)
         {
-            var length = NgCrypto.GenerateRegularToken(
-                token, secret, (nuint)_listener.Secret.Length, (byte*)address, address->Length, _port.Loop.WallClock());
-            return (int)Math.Max(length, 0);
+            return NgCrypto.VerifyRegularToken(
+                header->Token, header->TokenLen, secret, (nuint)listener.ResetKey.Length, (byte*)address, address->Length,
+                (ulong)listener.Engine.AddressTokenLifetime.Ticks * 100, Loop.Clock.ReadWallClock()) == 0;
         }
     }
 
-    public void LogAcceptFailure(SockAddr remote, Exception e) => Ngtcp2Log.AcceptFailed(_listener.Logger, remote.ToEndPoint(), e);
-
-    /// <summary>Stops accepting and closes the connections that the application doesn't have. Any thread.</summary>
-    /// <returns>Whether no open connection is left on the port.</returns>
-    public Task<bool> CloseAsync(IReadOnlyList<Connection> untaken) => OnLoopAsync(() =>
+    private bool VerifyRetryToken(Listener listener, NgPacketHeader* header, in SockAddr remote, NgCid* originalDcid)
     {
-        _port.Detach();
-        foreach (var connection in untaken)
+        fixed (byte* secret = listener.ResetKey)
+        fixed (SockAddr* address = &remote)
         {
-            if (connection.Loop == _port.Loop)
+            return NgCrypto.VerifyRetryToken(
+                originalDcid, header->Token, header->TokenLen, secret, (nuint)listener.ResetKey.Length, header->Version, (byte*)address,
+                address->Length, &header->Dcid, RetryTokenLifetime, Loop.Clock.ReadWallClock()) == 0;
+        }
+    }
+
+    private void SendRetry(Listener listener, in SockAddr local, in SockAddr remote, NgPacketHeader* header)
+    {
+        NgCid scid;
+        ConnectionIds.Fill(&scid, ConnectionIds.Length);
+        var token = stackalloc byte[NgCrypto.MaxRetryToken];
+        nint tokenLength;
+        fixed (byte* secret = listener.ResetKey)
+        fixed (SockAddr* address = &remote)
+        {
+            tokenLength = NgCrypto.GenerateRetryToken(
+                token, secret, (nuint)listener.ResetKey.Length, header->Version, (byte*)address, address->Length, &scid, &header->Dcid,
+                Loop.Clock.ReadWallClock());
+        }
+
+        if (tokenLength > 0)
+        {
+            Answer(in local, in remote, NgCrypto.WriteRetry(
+                Loop.SendBuffer, NgApi.MinInitialDatagram, header->Version, &header->Scid, &scid, &header->Dcid, token,
+                (nuint)tokenLength));
+        }
+    }
+
+    private void Refuse(in SockAddr local, in SockAddr remote, NgPacketHeader* header, ulong code) =>
+        Answer(in local, in remote, NgCrypto.WriteConnectionClose(
+            Loop.SendBuffer, NgApi.MinInitialDatagram, header->Version, &header->Scid, &header->Dcid, code, null, 0));
+
+    private void SendVersionNegotiation(in SockAddr local, in SockAddr remote, NgVersionCid* header, int length)
+    {
+        if (length < NgApi.MinInitialDatagram || !MayAnswer())
+        {
+            return;
+        }
+
+        byte random;
+        _ = GnuTls.Random(GnuTls.RandomNonce, &random, 1);
+        // A reserved version first (RFC 9000 section 15), so that clients keep ignoring unknown versions.
+        var versions = stackalloc uint[] { 0x1a2a3a4au, NgApi.ProtocolVersion1 };
+        Answer(in local, in remote, NgApi.WriteVersionNegotiation(
+            Loop.SendBuffer, NgApi.MinInitialDatagram, random, header->Scid, header->ScidLen, header->Dcid, header->DcidLen,
+            versions, 2));
+    }
+
+    private void SendStatelessReset(in SockAddr local, in SockAddr remote, byte* data, int length)
+    {
+        if (port.Listener is not { } listener || length < MinResettable || !MayAnswer())
+        {
+            return;
+        }
+
+        NgCid id;
+        id.DataLen = ConnectionIds.Length;
+        new ReadOnlySpan<byte>(data + 1, ConnectionIds.Length).CopyTo(new Span<byte>(id.Data, ConnectionIds.Length));
+        var token = stackalloc byte[16];
+        fixed (byte* secret = listener.ResetKey)
+        {
+            if (NgCrypto.GenerateStatelessResetToken(token, secret, (nuint)listener.ResetKey.Length, &id) != 0)
             {
-                connection.Closer.CloseWithApplicationCode(Failures.Disposed("The listener"), Options.DefaultCloseErrorCode);
+                return;
             }
         }
 
-        var live = false;
-        foreach (var connection in _connections.ToArray())
-        {
-            if (connection.IsEstablished)
-            {
-                live |= connection.IsLive;
-            }
-            else
-            {
-                connection.Closer.CloseWithTransportCode(Failures.Disposed("The listener"), QuicError.ConnectionRefused);
-            }
-        }
+        // Smaller than the packet, so that two sides without state don't answer each other forever.
+        var size = Math.Min(length - 1, 64);
+        var random = stackalloc byte[64];
+        _ = GnuTls.Random(GnuTls.RandomNonce, random, (nuint)(size - 16));
+        Answer(in local, in remote, NgApi.WriteStatelessReset(Loop.SendBuffer, (nuint)size, token, random, (nuint)(size - 16)));
+    }
 
-        return !live && _port.ServesOnly(this);
-    });
+    private bool MayAnswer() => port.Listener?.Handshakes.MayAnswer() ?? false;
 
-    /// <summary>Frees the remaining connections. Any thread.</summary>
-    public Task AbandonAsync() => OnLoopAsync(() =>
+    private void Answer(in SockAddr local, in SockAddr remote, nint length)
     {
-        foreach (var connection in _connections.ToArray())
+        if (length > 0)
         {
-            // Late packets are not awaited, since the socket closes.
-            connection.Closer.CloseWithApplicationCode(Failures.Disposed("The listener"), Options.DefaultCloseErrorCode);
-            connection.Free();
+            var to = remote;
+            var from = local;
+            Loop.ListeningSocket!.Send(Loop.SendBuffer, (int)length, (int)length, 0, &to, &from);
         }
-
-        return true;
-    });
-
-    private Task<bool> OnLoopAsync(Func<bool> work)
-    {
-        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _port.Loop.Post(() =>
-        {
-            try
-            {
-                done.SetResult(work());
-            }
-            catch (OutOfMemoryException e)
-            {
-                done.SetException(e);
-            }
-        });
-        return done.Task;
     }
 }

@@ -34,6 +34,34 @@ internal sealed unsafe partial class EndpointLoop
 
     private static int EventSize => RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
 
+    public void AddSocket(UdpSocket socket)
+    {
+        AssertOwned();
+        _sockets.EnsureCapacity(_sockets.Count + 1);
+        _socketsByFd.EnsureCapacity(_sockets.Capacity);
+        EpollChange(LibC.EpollAdd, socket.Fd);
+        _sockets.Add(socket);
+        _socketsByFd.Add(socket.Fd, socket);
+        socket.Loop = this;
+    }
+
+    public void RemoveSocket(UdpSocket socket)
+    {
+        StopReading(socket);
+        socket.Dispose();
+    }
+
+    private void StopReading(UdpSocket socket)
+    {
+        AssertOwned();
+        if (_socketsByFd.Remove(socket.Fd))
+        {
+            _sockets.Remove(socket);
+            EpollChange(LibC.EpollDelete, socket.Fd);
+            socket.Loop = null;
+        }
+    }
+
     private void Wake()
     {
         if (Volatile.Read(ref _sleepState) != Awake && Interlocked.Exchange(ref _sleepState, Awake) != Awake)
@@ -42,7 +70,8 @@ internal sealed unsafe partial class EndpointLoop
         }
     }
 
-    private void WakeNow()
+    /// <summary>Makes the I/O thread take another turn. Any thread.</summary>
+    public void WakeNow()
     {
         ulong one = 1;
         _ = LibC.Write(_eventFd, &one, sizeof(ulong));
@@ -101,7 +130,7 @@ internal sealed unsafe partial class EndpointLoop
     private TimeSpec TimeUntil(ulong time)
     {
         const ulong Second = 1_000_000_000;
-        var now = time is 0 or ulong.MaxValue ? 0 : ReadClock();
+        var now = time is 0 or ulong.MaxValue ? 0 : Clock.Read();
         var wait = time == ulong.MaxValue ? 3600 * Second : time > now ? time - now : 0;
         return new TimeSpec { TvSec = (long)(wait / Second), TvNsec = (long)(wait % Second) };
     }
@@ -111,7 +140,7 @@ internal sealed unsafe partial class EndpointLoop
     private int Poll(PollFd* fds, ulong until)
     {
         var noWait = default(TimeSpec);
-        var now = ReadClock();
+        var now = Clock.Read();
         var end = Math.Min(until, now + _busyPoll);
         for (var polls = 0; now < end && polls < MaxPolls; polls++)
         {
@@ -122,7 +151,7 @@ internal sealed unsafe partial class EndpointLoop
                 return ready;
             }
 
-            now = ReadClock();
+            now = Clock.Read();
         }
 
         _polling.OnPolled(hasReceived: false);
@@ -210,7 +239,7 @@ internal sealed unsafe partial class EndpointLoop
         }
 
         // Packets that waited in the kernel while this thread was delayed count as received now.
-        Now = ReadClock();
+        Now = Clock.Read();
         for (var i = 0; i < count && socket.Fd >= 0; i++)
         {
             Deliver(socket, i);

@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
-using RpcNet.Threading;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -34,14 +32,11 @@ internal sealed unsafe partial class EndpointLoop
 
     private static readonly TimeSpan ParkTimeout = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentQueue<Action> _commands = new();
+    private readonly ConcurrentQueue<(Shard? Shard, Action Action)> _commands = new();
     private readonly List<UdpSocket> _sockets = [];
     private readonly Queue<LoopMember> _writes = new();
     private readonly List<ICompletion> _completions = [];
     private readonly TimerHeap _timers = new();
-    private readonly TimeProvider _timeProvider;
-    private readonly long _began;
-    private readonly long _beganInRealTime = TimeProvider.System.GetTimestamp();
     private readonly ulong _busyPoll;
     private readonly Func<EndpointLoop, bool> _mayEnd;
     private readonly IoThread _thread;
@@ -56,27 +51,28 @@ internal sealed unsafe partial class EndpointLoop
     private int _sleepState;
     private ulong _sleepsUntil;
     private int _connections;
+    private ulong _turnBegan;
+    private int _connectionsInTurn;
     private volatile bool _parked;
 
     /// <param name="name">The thread's name.</param>
     /// <param name="options">The engine's options.</param>
     /// <param name="logger">The logger of the engine.</param>
-    /// <param name="timeProvider">The clock.</param>
+    /// <param name="clock">The clock.</param>
     /// <param name="mayEnd">Whether the thread may end. Called on the I/O thread whenever it has no connection and no work.</param>
     public EndpointLoop(
-        string name, Ngtcp2TransportOptions options, ILogger logger, TimeProvider timeProvider, Func<EndpointLoop, bool> mayEnd)
+        string name, Ngtcp2TransportOptions options, ILogger logger, LoopClock clock, Func<EndpointLoop, bool> mayEnd)
     {
         Options = options;
         Logger = logger;
-        _timeProvider = timeProvider;
-        _began = timeProvider.GetTimestamp();
+        Clock = clock;
         _busyPoll = (ulong)options.BusyPoll.TotalNanoseconds;
         _mayEnd = mayEnd;
         _eventFd = Check(LibC.EventFd(0, LibC.EventFdNonBlock | LibC.EventFdCloseOnExec));
         _eventHandle = new SafeFileHandle(_eventFd, ownsHandle: true);
         _epollFd = Check(LibC.EpollCreate(LibC.EpollCloseOnExec));
         PrepareMessages();
-        Now = ReadClock();
+        Now = Clock.Read();
         _thread = new IoThread(name, options.InlineShortCalls, Run);
         ProcessExit.Add(this);
     }
@@ -85,10 +81,17 @@ internal sealed unsafe partial class EndpointLoop
 
     public ILogger Logger { get; }
 
-    /// <summary>Nanoseconds since 1970, for tokens that must stay valid after a restart with the same key.</summary>
-    public ulong WallClock() => (ulong)(_timeProvider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+    public LoopClock Clock { get; }
 
-    public ChunkPool Chunks { get; } = new();
+    public required ChunkPool Chunks { get; init; }
+
+    public LoopLoad Load { get; } = new();
+
+    /// <summary>Called on the I/O thread after each period in which the loop was crowded (<see cref="LoopLoad"/>).</summary>
+    public Action? OnCrowded { get; init; }
+
+    /// <summary>The socket through which a listener's connections send while they're on this loop.</summary>
+    public UdpSocket? ListeningSocket { get; private set; }
 
     /// <summary>The time of this turn of the loop in nanoseconds, as passed to libngtcp2.</summary>
     public ulong Now { get; private set; }
@@ -96,7 +99,20 @@ internal sealed unsafe partial class EndpointLoop
     /// <summary>Completes when the I/O thread has ended and everything is freed.</summary>
     public Task Ended => _ended.Task;
 
-    public void Start() => _thread.Start();
+    /// <summary>Starts the thread. The loop owns the socket, even if this throws.</summary>
+    public void Start(UdpSocket? listeningSocket = null)
+    {
+        ListeningSocket = listeningSocket;
+        if (listeningSocket is not null)
+        {
+            lock (_turn)
+            {
+                AddSocket(listeningSocket);
+            }
+        }
+
+        _thread.Start();
+    }
 
     /// <summary>Checks that this is the I/O thread, while <see cref="NativeChecks"/> are on.</summary>
     public void AssertOwned()
@@ -108,11 +124,15 @@ internal sealed unsafe partial class EndpointLoop
     }
 
     /// <summary>Runs <paramref name="command"/> on the I/O thread. Any thread.</summary>
-    public void Post(Action command)
+    public void Post(Action command) => Post(shard: null, command);
+
+    /// <summary>Runs <paramref name="command"/> on this loop, or on the loop to which the shard has moved. Any thread.</summary>
+    public void Post(Shard? shard, Action command)
     {
-        _commands.Enqueue(command);
+        _commands.Enqueue((shard, command));
         Interlocked.MemoryBarrier();
         Wake();
+        PassOnIfEnded();
     }
 
     /// <summary>Has <see cref="LoopMember.ProcessRequests"/> called. Any thread; once for each member until it has run.</summary>
@@ -129,34 +149,14 @@ internal sealed unsafe partial class EndpointLoop
         {
             Drive();
         }
+
+        PassOnIfEnded();
     }
 
-    public void AddSocket(UdpSocket socket)
-    {
-        AssertOwned();
-        EpollChange(LibC.EpollAdd, socket.Fd);
-        _sockets.Add(socket);
-        _socketsByFd.Add(socket.Fd, socket);
-    }
-
-    public void RemoveSocket(UdpSocket socket)
-    {
-        AssertOwned();
-        if (_socketsByFd.Remove(socket.Fd))
-        {
-            _sockets.Remove(socket);
-            EpollChange(LibC.EpollDelete, socket.Fd);
-        }
-
-        socket.Dispose();
-    }
-
-    /// <summary>The number of connections that are not freed. I/O thread.</summary>
-    public int ConnectionCount => _connections;
-
-    public void AddConnection()
+    public void AddConnection(LoopMember connection)
     {
         _timers.Reserve(_connections + 1);
+        connection.Shard.Members.Add(connection);
         _connections++;
     }
 
@@ -164,6 +164,7 @@ internal sealed unsafe partial class EndpointLoop
     {
         AssertOwned();
         _timers.Remove(connection);
+        connection.Shard.Members.Remove(connection);
         _connections--;
     }
 
@@ -225,6 +226,9 @@ internal sealed unsafe partial class EndpointLoop
             throw;
         }
 
+        _hasEnded = true;
+        Interlocked.MemoryBarrier();
+        PassOnIfEnded();
         ProcessExit.Remove(this);
         _ended.TrySetResult();
         return true;
@@ -235,7 +239,8 @@ internal sealed unsafe partial class EndpointLoop
     {
         lock (_turn)
         {
-            Now = ReadClock();
+            Now = Clock.Read();
+            _turnBegan = Now;
             RunCommands();
             DrainReady();
             ReceiveReady();
@@ -245,6 +250,7 @@ internal sealed unsafe partial class EndpointLoop
             }
 
             ExpireTimers();
+            _connectionsInTurn = _writes.Count;
             FlushCompletions();
         }
     }
@@ -254,7 +260,7 @@ internal sealed unsafe partial class EndpointLoop
     {
         lock (_turn)
         {
-            Now = ReadClock();
+            Now = Clock.Read();
 
             // Readers and calls that ran on this thread have made requests meanwhile, and other threads while packets were written.
             DrainReady();
@@ -263,8 +269,15 @@ internal sealed unsafe partial class EndpointLoop
             WriteConnections();
             if (_connections == 0 && _commands.IsEmpty && _mayEnd(this))
             {
+                // What is left in the socket may belong to shards that have just moved.
+                CatchUp();
                 Free();
                 return false;
+            }
+
+            if (OnCrowded is not null && Load.AddTurn(_turnBegan, Clock.Read(), _connectionsInTurn))
+            {
+                OnCrowded();
             }
 
             PrepareSleep();
@@ -295,7 +308,7 @@ internal sealed unsafe partial class EndpointLoop
                     return;
                 }
 
-                Now = ReadClock();
+                Now = Clock.Read();
                 var connections = _connections;
                 var sockets = _sockets.Count;
                 DrainReady();
@@ -333,7 +346,14 @@ internal sealed unsafe partial class EndpointLoop
         {
             try
             {
-                command();
+                if (command.Shard is { } shard && !TryServe(shard))
+                {
+                    shard.Post(command.Action);
+                }
+                else
+                {
+                    command.Action();
+                }
             }
             catch (OutOfMemoryException)
             {
@@ -364,6 +384,12 @@ internal sealed unsafe partial class EndpointLoop
             var connection = ordered;
             ordered = connection.NextReady;
             connection.NextReady = null;
+            if (!TryServe(connection.Shard))
+            {
+                connection.Loop.PostReady(connection);
+                continue;
+            }
+
             try
             {
                 connection.ProcessRequests();
@@ -393,7 +419,8 @@ internal sealed unsafe partial class EndpointLoop
         }
     }
 
-    private void FlushCompletions()
+    /// <summary>Runs what <see cref="ScheduleCompletion"/> has collected. I/O thread.</summary>
+    public void FlushCompletions()
     {
         for (var i = 0; i < _completions.Count; i++)
         {
@@ -438,14 +465,10 @@ internal sealed unsafe partial class EndpointLoop
 
     private void Free()
     {
+        ListeningSocket?.Dispose();
         LibC.Close(_epollFd);
         FreeBuffers();
     }
-
-    /// <summary>The system's timestamps are nanoseconds on Linux. Another clock can have any origin, and may stand still.</summary>
-    private ulong ReadClock() => (ulong)Math.Max(
-        TimeProvider.System.GetTimestamp(),
-        _timeProvider.IsRealTime() ? 0 : _beganInRealTime + (long)_timeProvider.GetElapsedTime(_began).TotalNanoseconds);
 
     private static int Check(int result) => result >= 0
         ? result

@@ -48,6 +48,9 @@ internal sealed unsafe class UdpSocket : IDisposable
 
     public IPacketSink Sink { get; }
 
+    /// <summary>The loop that reads the socket.</summary>
+    public EndpointLoop? Loop { get; set; }
+
     /// <summary>Whether one system call may send many packets.</summary>
     public bool Segmentation { get; private set; }
 
@@ -64,7 +67,7 @@ internal sealed unsafe class UdpSocket : IDisposable
     /// <param name="endPoint">The address.</param>
     /// <param name="sink">Receives the datagrams.</param>
     /// <param name="options">The engine's options.</param>
-    /// <param name="shared">Whether other sockets of this user may bind the address too. The kernel distributes the clients over them.</param>
+    /// <param name="shared">Whether other sockets of this user may bind the address too.</param>
     public static UdpSocket Bind(IPEndPoint endPoint, IPacketSink sink, Ngtcp2TransportOptions options, bool shared = false)
     {
         var address = SockAddr.From(endPoint);
@@ -95,6 +98,25 @@ internal sealed unsafe class UdpSocket : IDisposable
             LibC.Close(fd);
             throw;
         }
+    }
+
+    /// <summary>Adds a socket to a shared port that receives nothing and shares with no later socket. Returns null if that fails.</summary>
+    public static UdpSocket? TryBindGuard(IPEndPoint endPoint, IPacketSink sink)
+    {
+        var address = SockAddr.From(endPoint);
+        var fd = LibC.Socket(address.Family, LibC.SockDgram | LibC.SockCloseOnExec, 0);
+        var guard = new UdpSocket(fd, in address, connected: false, wildcard: false, sink, segmentation: false);
+        var unusedInterface = int.MaxValue;
+        guard.SetShared(true);
+        if (LibC.SetSockOpt(fd, LibC.SolSocket, LibC.SoBindToInterfaceIndex, &unusedInterface, sizeof(int)) != 0
+            || LibC.Bind(fd, (byte*)&address, address.Length) != 0)
+        {
+            guard.Dispose();
+            return null;
+        }
+
+        guard.SetShared(false);
+        return guard;
     }
 
     public static UdpSocket Connect(IPEndPoint endPoint, IPacketSink sink, Ngtcp2TransportOptions options)
@@ -150,6 +172,19 @@ internal sealed unsafe class UdpSocket : IDisposable
         }
 
         return result;
+    }
+
+    /// <summary>Sets whether further sockets of this user may bind the address.</summary>
+    public void SetShared(bool isShared) => SetOption(_fd, LibC.SolSocket, LibC.SoReusePort, isShared ? 1 : 0);
+
+    /// <summary>Sets the program that picks one of the address's sockets for each packet. Returns false if the kernel refuses.</summary>
+    public bool TrySetSteering(FilterInstruction[] instructions)
+    {
+        fixed (FilterInstruction* first = instructions)
+        {
+            var program = new FilterProgram { Length = (ushort)instructions.Length, Instructions = first };
+            return LibC.SetSockOpt(_fd, LibC.SolSocket, LibC.SoAttachReusePortFilter, &program, (uint)sizeof(FilterProgram)) == 0;
+        }
     }
 
     public void Dispose()

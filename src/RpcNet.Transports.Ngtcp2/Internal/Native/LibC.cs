@@ -19,6 +19,8 @@ internal static unsafe partial class LibC
     public const int SoReusePort = 15;
     public const int SoSndBufForce = 32;
     public const int SoRcvBufForce = 33;
+    public const int SoAttachReusePortFilter = 51;
+    public const int SoBindToInterfaceIndex = 62;
 
     public const int IpProtoIp = 0;
     public const int IpTos = 1;
