@@ -15,9 +15,7 @@ internal static class ClientProcess
         LineProtocol.Send(LineProtocol.Ready, system.Id);
 
         // Windows are timed on a thread of their own: timers of a saturated thread pool come late.
-        var commands = new Thread(() => Answer(client)) { IsBackground = true };
-        commands.Start();
-        await Task.Run(commands.Join);
+        await Task.Factory.StartNew(() => Answer(client), TaskCreationOptions.LongRunning);
         return 0;
     }
 
@@ -26,7 +24,7 @@ internal static class ClientProcess
     {
         await using var client = system.CreateClientOf(servers);
         await client.ConnectAsync();
-        var result = await Task.Run(() => Window.Run(client, order, static _ => { }));
+        var result = await Task.Factory.StartNew(() => Window.Run(client, order, static _ => { }), TaskCreationOptions.LongRunning);
         LineProtocol.Send(LineProtocol.End, result);
         return result.Errors == 0 ? 0 : 1;
     }

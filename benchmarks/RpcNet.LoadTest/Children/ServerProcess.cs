@@ -14,9 +14,7 @@ internal static class ServerProcess
         LineProtocol.Send(LineProtocol.Ready, new ServerAddress(port, Convert.ToBase64String(identity.RawData)));
 
         // A thread of its own answers at once, however busy the thread pool is.
-        var commands = new Thread(Answer) { IsBackground = true };
-        commands.Start();
-        await Task.Run(commands.Join);
+        await Task.Factory.StartNew(Answer, TaskCreationOptions.LongRunning);
         return 0;
     }
 

@@ -4,14 +4,15 @@ namespace RpcNet.LoadTest.Measuring;
 
 /// <summary>
 /// Counts durations in log-linear buckets: 64 for each power of two, so that a percentile is off by at most 0.8 %.
-/// Recording allocates nothing; threads share eight shards.
+/// Recording allocates nothing; threads share four shards for each processor.
 /// </summary>
 internal sealed class LatencyHistogram
 {
     private const int SubBucketBits = 6;
     private const int SubBuckets = 1 << SubBucketBits;
     private const int MaxExponent = 40;
-    private const int Shards = 8;
+
+    private static readonly int Shards = (int)BitOperations.RoundUpToPowerOf2(4 * (uint)Environment.ProcessorCount);
 
     private readonly long[][] _shards = [.. Enumerable.Range(0, Shards).Select(static _ => new long[(MaxExponent - SubBucketBits + 2) * SubBuckets])];
 

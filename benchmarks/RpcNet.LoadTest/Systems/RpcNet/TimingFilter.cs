@@ -5,14 +5,18 @@ namespace RpcNet.LoadTest.Systems;
 /// <summary>A filter as applications have them: it does something before the call and something after it.</summary>
 internal sealed class TimingFilter : IRpcFilter
 {
-    private long _calls;
-    private long _ticks;
+    // Shared counters would make all cores compete for one cache line.
+    [ThreadStatic]
+    private static long _calls;
+
+    [ThreadStatic]
+    private static long _ticks;
 
     public async ValueTask InvokeAsync(RpcCallContext context, RpcFilterDelegate next)
     {
         var started = Stopwatch.GetTimestamp();
         await next(context);
-        Interlocked.Increment(ref _calls);
-        Interlocked.Add(ref _ticks, Stopwatch.GetTimestamp() - started);
+        _calls++;
+        _ticks += Stopwatch.GetTimestamp() - started;
     }
 }
