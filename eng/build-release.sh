@@ -8,6 +8,7 @@ usage() {
 usage: eng/build-release.sh 0.1|0.2|0.3|0.4 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
+The PROJECT RpcNet.LoadTest is the release's own benchmark, without other systems. The script then prints the folder for 'compare --beside'.
 EOF
 }
 
@@ -19,7 +20,7 @@ case ${1:-} in
   -h | --help) usage; exit 0 ;;
   *) usage >&2; exit 2 ;;
 esac
-[[ -n ${2:-} && -f tests/assets/$2/$2.csproj ]] || { usage >&2; exit 2; }
+[[ ${2:-} == RpcNet.LoadTest || -n ${2:-} && -f tests/assets/$2/$2.csproj ]] || { usage >&2; exit 2; }
 version=$1 project=tests/assets/$2 configuration=${3:-Release}
 folder=$PWD/artifacts/releases/$version-${commit:0:7}
 
@@ -41,18 +42,31 @@ if [[ ! -f $folder/unpacked ]]; then
   touch "$folder/unpacked"
 fi
 
-sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
-hash=$({ sources "$project"; echo eng/build-release.sh; } | git hash-object --stdin-paths | git hash-object --stdin)
 stamp=$folder/built-$2-$configuration
-if [[ ! -f $stamp || $(<"$stamp") != "$hash" ]]; then
-  rm -rf "$stamp" "${folder:?}/$project"
-  sources "$project" | tar -cf - -T - | tar -xf - -C "$folder"
+build() {
   # A release can't be repaired, so warnings of a newer SDK don't count. MSBuild would find the working tree's targets above the folder.
   # The compiler's server outlives the build, so it must not inherit the lock.
-  dotnet build "$folder/$project" -c "$configuration" --nologo -v:quiet -nodeReuse:false -p:RpcNetRelease="$version" \
+  dotnet build "$@" -c "$configuration" --nologo -v:quiet -nodeReuse:false -p:RpcNetRelease="$version" \
     -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:NuGetAudit=false \
     -p:GenerateDocumentationFile=false -p:EnableSourceControlManagerQueries=false -p:ImportDirectoryBuildTargets=false \
     >"$stamp.log" 2>&1 9>&- || { tail -n 30 "$stamp.log" >&2; exit 1; }
+}
+
+if [[ $2 == RpcNet.LoadTest ]]; then
+  # These releases block a thread of the pool while they measure. The working tree doesn't, and would have an unfair lead.
+  sed -i.bak 's/Task.Run(commands.Join)/Task.Factory.StartNew(commands.Join, TaskCreationOptions.LongRunning)/' \
+    "$folder/benchmarks/$2"/Children/{Client,Server}Process.cs
+  build "$folder/benchmarks/$2" -p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false
+  echo "$folder/benchmarks/$2/bin/$configuration/net10.0"
+  exit 0
+fi
+
+sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
+hash=$({ sources "$project"; echo eng/build-release.sh; } | git hash-object --stdin-paths | git hash-object --stdin)
+if [[ ! -f $stamp || $(<"$stamp") != "$hash" ]]; then
+  rm -rf "$stamp" "${folder:?}/$project"
+  sources "$project" | tar -cf - -T - | tar -xf - -C "$folder"
+  build "$folder/$project"
   echo "$hash" >"$stamp"
 fi
 echo "$folder"

@@ -14,7 +14,7 @@ const string Help = """
                                    engine that loads, rpcnet/Ngtcp2 means one); rpcnet-noscope: without host and DI scope;
                                    rpcnet-grpc: grpc's code on RpcNet; rpcnet-json, minimal-api: JSON over HTTP;
                                    rpcnet-keys: orders with [Key] on their members; rpcnet-bbr: ngtcp2 with BBR
-      --scenarios NAMES            default: loopback; --help-scenarios lists them; groups: everyday, payloads, streams, loopback, all,
+      --scenarios NAMES            default: loopback; --help-scenarios lists them; groups: everyday, machine, payloads, streams, loopback, all,
                                    and paths: rpcnet and grpc over paths with delay and loss, in windows of 10 s or more
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)
       --seconds S                  measured time of a window (default 2)
@@ -23,6 +23,10 @@ const string Help = """
       --connections N              idle connections (default 10,000; needs that many file descriptors)
       --cores NUMBERS              repeats everything with that many cores for client and server together, such as 2,4,8
                                    (default: all; needs Linux)
+      --processors N               sets DOTNET_PROCESSOR_COUNT for servers and clients
+      --threads                    adds a table with the busiest thread of each side (needs Linux) and contended locks
+      --beside NAME=FOLDER         adds rpcnet/Ngtcp2 of the RpcNet.LoadTest.dll in FOLDER, in the scenarios that it lists; can be
+                                   repeated; for a release: --beside 0.4=$(eng/build-release.sh 0.4 RpcNet.LoadTest)
       --mtu BYTES                  runs in a network namespace whose loopback has this MTU, if one can be made (default 1,504;
                                    0 uses the machine's loopback)
       --json FILE                  writes the rows
@@ -48,6 +52,7 @@ const string Help = """
       rates                        calls a second of 64 and 512 callers with very short jobs
 
     server SYSTEM [--worker]       serves alone, or as one of several workers, and prints "ready {address}"; ends with its input
+    server SYSTEM --listeners N    runs N servers in one process, and prints a line for each
     client SYSTEM SCENARIO --server PORT,CERTIFICATE [--concurrency N] [--seconds S]
                                    runs one window against such a server, for instance under a profiler; repeat --server for workers
     """;
@@ -81,6 +86,18 @@ try
                 return await ServerProcess.RunAsync(Find(args[1]), isWorker: args.Length == 3);
             }
 
+        case ["server", var system, "--listeners", var count]:
+            using (IgnoreInterrupts())
+            {
+                return await ServerProcess.RunAsync(Find(system), isWorker: false, (int)CompareOptions.Number("--listeners", count, 1, 1024));
+            }
+
+        case ["client", var system, "--scenario", var scenario, "--server", .. var addresses]:
+            using (IgnoreInterrupts())
+            {
+                return await ClientProcess.RunAsync(Find(system), [.. addresses.Select(ParseAddress)], Scenario.Select([scenario])[0]);
+            }
+
         case ["client", var system, "--server", .. var addresses]:
             using (IgnoreInterrupts())
             {
@@ -92,12 +109,12 @@ try
         case ["--help-scenarios"]:
             foreach (var scenario in Scenario.All)
             {
-                Console.WriteLine($"{scenario.Name,-14} {scenario.Title}");
+                Console.WriteLine($"{scenario.Name,-17} {scenario.Title}");
             }
 
             foreach (var outage in Outage.All)
             {
-                Console.WriteLine($"{outage.Name,-14} {outage.Title}");
+                Console.WriteLine($"{outage.Name,-17} {outage.Title}");
             }
 
             return 0;
@@ -147,5 +164,6 @@ static Task<int> RunOnceAsync(LoadSystem system, Scenario scenario, IEnumerable<
         }
     }
 
-    return ClientProcess.RunOnceAsync(system, servers.Count > 0 ? servers : throw new UsageException("client needs --server PORT,CERTIFICATE"), order);
+    return ClientProcess.RunOnceAsync(
+        system, servers.Count > 0 ? servers : throw new UsageException("client needs --server PORT,CERTIFICATE"), scenario, order);
 }

@@ -8,9 +8,9 @@ internal static class ClientProcess
 {
     private const int ParallelConnects = 16;
 
-    public static async Task<int> RunAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers)
+    public static async Task<int> RunAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers, Scenario? scenario = null)
     {
-        await using var client = system.CreateClientOf(servers);
+        await using var client = scenario is null ? system.CreateClientOf(servers) : system.CreateClientOf(servers, scenario);
         await client.ConnectAsync();
         LineProtocol.Send(LineProtocol.Ready, system.Id);
 
@@ -20,9 +20,9 @@ internal static class ClientProcess
     }
 
     /// <summary>Runs one window and prints its result, for use by hand and under a profiler.</summary>
-    public static async Task<int> RunOnceAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers, WorkOrder order)
+    public static async Task<int> RunOnceAsync(LoadSystem system, IReadOnlyList<ServerAddress> servers, Scenario scenario, WorkOrder order)
     {
-        await using var client = system.CreateClientOf(servers);
+        await using var client = system.CreateClientOf(servers, scenario);
         await client.ConnectAsync();
         var result = await Task.Factory.StartNew(() => Window.Run(client, order, static _ => { }), TaskCreationOptions.LongRunning);
         LineProtocol.Send(LineProtocol.End, result);

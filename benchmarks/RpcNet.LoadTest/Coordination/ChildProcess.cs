@@ -24,6 +24,8 @@ internal sealed class ChildProcess : IAsyncDisposable
         _readingErrors = ReadErrorsAsync(logFile);
     }
 
+    public int Id => _process.Id;
+
     /// <summary>The command that starts this program.</summary>
     public static string[] ThisProgram => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
         ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
@@ -31,10 +33,15 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     /// <summary>Starts this program again with other arguments, on the first cores of the machine.</summary>
     public static ChildProcess Start(
-        string name, int cores, IReadOnlyDictionary<string, string> environment, params IReadOnlyList<string> arguments)
+        string name, int cores, IReadOnlyDictionary<string, string> environment, params IReadOnlyList<string> arguments) =>
+        Start(ThisProgram, name, cores, environment, arguments);
+
+    /// <summary>Starts a build of this program on the first cores of the machine.</summary>
+    public static ChildProcess Start(
+        string[] program, string name, int cores, IReadOnlyDictionary<string, string> environment, IReadOnlyList<string> arguments)
     {
         // The runtime decides by the cores that it may use at the start, so it can't be restricted afterwards.
-        string[] command = cores == Environment.ProcessorCount ? ThisProgram : ["taskset", "-c", $"0-{cores - 1}", .. ThisProgram];
+        string[] command = cores == Environment.ProcessorCount ? program : ["taskset", "-c", $"0-{cores - 1}", .. program];
         return Start(name, command, environment, arguments, logFile: null);
     }
 

@@ -79,7 +79,7 @@ internal static class CompareCommand
             Console.WriteLine($"Not available: {name}: {reason}");
         }
 
-        Table.Write(Console.Out, rows);
+        Table.Write(Console.Out, rows, options.MeasuresThreads);
         if (options.JsonFile is { } json)
         {
             JsonReport.Write(json, rows);

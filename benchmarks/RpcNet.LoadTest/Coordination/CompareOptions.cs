@@ -46,6 +46,15 @@ internal sealed record CompareOptions
     /// </remarks>
     public int Mtu { get; private init; } = 1504;
 
+    /// <summary>The number of processors that servers and clients see; null for the real number.</summary>
+    public int? Processors { get; private init; }
+
+    /// <summary>Whether the processor time of each thread is measured.</summary>
+    public bool MeasuresThreads { get; private init; }
+
+    /// <summary>Other builds, each as NAME=FOLDER.</summary>
+    public IReadOnlyList<string> OtherBuilds { get; private init; } = [];
+
     public string? JsonFile { get; private init; }
 
     public string? HtmlFile { get; private init; }
@@ -78,6 +87,9 @@ internal sealed record CompareOptions
                 "--connections" => options with { Connections = (int)Number(name, Value(name, rest), 1, 100_000) },
                 "--cores" when !OperatingSystem.IsLinux() => throw new UsageException("--cores needs Linux"),
                 "--cores" => options with { Cores = [.. Names(name, rest).Select(v => (int)Number(name, v, 1, Environment.ProcessorCount))] },
+                "--processors" => options with { Processors = (int)Number(name, Value(name, rest), 1, 1024) },
+                "--threads" => options with { MeasuresThreads = true },
+                "--beside" => options with { OtherBuilds = [.. options.OtherBuilds, Value(name, rest)] },
                 "--mtu" => options with { Mtu = (int)Number(name, Value(name, rest), 0, 65_536) },
                 "--json" => options with { JsonFile = Value(name, rest) },
                 "--html" => options with { HtmlFile = Value(name, rest) },
@@ -88,6 +100,12 @@ internal sealed record CompareOptions
         if (options is { Outages.Count: > 0, HtmlFile: not null })
         {
             throw new UsageException("the outages have no --html; use --json");
+        }
+
+        var hasLoadOptions = options is { Processors: not null } or { MeasuresThreads: true } or { OtherBuilds.Count: > 0 };
+        if (options.Outages.Count > 0 && hasLoadOptions)
+        {
+            throw new UsageException("the outages have no --processors, --threads or --beside");
         }
 
         return options;

@@ -52,7 +52,7 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
         foreach (var (scenario, concurrency) in points)
         {
             // A connection remembers what it has learned about its path.
-            if (scenario.Servers != _scenario?.Servers || scenario.Path is not null || _scenario.Path is not null)
+            if (scenario.Topology != _scenario?.Topology || scenario.Path is not null || _scenario?.Path is not null)
             {
                 await DropPairsAsync();
             }
@@ -117,6 +117,12 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
                     selected.Add(system);
                 }
             }
+        }
+
+        foreach (var build in options.OtherBuilds.Select(OtherBuild.Load))
+        {
+            var system = LoadSystem.All.First(static s => s.Id == OtherBuild.SystemId);
+            selected.Add(system with { Name = $"{system.Name}@{build.Name}", Build = build });
         }
 
         return selected;
@@ -198,7 +204,8 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             await pair.RunAsync(earlier.CreateOrder(workers, options.Seconds), cancellationToken);
         }
 
-        if (options.WarmUpSeconds > 0)
+        // The first calls wait for the handshakes, and many handshakes can take longer than a window.
+        if (options.WarmUpSeconds > 0 || scenario.HasManyConnections)
         {
             await pair.RunAsync(order with { Seconds = options.WarmUpSeconds }, cancellationToken);
         }
@@ -251,13 +258,14 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
         Concurrency = concurrency,
         PayloadBytes = scenario.PayloadBytes,
         Cores = _cores,
+        Processors = options.Processors,
     };
 
     private async Task<ProcessPair> GetPairAsync(LoadSystem system, CancellationToken cancellationToken)
     {
         if (!_pairs.TryGetValue(system, out var pair))
         {
-            _pairs[system] = pair = await ProcessPair.StartAsync(system, _scenario!, _cores, cancellationToken);
+            _pairs[system] = pair = await ProcessPair.StartAsync(system, _scenario!, _cores, options, cancellationToken);
         }
 
         return pair;

@@ -6,7 +6,7 @@ using RpcNet.LoadTest.Systems;
 namespace RpcNet.LoadTest.Coordination;
 
 /// <summary>The servers and the client of one system, each in a process of its own.</summary>
-internal sealed class ProcessPair : IAsyncDisposable
+internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(60);
@@ -16,9 +16,10 @@ internal sealed class ProcessPair : IAsyncDisposable
     private ChildProcess _client = null!;
 
     /// <exception cref="ChildFailedException">One of them did not start.</exception>
-    public static async Task<ProcessPair> StartAsync(LoadSystem system, Scenario scenario, int cores, CancellationToken cancellationToken)
+    public static async Task<ProcessPair> StartAsync(
+        LoadSystem system, Scenario scenario, int cores, CompareOptions options, CancellationToken cancellationToken)
     {
-        var pair = new ProcessPair();
+        var pair = new ProcessPair(options);
         try
         {
             await pair.StartProcessesAsync(system, scenario, cores, cancellationToken);
@@ -38,10 +39,14 @@ internal sealed class ProcessPair : IAsyncDisposable
         await _client.SendAsync(LineProtocol.Run, order);
         await _client.ReceiveAsync<bool>(LineProtocol.Begin, AnswerTimeout, cancellationToken);
         var before = await ReadServerAsync(LineProtocol.Meter, cancellationToken);
+        var serverThreads = ReadThreads(_servers);
+        var clientThreads = ReadThreads([_client]);
         await _client.ReceiveAsync<bool>(LineProtocol.Measured, TimeSpan.FromSeconds(order.Seconds) + AnswerTimeout, cancellationToken);
         var after = await ReadServerAsync(LineProtocol.Meter, cancellationToken);
+        var serverThread = BusiestThread.Find(serverThreads, ReadThreads(_servers));
+        var clientThread = BusiestThread.Find(clientThreads, ReadThreads([_client]));
         var result = await _client.ReceiveAsync<WindowResult>(LineProtocol.End, AnswerTimeout, cancellationToken);
-        return new PairResult(result, before, after);
+        return new PairResult(result, before, after) { ServerThread = serverThread, ClientThread = clientThread };
     }
 
     /// <summary>Opens idle connections, reads the server's memory before and with them, and closes them.</summary>
@@ -75,19 +80,39 @@ internal sealed class ProcessPair : IAsyncDisposable
             clientEnvironment[SimulatedPath.Variable] = "1";
         }
 
+        if (options.Processors is { } processors)
+        {
+            clientEnvironment["DOTNET_PROCESSOR_COUNT"] = $"{processors}";
+        }
+
         Dictionary<string, string> serverEnvironment = new(clientEnvironment) { ["DOTNET_gcServer"] = "1" };
-        string[] arguments = scenario.Servers == 1 ? ["server", system.Id] : ["server", system.Id, "--worker"];
+        var program = system.Build?.Command ?? ChildProcess.ThisProgram;
+        var id = system.Build is null ? system.Id : OtherBuild.SystemId;
+        string[] arguments = scenario switch
+        {
+            { Servers: > 1 } => ["server", id, "--worker"],
+            { Listeners: > 1 } => ["server", id, "--listeners", $"{scenario.Listeners}"],
+            _ => ["server", id],
+        };
         List<string> addresses = [];
         while (_servers.Count < scenario.Servers)
         {
-            _servers.Add(ChildProcess.Start($"The server of {system.Id}", cores, serverEnvironment, arguments));
-            var address = await _servers[^1].ReceiveAsync<ServerAddress>(LineProtocol.Ready, StartTimeout, cancellationToken);
-            addresses.Add($"{address.Port},{address.Certificate}");
+            _servers.Add(ChildProcess.Start(program, $"The server of {system.Id}", cores, serverEnvironment, arguments));
+            for (var i = 0; i < scenario.Listeners; i++)
+            {
+                var address = await _servers[^1].ReceiveAsync<ServerAddress>(LineProtocol.Ready, StartTimeout, cancellationToken);
+                addresses.Add($"{address.Port},{address.Certificate}");
+            }
         }
 
-        _client = ChildProcess.Start($"The client of {system.Id}", cores, clientEnvironment, ["client", system.Id, "--server", .. addresses]);
+        // Builds without such scenarios don't know --scenario.
+        string[] client = scenario.HasManyConnections ? ["client", id, "--scenario", scenario.Name] : ["client", id];
+        _client = ChildProcess.Start(program, $"The client of {system.Id}", cores, clientEnvironment, [.. client, "--server", .. addresses]);
         await _client.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
     }
+
+    private ThreadTimes[] ReadThreads(IEnumerable<ChildProcess> processes) =>
+        options.MeasuresThreads && OperatingSystem.IsLinux() ? [.. processes.Select(static p => ThreadTimes.Read(p.Id))] : [];
 
     /// <summary>Returns the sum of the servers' readings.</summary>
     private async Task<ProcessReading> ReadServerAsync(string command, CancellationToken cancellationToken)
@@ -106,6 +131,10 @@ internal sealed record PairResult(WindowResult Client, ProcessReading ServerBefo
 {
     /// <summary>The rate of the TCP download that shared the path.</summary>
     public double TcpMegabytesPerSecond { get; init; }
+
+    public BusiestThread? ServerThread { get; init; }
+
+    public BusiestThread? ClientThread { get; init; }
 
     public double CompilerSeconds => (Client.After + ServerAfter).CompilerSeconds - (Client.Before + ServerBefore).CompilerSeconds;
 }

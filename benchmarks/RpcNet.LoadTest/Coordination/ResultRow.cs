@@ -19,6 +19,9 @@ internal sealed record ResultRow
     /// <summary>The processor cores that client and server shared.</summary>
     public required int Cores { get; init; }
 
+    /// <summary>The value of <c>--processors</c>.</summary>
+    public int? Processors { get; init; }
+
     public double CallsPerSecond { get; init; }
 
     public double P50Us { get; init; }
@@ -56,6 +59,10 @@ internal sealed record ResultRow
     public double ClientCpuUsPerCall { get; init; }
 
     public double ServerCpuUsPerCall { get; init; }
+
+    public ThreadUse? ClientThreads { get; init; }
+
+    public ThreadUse? ServerThreads { get; init; }
 
     /// <summary>Payload of streams, in 10^6 bytes; of mixed scenarios, that of the stream beside the calls.</summary>
     public double MegabytesPerSecond { get; init; }
@@ -108,6 +115,8 @@ internal sealed record ResultRow
             ServerCpuSeconds = windows.Sum(ServerCpu),
             ClientCpuUsPerCall = Median(w => ClientCpu(w) / Count(w) * 1e6),
             ServerCpuUsPerCall = Median(w => ServerCpu(w) / Count(w) * 1e6),
+            ClientThreads = ThreadUse.Combine([.. windows.Select(w => ThreadUse.Of(w.ClientThread, w.Client.Before, w.Client.After, Count(w)))]),
+            ServerThreads = ThreadUse.Combine([.. windows.Select(w => ThreadUse.Of(w.ServerThread, w.ServerBefore, w.ServerAfter, Count(w)))]),
             WorkingSetMiB = Median(w => w.ServerAfter.WorkingSetBytes / (1024.0 * 1024)),
             MegabytesPerSecond = Median(w => w.Client.Items / w.Client.Seconds * streamBytes / 1e6),
             SpreadPercent = rate == 0 ? 0 : (windows.Max(Rate) - windows.Min(Rate)) / rate * 100,

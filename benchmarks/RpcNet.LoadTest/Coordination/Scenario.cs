@@ -58,13 +58,23 @@ internal sealed record Scenario(
         new("unary", "Unary calls, 100 B", WorkKind.Unary, 100),
         new("unary-1k", "Unary calls, 1 KiB", WorkKind.Unary, KiB, [64]),
         new("unary-16k", "Unary calls, 16 KiB", WorkKind.Unary, 16 * KiB, [64]),
-        new("unary-256k", "Unary calls, 256 KiB", WorkKind.Unary, 256 * KiB, [16]),
+        new("unary-256k", "Unary calls, 256 KiB", WorkKind.Unary, 256 * KiB, [16, 4]),
         new("unary-4m", "Unary calls, 4 MiB", WorkKind.Unary, 4 * KiB * KiB, [4]),
         new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]) { OrderLines = 500 },
         new("order-short", "Unary calls, an order with 10 lines", WorkKind.Order, 0, [64]) { OrderLines = 10 },
         new("unary-busy", "Unary calls, 100 B, while other work keeps all cores busy", WorkKind.Unary, 100, [1, 64]) { IsBusy = true },
         new("unary-workers", "Unary calls, 100 B, three workers", WorkKind.Unary, 100, [64]) { Servers = 3 },
         new("order-workers", "Unary calls, an order with 10 lines, three workers", WorkKind.Order, 0, [64]) { OrderLines = 10, Servers = 3 },
+        new("order-connections", "Unary calls, an order with 10 lines, 64 connections", WorkKind.Order, 0, [64, 256])
+        {
+            OrderLines = 10,
+            Channels = 64,
+        },
+        new("order-servers", "Unary calls, an order with 10 lines, 64 servers in one process", WorkKind.Order, 0, [256])
+        {
+            OrderLines = 10,
+            Listeners = 64,
+        },
         Steady("order-1000", 1_000),
         Steady("order-5000", 5_000),
         new("server-stream", "Server streaming, 100 B messages", WorkKind.Receive, 100, [1, 64]),
@@ -109,6 +119,17 @@ internal sealed record Scenario(
     /// <summary>The number of server processes among which the client balances its calls.</summary>
     public int Servers { get; init; } = 1;
 
+    /// <summary>The number of servers in the server's process, each with its own host and port.</summary>
+    public int Listeners { get; init; } = 1;
+
+    /// <summary>The number of channels in the client's process. Each caller stays on one channel.</summary>
+    public int Channels { get; init; } = 1;
+
+    public bool HasManyConnections => Listeners > 1 || Channels > 1;
+
+    /// <summary>Scenarios with the same topology can use the same processes.</summary>
+    public (int Servers, int Listeners, int Channels) Topology => (Servers, Listeners, Channels);
+
     /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
     public int CallsPerSecond { get; init; }
 
@@ -142,7 +163,7 @@ internal sealed record Scenario(
         LateMs = Path is null ? 0 : Path.RoundTripMs + LateByMs,
     };
 
-    /// <summary>Finds scenarios by name; "everyday", "payloads", "streams" and "paths" name several.</summary>
+    /// <summary>Finds scenarios by name; "everyday", "machine", "payloads", "streams" and "paths" name several.</summary>
     /// <exception cref="UsageException">There is no such name.</exception>
     public static IReadOnlyList<Scenario> Select(IEnumerable<string> names) =>
         [.. names.SelectMany(static name => name switch
@@ -151,11 +172,12 @@ internal sealed record Scenario(
             "loopback" => All.Where(static s => s.Path is null),
             "paths" => All.Where(static s => s.Path is not null),
             "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" or "order" || s.IsBusy || s.Servers > 1),
+            "machine" => Select(["order-short", "order", "unary-256k", "order-workers"]),
             "payloads" => All.Where(static s => s is { Kind: WorkKind.Unary, PayloadBytes: > 100, Path: null }),
             "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, payloads, streams, paths, loopback, all, outages")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, machine, payloads, streams, paths, loopback, all, outages")).Distinct()];
 
     private static Scenario SmallCalls(string name, PathShape path, int callsPerSecond) =>
         new(name, $"Unary calls, 300 B, {callsPerSecond:N0} calls a second, {path}", WorkKind.Unary, 300, [1000])

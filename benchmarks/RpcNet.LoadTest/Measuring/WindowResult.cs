@@ -13,9 +13,10 @@ internal sealed record WindowResult
 
     public required double P50Us { get; init; }
 
-    public required double P90Us { get; init; }
+    /// <summary>Version 0.3 reports neither this nor <see cref="LatePercent"/>.</summary>
+    public double P90Us { get; init; }
 
-    public required double LatePercent { get; init; }
+    public double LatePercent { get; init; }
 
     public required double P99Us { get; init; }
 

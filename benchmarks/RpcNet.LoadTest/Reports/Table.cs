@@ -1,12 +1,13 @@
 using System.Globalization;
 using RpcNet.LoadTest.Coordination;
+using RpcNet.LoadTest.Measuring;
 
 namespace RpcNet.LoadTest.Reports;
 
 /// <summary>The results as text: a table for each scenario, as Markdown, so that it can be pasted.</summary>
 internal static class Table
 {
-    public static void Write(TextWriter output, IReadOnlyList<ResultRow> rows)
+    public static void Write(TextWriter output, IReadOnlyList<ResultRow> rows, bool showsThreads)
     {
         foreach (var group in rows.GroupBy(static r => (r.Scenario, r.Concurrency, r.Cores)))
         {
@@ -15,6 +16,12 @@ internal static class Table
             output.WriteLine($"### {Title(scenario, group.First())}");
             output.WriteLine();
             WriteAligned(output, [Header(scenario), .. group.Select(r => Cells(scenario, r))]);
+            if (showsThreads && scenario.Kind != WorkKind.Idle)
+            {
+                output.WriteLine();
+                WriteThreads(output, [.. group.Where(static r => r.CallsPerSecond > 0)]);
+            }
+
             foreach (var row in group.Where(static r => r.Note is not null))
             {
                 output.WriteLine();
@@ -25,7 +32,21 @@ internal static class Table
 
     /// <summary>The scenario, with what concurrency counts.</summary>
     public static string Title(Scenario scenario, ResultRow row) =>
-        $"{scenario.Title}; {row.Concurrency:N0} {Unit(scenario)}; {row.Cores} {(row.Cores == 1 ? "core" : "cores")}";
+        $"{scenario.Title}; {row.Concurrency:N0} {Unit(scenario)}; {row.Cores} {(row.Cores == 1 ? "core" : "cores")}"
+        + (row.Processors is { } processors ? $"; DOTNET_PROCESSOR_COUNT={processors}" : "");
+
+    private static void WriteThreads(TextWriter output, IReadOnlyList<ResultRow> rows) => WriteAligned(output,
+    [
+        ["system", "engine", "side", "CPU µs/call", "busiest thread", "% of process", "µs/call", "contended locks/1,000 calls"],
+        .. rows.Select(static r => ThreadCells(r, "server", r.ServerCpuUsPerCall, r.ServerThreads!)),
+        .. rows.Select(static r => ThreadCells(r, "client", r.ClientCpuUsPerCall, r.ClientThreads!)),
+    ]);
+
+    private static string[] ThreadCells(ResultRow r, string side, double cpuUsPerCall, ThreadUse use) =>
+    [
+        r.System, r.Engine, side, Small(cpuUsPerCall), use.BusiestName ?? "n/a", Small(use.BusiestPercent), Small(use.BusiestUsPerCall),
+        Small(use.ContendedLocksPer1000Calls),
+    ];
 
     private static string Unit(Scenario scenario) => scenario.Kind switch
     {
@@ -119,6 +140,8 @@ internal static class Table
     private static string Ratio(double value) => value == 0 ? "" : value.ToString("0.00", CultureInfo.InvariantCulture);
 
     private static string Number(double value) => value.ToString("N0", CultureInfo.InvariantCulture);
+
+    private static string Small(double? value) => value is { } known ? Small(known) : "n/a";
 
     private static string Small(double value) => value.ToString(value < 10 ? "0.00" : "N1", CultureInfo.InvariantCulture);
 

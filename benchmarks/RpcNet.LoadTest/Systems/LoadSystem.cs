@@ -28,14 +28,27 @@ internal sealed record LoadSystem(
     /// <summary>Makes a client of several servers; null if the system isn't measured that way.</summary>
     public Func<IReadOnlyList<ServerAddress>, LoadClient>? CreateBalancingClient { get; init; }
 
+    /// <summary>Makes a number of channels, each to all of the addresses; null if the system isn't measured that way.</summary>
+    public Func<int, IReadOnlyList<ServerAddress>, LoadClient>? CreateChannels { get; init; }
+
+    /// <summary>The build that runs the system; null for this program.</summary>
+    public OtherBuild? Build { get; init; }
+
     public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind)
+        && (Build is null || Build.Knows(scenario))
+        && (!scenario.HasManyConnections || CreateChannels is not null)
         && (scenario.Servers == 1 || CreateBalancingClient is not null)
-        && (scenario.Path is null || Name is "rpcnet" or "rpcnet-bbr" or "grpc");
+        && (scenario.Path is null || Build is not null || Name is "rpcnet" or "rpcnet-bbr" or "grpc");
 
     /// <exception cref="UsageException">The system has no client for that many servers.</exception>
     public LoadClient CreateClientOf(IReadOnlyList<ServerAddress> servers) => servers is [var only]
         ? CreateClient(only)
         : CreateBalancingClient?.Invoke(servers) ?? throw new UsageException($"{Id} calls one server");
+
+    /// <exception cref="UsageException">The system has no client for the scenario.</exception>
+    public LoadClient CreateClientOf(IReadOnlyList<ServerAddress> servers, Scenario scenario) => scenario.HasManyConnections
+        ? CreateChannels?.Invoke(scenario.Channels, servers) ?? throw new UsageException($"{Id} can't run {scenario.Name}")
+        : CreateClientOf(servers);
 
     private static readonly WorkKind[] AllKinds = Enum.GetValues<WorkKind>();
 
@@ -66,6 +79,11 @@ internal sealed record LoadSystem(
             {
                 CreateWorker = () => new RpcNetLoadServer(e.Create(), isWorker: true),
                 CreateBalancingClient = workers => new RpcNetClusterClient(e.Create(), workers),
+                CreateChannels = (count, servers) =>
+                {
+                    var transport = e.Create();
+                    return new ClientGroup(count, () => new RpcNetLoadClient(transport, servers));
+                },
             },
             new("rpcnet-noscope", e.Name, AllKinds, e.Unavailable, () => new ScopelessLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a)),
             new(
@@ -83,6 +101,7 @@ internal sealed record LoadSystem(
                 () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
             {
                 CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
+                CreateChannels = (count, servers) => new ClientGroup(count, () => new GrpcLoadClient(c, servers)),
             }),
         .. Engines.Select(static e => new LoadSystem(
             "rpcnet-grpc", e.Name, GrpcOnRpcNetKinds, e.Unavailable, () => new GrpcOnRpcNetServer(e.Create()), a => new GrpcOnRpcNetClient(e.Create(), a))),

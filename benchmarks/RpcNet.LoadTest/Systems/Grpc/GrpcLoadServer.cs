@@ -20,7 +20,8 @@ internal sealed class GrpcLoadServer(GrpcConfiguration configuration) : LoadServ
 
     public override async Task<int> StartAsync(X509Certificate2 identity)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        // With a file watcher each, many servers would exceed the system's limit on watchers.
+        var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.ConfigureKestrel(kestrel =>

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using RpcNet.LoadTest.Measuring;
 
 namespace RpcNet.LoadTest.Systems;
@@ -9,9 +8,10 @@ internal abstract class RpcNetCaller : LoadClient
     protected static readonly RpcCallOptions CallOptions = new() { Timeout = TimeSpan.FromSeconds(30) };
     private static readonly RpcCallOptions StreamOptions = new() { Timeout = TimeSpan.FromMinutes(10) };
 
-    private readonly MeterListener _metrics = RpcNetLoadServer.ListenToMetrics();
     private IEcho _calls = null!;
     private IEcho _streams = null!;
+
+    protected RpcNetCaller() => RpcNetLoadServer.ListenToMetrics();
 
     /// <summary>Whether orders are sent as <see cref="KeyedOrder"/>.</summary>
     public bool UsesKeys { get; init; }
@@ -79,12 +79,6 @@ internal abstract class RpcNetCaller : LoadClient
         {
             counter.Items++;
         }
-    }
-
-    public override ValueTask DisposeAsync()
-    {
-        _metrics.Dispose();
-        return ValueTask.CompletedTask;
     }
 
     /// <summary>Sets the client that the loops use.</summary>

@@ -31,9 +31,5 @@ internal sealed class RpcNetClusterClient : RpcNetCaller
         }
     }
 
-    public override async ValueTask DisposeAsync()
-    {
-        await LoadHost.StopAsync(_host);
-        await base.DisposeAsync();
-    }
+    public override async ValueTask DisposeAsync() => await LoadHost.StopAsync(_host);
 }

@@ -1,21 +1,22 @@
 using System.Net;
 using RpcNet.Client;
+using RpcNet.Resolvers;
 using RpcNet.Transports;
 
 namespace RpcNet.LoadTest.Systems;
 
-/// <summary>RpcNet's client of one address.</summary>
+/// <summary>RpcNet's client of one address, or of several addresses that show the same certificate.</summary>
 internal sealed class RpcNetLoadClient : RpcNetCaller
 {
     private readonly ITransport _transport;
-    private readonly ServerAddress _address;
+    private readonly IReadOnlyList<ServerAddress> _servers;
     private readonly RpcChannel _channel;
 
-    public RpcNetLoadClient(ITransport transport, ServerAddress address)
+    public RpcNetLoadClient(ITransport transport, params IReadOnlyList<ServerAddress> servers)
     {
         _transport = transport;
-        _address = address;
-        _channel = CreateChannel(_transport, _address);
+        _servers = servers;
+        _channel = CreateChannel(_transport, _servers);
         Use(_channel.CreateClient<IEcho>());
     }
 
@@ -23,25 +24,21 @@ internal sealed class RpcNetLoadClient : RpcNetCaller
 
     public override async Task<IAsyncDisposable> OpenAnotherAsync(byte[] payload)
     {
-        var channel = CreateChannel(_transport, _address);
+        var channel = CreateChannel(_transport, _servers);
         await channel.CreateClient<IEcho>(CallOptions).UnaryAsync(new EchoMessage(payload));
         return channel;
     }
 
-    public override async ValueTask DisposeAsync()
-    {
-        await _channel.DisposeAsync();
-        await base.DisposeAsync();
-    }
+    public override async ValueTask DisposeAsync() => await _channel.DisposeAsync();
 
-    public static RpcChannel CreateChannel(ITransport transport, ServerAddress address) => new(transport, new RpcChannelOptions
+    public static RpcChannel CreateChannel(ITransport transport, params IReadOnlyList<ServerAddress> servers) => new(transport, new RpcChannelOptions
     {
-        Target = new IPEndPoint(LoadAddresses.Call, address.Port),
+        Target = servers is [var only] ? new IPEndPoint(LoadAddresses.Call, only.Port) : new RpcTarget("servers", new StaticResolver(servers)),
         Tls = new TlsClientOptions
         {
             TargetHost = "localhost",
             ValidateServer = CertificateValidators.CustomTrust(
-                () => [System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(Convert.FromBase64String(address.Certificate))]),
+                () => [System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(Convert.FromBase64String(servers[0].Certificate))]),
         },
         Limits = RpcNetLoadServer.Limits,
     });

@@ -14,11 +14,13 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
     /// <summary>Room for 4 MiB of payload and what surrounds it.</summary>
     public static readonly RpcLimits Limits = new() { MessageBytes = 8 << 20 };
 
-    private readonly MeterListener _metrics = ListenToMetrics();
+    private static readonly Lazy<MeterListener> Metrics = new(StartMeterListener);
+
     private IHost? _host;
 
     public override async Task<int> StartAsync(X509Certificate2 identity)
     {
+        ListenToMetrics();
         var builder = isWorker ? LoadHost.CreateMember(transport, "worker", seeds: []) : LoadHost.Create(transport);
         Configure(builder, isWorker ? null : identity);
         builder.Services.AddSingleton<TimingFilter>();
@@ -39,8 +41,6 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
         {
             await LoadHost.StopAsync(_host);
         }
-
-        _metrics.Dispose();
     }
 
     /// <param name="builder">The host.</param>
@@ -56,7 +56,10 @@ internal sealed class RpcNetLoadServer(ITransport transport, bool isWorker = fal
     }
 
     /// <summary>Listens to all instruments of RpcNet, as an exporter does: without a listener, metrics cost nothing.</summary>
-    internal static MeterListener ListenToMetrics()
+    /// <remarks>The servers and clients of a process share one listener, because every listener adds to the cost of every call.</remarks>
+    internal static void ListenToMetrics() => _ = Metrics.Value;
+
+    private static MeterListener StartMeterListener()
     {
         var listener = new MeterListener
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Server;
@@ -9,11 +8,11 @@ namespace RpcNet.LoadTest.Systems;
 /// <summary>RpcNet's server without a host: one object for all calls, no scope. The filter and the metrics stay.</summary>
 internal sealed class ScopelessLoadServer(ITransport transport) : LoadServer
 {
-    private readonly MeterListener _metrics = RpcNetLoadServer.ListenToMetrics();
     private RpcListener? _listener;
 
     public override async Task<int> StartAsync(X509Certificate2 identity)
     {
+        RpcNetLoadServer.ListenToMetrics();
         var server = new RpcServer(
             new RpcServiceMap().AddService<IEcho>(new EchoService()),
             new RpcServerOptions { Limits = RpcNetLoadServer.Limits, Filters = [new TimingFilter()] });
@@ -29,7 +28,5 @@ internal sealed class ScopelessLoadServer(ITransport transport) : LoadServer
         {
             await _listener.DisposeAsync();
         }
-
-        _metrics.Dispose();
     }
 }
