@@ -71,6 +71,7 @@ internal static class Window
         {
             WorkKind.Unary => StartWorkers(worker => client.CallAsync(payload, worker, work), work),
             WorkKind.Order => StartWorkers(_ => client.OrderAsync(Order.WithLines(order.OrderLines), work), work),
+            WorkKind.Compute => StartWorkers(_ => ComputeAsync(client, order.Steps, work), work),
             WorkKind.Receive => StartWorkers(worker => client.ReceiveAsync(order.PayloadBytes, order.StreamBytesPerSecond, worker, work), work),
             WorkKind.Send => StartWorkers(worker => client.SendAsync(payload, worker, work), work),
             WorkKind.Exchange => StartWorkers(worker => client.ExchangeAsync(payload, worker, work), work),
@@ -96,6 +97,15 @@ internal static class Window
                 workload.Failed(e);
             }
         }))];
+
+    private static async Task ComputeAsync(LoadClient client, int steps, Workload workload)
+    {
+        while (await workload.NextCallAsync() is { } started)
+        {
+            await client.ComputeAsync(steps, TimeSpan.FromSeconds(30));
+            workload.Completed(started);
+        }
+    }
 
     private static async Task ConnectAsync(LoadClient client, byte[] payload, Workload workload)
     {

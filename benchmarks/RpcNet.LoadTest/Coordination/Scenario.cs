@@ -32,6 +32,9 @@ internal enum WorkKind
 
     /// <summary>More calls than the server can compute.</summary>
     Overload,
+
+    /// <summary>Calls whose handler computes briefly, so that the server has much more work than the client.</summary>
+    Compute,
 }
 
 /// <summary>One row group of the comparison.</summary>
@@ -62,6 +65,7 @@ internal sealed record Scenario(
         new("unary-4m", "Unary calls, 4 MiB", WorkKind.Unary, 4 * KiB * KiB, [4]),
         new("order", "Unary calls, an order with 500 lines", WorkKind.Order, 0, [16]) { OrderLines = 500 },
         new("order-short", "Unary calls, an order with 10 lines", WorkKind.Order, 0, [64]) { OrderLines = 10 },
+        new("compute", "Unary calls that compute for 25 µs", WorkKind.Compute, 0, [64]),
         new("unary-busy", "Unary calls, 100 B, while other work keeps all cores busy", WorkKind.Unary, 100, [1, 64]) { IsBusy = true },
         new("unary-workers", "Unary calls, 100 B, three workers", WorkKind.Unary, 100, [64]) { Servers = 3 },
         new("order-workers", "Unary calls, an order with 10 lines, three workers", WorkKind.Order, 0, [64]) { OrderLines = 10, Servers = 3 },
@@ -158,7 +162,12 @@ internal sealed record Scenario(
         OrderLines = OrderLines,
         CallsPerSecond = CallsPerSecond,
         Concurrency = concurrency,
-        Steps = Kind == WorkKind.Overload ? Computation.StepsOfCall.Value : 0,
+        Steps = Kind switch
+        {
+            WorkKind.Overload => Computation.StepsOfCall.Value,
+            WorkKind.Compute => Computation.StepsOfCall.Value / 200,
+            _ => 0,
+        },
         Seconds = Path is null && Kind != WorkKind.Overload ? seconds : Math.Max(seconds, LongSeconds),
         LateMs = Path is null ? 0 : Path.RoundTripMs + LateByMs,
     };

@@ -62,7 +62,8 @@ internal sealed record LoadSystem(
 
 #if PEER_STREAMJSONRPC
     // A stream given as an argument ends when the method has returned, though its result be a stream.
-    private static readonly WorkKind[] StreamJsonRpcKinds = [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order, WorkKind.Overload])];
+    private static readonly WorkKind[] StreamJsonRpcKinds =
+        [.. AllKinds.Except([WorkKind.Exchange, WorkKind.Order, WorkKind.Overload, WorkKind.Compute])];
 #endif
 
 #if PEER_ORLEANS
