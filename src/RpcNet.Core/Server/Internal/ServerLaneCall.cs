@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using System.Numerics;
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Server.Internal;
@@ -9,13 +9,11 @@ namespace RpcNet.Server.Internal;
 /// <summary>A small unary call that shares a lane with others. Its objects are pooled.</summary>
 internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPoolWorkItem
 {
-    private const int MaxPooled = 2048;
-
     /// <summary>A pooled call keeps a buffer of this size; larger requests rent one.</summary>
     private const int KeptBytes = 1024;
 
-    private static readonly ConcurrentQueue<ServerLaneCall> Pool = new();
-    private static int _pooled;
+    // A thread reads a batch of requests before it runs the first one.
+    private static readonly CallPool<ServerLaneCall> Pool = new(maxShared: 2048, maxPerThread: 64);
 
     private CancellationTokenSource _cancellation = new();
     private byte[] _buffer = [];
@@ -36,15 +34,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     public static ServerLaneCall Rent(ServerLane lane, uint callId)
     {
-        if (Pool.TryDequeue(out var call))
-        {
-            Interlocked.Decrement(ref _pooled);
-        }
-        else
-        {
-            call = new ServerLaneCall();
-        }
-
+        var call = Pool.Rent();
         call._lane = lane;
         call._callId = callId;
         call.Connection = lane.Connection;
@@ -70,14 +60,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
         _lane = null!;
         Connection = null!;
-        if (Interlocked.Increment(ref _pooled) <= MaxPooled)
-        {
-            Pool.Enqueue(this);
-        }
-        else
-        {
-            Interlocked.Decrement(ref _pooled);
-        }
+        Pool.Return(this);
     }
 
     public void Execute() => _ = RunAsync();

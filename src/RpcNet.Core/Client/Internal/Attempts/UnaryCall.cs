@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 using RpcNet.Diagnostics;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 

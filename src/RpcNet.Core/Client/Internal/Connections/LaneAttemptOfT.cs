@@ -1,5 +1,6 @@
 using System.Threading.Tasks.Sources;
 using RpcNet.Framing;
+using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
