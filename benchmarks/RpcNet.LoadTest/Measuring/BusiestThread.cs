@@ -14,8 +14,10 @@ internal sealed record BusiestThread(string Name, double ShareOfProcess, double 
         var sideSeconds = 0.0;
         foreach (var (first, last) in before.Zip(after))
         {
+            // An I/O thread and its standby have one name and take turns, so they count as one. So do listeners with similar names.
             var threads = last.Threads
-                .Select(t => (t.Value.Name, Seconds: t.Value.Seconds - first.Threads.GetValueOrDefault(t.Key).Seconds))
+                .GroupBy(static t => t.Value.Name.StartsWith("ngtcp2", StringComparison.Ordinal) ? t.Value.Name : t.Key)
+                .Select(g => (g.First().Value.Name, Seconds: g.Sum(t => t.Value.Seconds - first.Threads.GetValueOrDefault(t.Key).Seconds)))
                 .ToList();
 
             // The process's time has steps of 10 ms, so it can be less than the sum.

@@ -8,7 +8,10 @@ namespace RpcNet.Threading;
 /// The I/O thread calls <see cref="Attach"/> once, and <see cref="Run"/> while it holds no lock. Its owner has another thread ready, which
 /// calls <see cref="TryRelieve"/> if a run doesn't end, and then becomes the I/O thread.
 /// </remarks>
-internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> readUsage)
+/// <param name="time">The clock.</param>
+/// <param name="readUsage">Returns what the calling thread has used so far.</param>
+/// <param name="findSpareProcessors">Returns the number of processors that the pool could use for this thread's items.</param>
+internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> readUsage, Func<double> findSpareProcessors)
 {
     /// <summary>About what waking a thread of the pool costs. Items that usually take longer don't wait for each other.</summary>
     public static readonly TimeSpan HeavyItem = TimeSpan.FromMicroseconds(75);
@@ -19,8 +22,14 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     /// <summary>A run ends after this time or after <see cref="ItemsPerSend"/> for each lane, so that packets are received and sent in between.</summary>
     public static readonly TimeSpan LongestRun = TimeSpan.FromMicroseconds(500);
 
-    /// <summary>If what a run leaves would take longer, it goes to the pool. The more processors there are, the likelier one is idle.</summary>
-    public static readonly TimeSpan LongestBacklog = TimeSpan.FromMilliseconds(4) / Environment.ProcessorCount;
+    /// <summary>Waiting items are shared with spare processors if they would take longer than this, which pays for waking them.</summary>
+    public static readonly TimeSpan SharedBacklog = 2 * HeavyItem;
+
+    /// <summary>If what a run leaves would take longer, it goes to the pool even without spare processors.</summary>
+    public static readonly TimeSpan LongestBacklog = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>With less than this to spare, the thread switches cost more than sharing gains.</summary>
+    public const double MinSpareProcessors = 0.5;
 
     /// <summary>Enough to fill packets, and few enough that the peer can work on the first answers meanwhile.</summary>
     public const int ItemsPerSend = 16;
@@ -58,6 +67,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     /// <param name="watch">Called before the first item, when <see cref="TryRelieve"/> has become possible.</param>
     public bool Run(Action watch)
     {
+        ShareBacklog();
         var clock = new RunClock(time, _items.Count > 1 ? readUsage : null, SlowItem);
         lock (_gate)
         {
@@ -123,6 +133,32 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
         SynchronizationContext.SetSynchronizationContext(null);
     }
 
+    /// <summary>Keeps the oldest items, and gives each spare processor as many.</summary>
+    private void ShareBacklog()
+    {
+        if (_usualTime * _items.Count <= SharedBacklog || findSpareProcessors() is not (>= MinSpareProcessors and var spare))
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            var count = _items.Count;
+            var kept = Math.Max(1, (int)(count / (1 + Math.Ceiling(spare))));
+            for (var i = 0; i < count; i++)
+            {
+                if (i < kept)
+                {
+                    _items.Enqueue(_items.Dequeue());
+                }
+                else
+                {
+                    PassToPool(_items.Dequeue());
+                }
+            }
+        }
+    }
+
     private void Record(TimeSpan taken)
     {
         // Capped and slow to follow, since an item that was briefly preempted looks heavy too.
@@ -134,7 +170,7 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
         }
     }
 
-    /// <summary>Returns what this thread runs next, and passes on the items that other processors would finish sooner.</summary>
+    /// <summary>Returns what this thread runs next, and passes on the items that would wait too long.</summary>
     private IThreadPoolWorkItem? Take(bool isOver, out bool isSend)
     {
         var item = isOver || _items.Count == 0 ? null : _items.Dequeue();
@@ -166,7 +202,9 @@ internal sealed class InlineDispatcher(TimeProvider time, Func<ThreadUsage> read
     {
         while (_sends.TryDequeue(out var item) || _items.TryDequeue(out item))
         {
-            ((item as IQueuedWork)?.Queue ?? _pool).EnqueueToPool(item);
+            PassToPool(item);
         }
     }
+
+    private void PassToPool(IThreadPoolWorkItem item) => ((item as IQueuedWork)?.Queue ?? _pool).EnqueueToPool(item);
 }

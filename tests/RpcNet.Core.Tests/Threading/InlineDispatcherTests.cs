@@ -14,8 +14,9 @@ public sealed class InlineDispatcherTests
     private readonly ConcurrentQueue<(string Name, bool OnPool)> _ran = new();
     private readonly InlineDispatcher _dispatcher;
     private ThreadUsage _usage;
+    private double _spare;
 
-    public InlineDispatcherTests() => _dispatcher = new(_time, () => _usage);
+    public InlineDispatcherTests() => _dispatcher = new(_time, () => _usage, () => _spare);
 
     [Fact]
     public void TryAdd_OnAnotherThread_Refuses() => Assert.False(InlineDispatcher.TryAdd(Item("a")));
@@ -58,6 +59,32 @@ public sealed class InlineDispatcherTests
         await Eventually.True(() => _ran.Count == 2);
         Assert.Equal([("first", false), ("second", isSlow)], _ran);
         Assert.InRange(refused, isSlow ? InlineDispatcher.Penalty - 3 : 0, isSlow ? InlineDispatcher.Penalty : 0);
+    }
+
+    [Theory]
+    [InlineData(32, 0.4, 32)]
+    [InlineData(32, 0.7, 16)]
+    [InlineData(32, 7, 4)]
+    [InlineData(32, 63, 1)]
+    [InlineData(4, 63, 4)]
+    public async Task Run_WithSpareProcessors_KeepsItsShareOfTheOldestItems(int count, double spare, int kept)
+    {
+        const int Learning = 50;
+        _spare = spare;
+        await OnIoThreadAsync(() =>
+        {
+            for (var i = 0; i < Learning; i++)
+            {
+                Add(Item("call", () => Pass(InlineDispatcher.SharedBacklog / 8, "computes")));
+                RunOnce();
+            }
+
+            Add([.. Enumerable.Range(0, count).Select(i => Item($"{i}"))]);
+            RunOnce();
+        });
+
+        await Eventually.True(() => _ran.Count == Learning + count);
+        Assert.Equal(Enumerable.Range(0, kept).Select(static i => ($"{i}", false)), _ran.Skip(Learning).Where(static r => !r.OnPool));
     }
 
     [Theory]

@@ -163,7 +163,7 @@ internal sealed class ClientEndpoint : ConnectionOwner
     {
         lock (_gate)
         {
-            Loops ??= new LoopGroup("ngtcp2 client", _engine, _logger, _timeProvider);
+            Loops ??= new LoopGroup("client", _engine, _logger, _timeProvider);
             return Loops.Add(static loop => new Shard(loop));
         }
     }

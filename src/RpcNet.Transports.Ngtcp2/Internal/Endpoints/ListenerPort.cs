@@ -32,7 +32,7 @@ internal sealed class ListenerPort : IPacketSink
         _maxPendingBytes = engine.SocketBufferSize;
         var sockets = new PortSockets(endPoint, this, engine);
         LocalEndPoint = sockets.LocalEndPoint;
-        Loops = new LoopGroup($"ngtcp2 {LocalEndPoint}", engine, logger, timeProvider, sockets);
+        Loops = new LoopGroup(LocalEndPoint.ToString(), engine, logger, timeProvider, sockets);
         try
         {
             var count = engine.MaxIoThreads;

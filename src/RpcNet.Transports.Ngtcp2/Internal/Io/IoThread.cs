@@ -19,10 +19,12 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
     private static readonly TimeSpan Slack = TimeSpan.FromMicroseconds(250);
 
     // Real threads are watched by the real clock, also when a test controls the loop's.
-    private readonly InlineDispatcher _calls = new(TimeProvider.System, ReadUsage);
+    private readonly InlineDispatcher _calls = new(TimeProvider.System, ReadUsage, SpareProcessors.OfProcess.CreateReader());
     private Action? _watch;
     private long _watchedAt;
     private long _ranAt;
+    private TimeSpan _pausesWhenWatched;
+    private long _extendedWatch;
     private SafeFileHandle? _timer;
     private volatile bool _hasEnded;
 
@@ -74,6 +76,7 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
         if (TimeProvider.System.GetElapsedTime(_watchedAt, now) > Slack)
         {
             _watchedAt = now;
+            _pausesWhenWatched = GC.GetTotalPauseDuration();
             SetTimer(TakeOver + Slack);
         }
     }
@@ -147,13 +150,26 @@ internal sealed unsafe class IoThread(string name, bool runsCalls, Func<bool> lo
         while (!_hasEnded)
         {
             ulong expirations;
-            if (LibC.Read((int)_timer!.DangerousGetHandle(), &expirations, sizeof(ulong)) > 0 && _calls.TryRelieve())
+            if (LibC.Read((int)_timer!.DangerousGetHandle(), &expirations, sizeof(ulong)) > 0 && !TryExtend() && _calls.TryRelieve())
             {
                 return true;
             }
         }
 
         return false;
+    }
+
+    /// <summary>A garbage collection has stopped the run, not a call. So the run gets its time again, but only once.</summary>
+    private bool TryExtend()
+    {
+        if (GC.GetTotalPauseDuration() == _pausesWhenWatched || _extendedWatch == _watchedAt)
+        {
+            return false;
+        }
+
+        _extendedWatch = _watchedAt;
+        SetTimer(TakeOver);
+        return true;
     }
 
     /// <summary>Wakes the standby after that time; 0 for never.</summary>

@@ -23,7 +23,7 @@ internal sealed class LoopGroup
     private readonly Action? _onCrowded;
     private bool _isStopped;
 
-    /// <param name="name">The name of the threads.</param>
+    /// <param name="name">What the threads serve, for their names.</param>
     /// <param name="options">The engine's options.</param>
     /// <param name="logger">The logger of the engine.</param>
     /// <param name="timeProvider">The clock.</param>
@@ -201,7 +201,10 @@ internal sealed class LoopGroup
     private void StartLoop()
     {
         _loops.EnsureCapacity(_loops.Count + 1);
-        var loop = new EndpointLoop(_name, _options, _logger, Clock, MayEnd)
+
+        // The number comes first, because the kernel keeps only 15 characters.
+        var name = _loops.Count == 0 ? $"ngtcp2 {_name}" : $"ngtcp2 #{_loops.Count + 1} {_name}";
+        var loop = new EndpointLoop(name, _options, _logger, Clock, MayEnd)
         {
             Chunks = new ChunkPool(sharers: _loops.Count == 0 ? 1 : MaxThreads),
             OnCrowded = _onCrowded,

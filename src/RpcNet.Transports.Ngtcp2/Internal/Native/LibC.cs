@@ -51,6 +51,7 @@ internal static unsafe partial class LibC
     public const int ClockMonotonic = 1;
     public const int ClockThread = 3;
     public const int UsageOfThread = 1;
+    public const int ProcessorsOnline = 84;
 
     // struct rusage, in fields of 64 bits. musl reserves 16 more than the kernel fills.
     public const int UsageFields = 34;
@@ -73,6 +74,9 @@ internal static unsafe partial class LibC
     public const int ErrNo_NoBufs = 105;
     public const int ErrNo_ConnRefused = 111;
     public const int ErrNo_HostUnreach = 113;
+
+    [LibraryImport(Library, EntryPoint = "sysconf")]
+    public static partial long SysConf(int name);
 
     [LibraryImport(Library, EntryPoint = "socket", SetLastError = true)]
     public static partial int Socket(int family, int type, int protocol);
