@@ -55,7 +55,7 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
         }
         finally
         {
-            End(span, method, started, error);
+            End(span, method, time.GetElapsedTime(started), error);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
         }
         finally
         {
-            End(span, method, started, error);
+            End(span, method, time.GetElapsedTime(started), error);
         }
     }
 
@@ -102,13 +102,13 @@ internal sealed class ClientTelemetry(string target, EndPoint? address, LocalHos
     public CallWait? StartWait(RpcMethod method) =>
         BuiltInServices.Contains(method) ? null : new CallWait(method, isAtClient: true, time, logger);
 
-    private ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
+    /// <summary>Starts a span, whose activity becomes the current one. Returns null if only the host counts calls.</summary>
+    public ClientSpan? Start(RpcMethod method) => RpcTelemetry.IsClientEnabled
         ? new ClientSpan(RpcTelemetry.StartClient(method, _address ?? new RpcPeer(target, Port: null), logger)) { Server = address as IPEndPoint }
         : null;
 
-    private void End(ClientSpan? span, RpcMethod method, long started, Exception? error)
+    public void End(ClientSpan? span, RpcMethod method, TimeSpan duration, Exception? error)
     {
-        var duration = time.GetElapsedTime(started);
         if (span is not null)
         {
             var server = _address ?? (span.Server is { } last ? RpcPeer.From(last) : new RpcPeer(target, Port: null));

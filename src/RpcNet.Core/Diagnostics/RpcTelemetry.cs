@@ -74,9 +74,14 @@ internal static partial class RpcTelemetry
     /// <summary>Starts the span of an outgoing call. Returns null without a listener.</summary>
     public static Activity? StartClient(RpcMethod method, in RpcPeer peer, ILogger logger)
     {
+        if (!Source.HasListeners())
+        {
+            return null;
+        }
+
         var tags = MethodTags(method);
         AddServer(ref tags, peer);
-        return Source.HasListeners() ? Start(method.FullName, ActivityKind.Client, tags, logger) : null;
+        return Start(method.FullName, ActivityKind.Client, tags, logger);
     }
 
     /// <summary>
@@ -123,7 +128,8 @@ internal static partial class RpcTelemetry
     /// <summary>Ends the span of an outgoing call and records its duration.</summary>
     public static void EndClient(Activity? activity, RpcMethod method, in RpcPeer peer, TimeSpan duration, Exception? error, ILogger logger)
     {
-        var tags = Tags(method, StatusOf(error), isError: error is not null);
+        TagList tags = default;
+        AddOutcome(ref tags, method, StatusOf(error), isError: error is not null);
         AddServer(ref tags, peer);
         if (IsRefusal(error))
         {
@@ -139,7 +145,8 @@ internal static partial class RpcTelemetry
     {
         var isError = fault?.Status is RpcStatusCode.Unknown or RpcStatusCode.DeadlineExceeded or RpcStatusCode.Unimplemented
             or RpcStatusCode.Internal or RpcStatusCode.Unavailable or RpcStatusCode.DataLoss;
-        var tags = Tags(method, StatusOf(fault), isError);
+        TagList tags = default;
+        AddOutcome(ref tags, method, StatusOf(fault), isError);
         Record(ServerDuration, method, duration, tags, logger);
         End(activity, tags, isError ? fault : null, logger);
     }
@@ -215,17 +222,17 @@ internal static partial class RpcTelemetry
         }
     }
 
-    private static TagList Tags(RpcMethod method, RpcStatusCode status, bool isError)
+    // By reference, because the list is large and each call has one.
+    private static void AddOutcome(ref TagList tags, RpcMethod method, RpcStatusCode status, bool isError)
     {
         var name = NameOf(status);
-        var tags = MethodTags(method);
+        tags.Add("rpc.system.name", System);
+        tags.Add("rpc.method", method.FullName);
         tags.Add("rpc.response.status_code", name);
         if (isError)
         {
             tags.Add("error.type", name);
         }
-
-        return tags;
     }
 
     private static void End(Activity? activity, in TagList tags, Exception? error, ILogger logger)

@@ -168,14 +168,18 @@ internal sealed class PayloadCompression
         payload.Write([(byte)Names, 0, 0, 0, 0]);
         BinaryPrimitives.WriteInt32LittleEndian(payload.Written[1..], length);
         NameTable.Write(payload, names);
-        payload.Write(buffer.WrittenSpan[start..]);
-        buffer.Truncate(start);
-        if (payload.Count < length && length <= payload.Count * MaxGrowth)
+        var size = payload.Count + buffer.Count - start;
+        if (size < length && length <= size * MaxGrowth)
         {
             buffer.Write(payload.WrittenSpan);
+            var result = buffer.Written[start..];
+            result[..^payload.Count].CopyTo(result[payload.Count..]);
+            payload.WrittenSpan.CopyTo(result);
             return FrameFlags.Compressed;
         }
 
+        payload.Write(buffer.WrittenSpan[start..]);
+        buffer.Truncate(start);
         Decompress(payload.WrittenMemory, buffer.GetSpan(length)[..length]);
         buffer.Advance(length);
         return FrameFlags.None;

@@ -1,6 +1,6 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
-using RpcNet.Diagnostics;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
@@ -20,8 +20,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private string _methodName = "";
     private TRequest _request = default!;
     private ExecutionContext? _context;
+    private Exception? _error;
     private Attempt _first;
     private int _counted;
+    private bool _isMeasured;
     private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
 
@@ -32,38 +34,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         RpcCallOptions? options,
-        CancellationToken cancellationToken) => invoker.Channel.Telemetry.IsEnabled
-        ? MeasureAsync(invoker, method, request, options, cancellationToken)
-        : StartAsync(invoker, method, request, options, span: null, cancellationToken);
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static ValueTask<TResponse> MeasureAsync(
-        ChannelInvoker invoker,
-        RpcUnaryMethod<TRequest, TResponse> method,
-        TRequest request,
-        RpcCallOptions? options,
         CancellationToken cancellationToken)
     {
-        // A second object passes the outcome on, so that a measured call can be awaited exactly as any other.
-        var relay = Pool.Rent();
-        relay._methodName = method.FullName;
-        var task = new ValueTask<TResponse>(relay, relay._completion.Version);
-        relay.Await(invoker.Channel.Telemetry.MeasureAsync(
-            method,
-            (invoker, method, request, options, cancellationToken),
-            static (c, span) => StartAsync(c.invoker, c.method, c.request, c.options, span, c.cancellationToken)));
-        return task;
-    }
-
-    private static ValueTask<TResponse> StartAsync(
-        ChannelInvoker invoker,
-        RpcUnaryMethod<TRequest, TResponse> method,
-        TRequest request,
-        RpcCallOptions? options,
-        ClientSpan? span,
-        CancellationToken cancellationToken)
-    {
-        if (cancellationToken.IsCancellationRequested)
+        var isMeasured = invoker.Channel.Telemetry.IsEnabled;
+        if (cancellationToken.IsCancellationRequested && !isMeasured)
         {
             return ValueTask.FromCanceled<TResponse>(cancellationToken);
         }
@@ -73,9 +47,9 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         call._method = method;
         call._methodName = method.FullName;
         call._request = request;
-        call.Span = span;
+        call._isMeasured = isMeasured;
         var task = new ValueTask<TResponse>(call, call._completion.Version);
-        call.Await(call.BeginAsync(invoker));
+        call.Await(isMeasured ? call.BeginMeasuredAsync(invoker) : call.BeginAsync(invoker));
         return task;
     }
 
@@ -102,6 +76,35 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _completion.OnCompleted(this, continuation, state, token, flags);
 
     void IOnceAwaited.Resume() => _completion.Resume();
+
+    /// <summary>Begins the call within its span. As with an async method, the caller's own context doesn't change.</summary>
+    private ValueTask<TResponse> BeginMeasuredAsync(ChannelInvoker invoker)
+    {
+        var outer = ExecutionContext.Capture();
+        var outerActivity = outer is null ? Activity.Current : null;
+        try
+        {
+            Span = Channel.Telemetry.Start(Method);
+            _context = ExecutionContext.Capture();
+            return CancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<TResponse>(CancellationToken) : BeginAsync(invoker);
+        }
+        catch (OutOfMemoryException e)
+        {
+            return ValueTask.FromException<TResponse>(e);
+        }
+        finally
+        {
+            if (outer is not null)
+            {
+                ExecutionContext.Restore(outer);
+            }
+            else
+            {
+                // The caller suppresses the flow of its context.
+                Activity.Current = outerActivity is { IsStopped: false } ? outerActivity : null;
+            }
+        }
+    }
 
     private ValueTask<TResponse> BeginAsync(ChannelInvoker invoker)
     {
@@ -183,7 +186,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _awaiter = default;
         if (error is null)
         {
-            Release();
+            Release(error: null);
             _completion.SetResult(response);
         }
         else
@@ -215,12 +218,12 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         }
 
         first.Dispose();
-        Release();
+        Release(error);
         _completion.SetException(error);
     }
 
     /// <summary>The caller may take the result much later, or never.</summary>
-    private void Release()
+    private void Release(Exception? error)
     {
         Open.End();
         _snapshot.Clear();
@@ -229,6 +232,25 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         {
             Channel.Memory.Leave(_counted);
             _counted = 0;
+        }
+
+        if (_isMeasured)
+        {
+            _error = error;
+            RunAsCaller(static call => ((UnaryCall<TRequest, TResponse>)call!).EndMeasurement());
+            _error = null;
+        }
+    }
+
+    private void EndMeasurement()
+    {
+        try
+        {
+            Channel.Telemetry.End(Span, Method, Age, _error);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The caller needs its outcome more than the measurement.
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     public ValueTask<RpcFaultException?> DispatchAsync(IncomingCall call) =>
         RpcTelemetry.IsServerEnabled || Observer is not null || (call.Trace.Parent ?? call.Trace.Baggage) is not null
             ? RunMeasuredAsync(call)
-            : RunAsync(call);
+            : RunAsync(call, time.GetTimestamp());
 
     /// <summary>Counts a call that didn't run. A door calls this only for the calls that it doesn't dispatch.</summary>
     public void CountRefusal(ServerMethod? method, IncomingCall call, RpcFaultException refusal)
@@ -118,7 +118,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         var started = time.GetTimestamp();
         var method = call.Method.Descriptor;
         var activity = RpcTelemetry.StartServer(method, call.RemoteEndPoint, call.Trace.Parent, call.Trace.State, call.Trace.Baggage, logger);
-        var fault = await RunAsync(call).ConfigureAwait(false);
+        var fault = await RunAsync(call, activity is null ? started : time.GetTimestamp()).ConfigureAwait(false);
         if (fault is { SlotTicket: not SlotTickets.None })
         {
             // The call only waits. It's measured where it runs.
@@ -158,10 +158,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
     /// <summary>Creates the scope and the context, authorizes the caller, then runs the filters and the handler.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call)
+    private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call, long now)
     {
         var method = call.Method;
-        var now = time.GetTimestamp();
         var isArriving = false;
         var isRunning = false;
         RpcFaultException? fault = null;
