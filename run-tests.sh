@@ -125,9 +125,11 @@ build_for_release() {
     ! wanted RpcNet.Compatibility.Tests || nice -n 19 ./eng/build-release.sh $release RpcNet.Compatibility.App $configuration
   done
   ! wanted RpcNet.Hosts.Tests || nice -n 19 ./eng/build-release.sh 0.4 RpcNet.Hosts.Node $configuration
+  : >"$scratch/built-releases"
   ! wanted RpcNet.EndToEnd.Tests || nice -n 19 dotnet publish tests/assets/RpcNet.Aot.Hosted --no-restore \
     -p:AllPackages=false -p:BuildProjectReferences=false -p:UseSharedCompilation=true
   dotnet build-server shutdown --vbcscompiler
+  : >"$scratch/built-all"
 }
 
 # It asks nothing, and waits for downloads.
@@ -179,6 +181,8 @@ run_tier() {
     wanted "${folder#*/}" || continue
     for job in $(list_jobs "$1" "${folder#*/}"); do
       case $job in
+        # It runs while the Native AOT program is still being built.
+        release/*.Hosts.*) read -ra clusters <<<"$job ${clusters[*]-}" ;;
         *.AI.* | *.EndToEnd.* | *.Hosts.* | *.Inference.* | *.Shop.*) clusters+=("$job") ;;
         *.Interop.* | *.Samples.* | *.Transports.*) waiting+=("$job") ;;
         *.Calls.* | *.Compatibility.* | *.Coordination.* | *.Doors.*) long+=("$job") ;;
@@ -210,11 +214,6 @@ run_tier() {
 for tier in "${tiers[@]}"; do
   ((resume)) || rm -f "$logs/$tier"/*.xml
   mkdir -p "$logs/$tier"
-  if [[ $tier == release ]]; then
-    wait
-    end_phase "build for release and lint"
-  fi
-
   if [[ $tier == everyday ]] && ((${#projects[@]} == 0)); then run_dotnet_test; else run_tier "$tier"; fi
   end_phase "$tier"
 done

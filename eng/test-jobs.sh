@@ -50,11 +50,23 @@ run_job() {
   run_command "$1" dotnet "tests/$project/bin/$configuration/net10.0/$project.dll" -noColor -result-xml "$logs/$1.xml"
 }
 
+# Waits until build_for_release has built what the job $1 needs.
+wait_for_build() {
+  local mark
+  case $1 in
+    release/*.Compatibility.* | release/*.Hosts.*) mark=built-releases ;;
+    release/*) mark=built-all ;;
+    *) return ;;
+  esac
+  while [[ -d $scratch && ! -f $scratch/$mark ]]; do sleep 1; done
+}
+
 # Runs those of the jobs that no other lane has taken.
 run_lane() {
   local job
   for job in "$@"; do
     mkdir "$scratch/${job/\//-}" 2>/dev/null || continue
+    wait_for_build "$job"
     echo "run-tests: running $job"
     run_job "$job"
   done

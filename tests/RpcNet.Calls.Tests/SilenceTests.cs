@@ -31,7 +31,8 @@ public sealed class SilenceTests : IAsyncLifetime
 
     public enum Direction { Both, ToServer, ToClient }
 
-    public static MatrixTheoryData<string, Direction, bool> Outages { get; } = new(s_engines, Enum.GetValues<Direction>(), [false, true]);
+    public static IEnumerable<ITheoryDataRow> Outages => s_engines.SelectMany(static engine =>
+        TestRun.Rows(new MatrixTheoryData<string, Direction, bool>([engine], Enum.GetValues<Direction>(), [false, true])));
 
     public static MatrixTheoryData<string, bool> Resets { get; } = new(s_engines, [false, true]);
 

@@ -10,8 +10,8 @@ public sealed class ClashesTests
     /// <summary>The second subscription runs against the direction in which its connection was opened.</summary>
     [Theory(Timeout = 60_000)]
     [InlineData("Auto")]
-    [InlineData("Tcp")]
-    [InlineData("SystemNetQuic")]
+    [TierData(Tier.Sweep, "Tcp")]
+    [TierData(Tier.Sweep, "SystemNetQuic")]
     public async Task Members_WithTwoTypesOnOneTopic_ShowsAProblemThatNamesBoth(string engine)
     {
         Assert.SkipUnless(engine != "SystemNetQuic" || SystemNetQuicTransport.IsSupported, "libmsquic is missing.");

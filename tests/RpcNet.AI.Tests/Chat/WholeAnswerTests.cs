@@ -82,7 +82,7 @@ public sealed class WholeAnswerTests
     /// <summary>The worker is cut off first, so that nothing which it sends about the tool arrives.</summary>
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [TierData(Tier.Sweep, false)]
     public async Task Tool_OfAWorkerThatIsCutOff_RunsOnce(bool streams)
     {
         var gate = new TaskCompletionSource();

@@ -62,7 +62,7 @@ public sealed class EjectionTests : TargetTests
     [Theory]
     [TierData(Tier.Sweep, TargetKind.Cluster, JobKind.Write, 1)]
     [InlineData(TargetKind.Name, JobKind.Write, 5)]
-    [InlineData(TargetKind.Director, JobKind.Download)]
+    [TierData(Tier.Sweep, TargetKind.Director, JobKind.Download)]
     [TierData(Tier.Sweep, TargetKind.Names, JobKind.Upload, 1)]
     [TierData(Tier.Sweep, TargetKind.Service, JobKind.Converse, 1)]
     public async Task Worker_ThrowsAtOnceOnEveryOtherCall_GetsFewCallsUntilItIsWell(TargetKind kind, JobKind job, int callers = 1)

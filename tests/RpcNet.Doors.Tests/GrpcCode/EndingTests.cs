@@ -23,7 +23,7 @@ public sealed class EndingTests
     [InlineData(Way.Direct, "drain")]
     [InlineData(Way.Gateway, "drain")]
     [InlineData(Way.Gateway, "stop of the gateway")]
-    [InlineData(Way.Direct, "kill")]
+    [TierData(Tier.Sweep, Way.Direct, "kill")]
     [InlineData(Way.Gateway, "kill")]
     public async Task Call_WhoseHandlerReturnsWhenItIsCancelled_Fails(Way way, string cause)
     {

@@ -57,7 +57,7 @@ public sealed class DeclarationTests
 
     [Theory]
     [InlineData(Home.Source)]
-    [InlineData(Home.OtherAssembly)]
+    [TierData(Tier.Sweep, Home.OtherAssembly)]
     [InlineData(Home.ReferenceAssembly)]
     public void Declaration_Sent_Arrives(Home home)
     {

@@ -67,7 +67,7 @@ public sealed class SuspensionTests
     [InlineData(3600)]
     [InlineData(-3600)]
     [InlineData(3)]
-    [InlineData(-3)]
+    [TierData(Tier.Sweep, -3)]
     public async Task TimeOfDay_SetWhileCallsRun_HarmsNobody(int seconds)
     {
         await using var cluster = await StartAsync();
