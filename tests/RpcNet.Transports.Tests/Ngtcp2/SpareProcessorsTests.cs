@@ -5,6 +5,8 @@ namespace RpcNet.Transports.Tests.Ngtcp2;
 
 public sealed class SpareProcessorsTests
 {
+    private const string TwoProcessors = "cpu  2 4 6 1100 100 0 0\ncpu0 1 2 3 400 50 0 0\ncpu1 1 2 3 700 50 0 0\nintr 1 2 3 4 5 6";
+
     [Theory]
     [InlineData(2, 2, 0.75, 1, 1, 0.75)] // A light client runs beside the server.
     [InlineData(2, 2, 0, 1.75, 1, 0.75)] // The same, while the pool uses what was idle.
@@ -39,19 +41,26 @@ public sealed class SpareProcessorsTests
     }
 
     [Theory]
-    [InlineData("350735.47 234388.50\n", 234388.5)]
-    [InlineData("12.00 0.00\n", null)]
-    [InlineData("12.00 184467440737095516.15\n", null)]
-    [InlineData("12.00 NaN\n", null)]
-    [InlineData("12.00", null)]
-    [InlineData("", null)]
-    public void IdleTime_IsReadOrUnknown(string uptime, double? seconds) => Assert.Equal(seconds, MachineUsage.Parse(uptime)?.TotalSeconds);
+    [InlineData(TwoProcessors, new[] { 0, 1 }, 2, 12.0)]
+    [InlineData(TwoProcessors, new[] { 1 }, 1, 7.5)]
+    [InlineData(TwoProcessors, new[] { 12, 13 }, 2, 12.0)]
+    [InlineData(TwoProcessors, new int[0], null, null)]
+    [InlineData("cpu0 0 0 0 0 0 0 0", new[] { 0 }, null, null)]
+    [InlineData("cpu0 1 2 3 18446744073709551615 0", new[] { 0 }, null, null)]
+    [InlineData("cpu0 1 2 3 x 0", new[] { 0 }, null, null)]
+    [InlineData("cpu0 1 2", new[] { 0 }, null, null)]
+    [InlineData("", new[] { 0 }, null, null)]
+    public void IdleTime_IsThatOfTheOwnProcessorsOrUnknown(string text, int[] affinity, int? processors, double? seconds)
+    {
+        var usage = MachineUsage.Parse(text.Split('\n'), [.. affinity], own: default);
+        Assert.Equal((processors, seconds), (usage?.Processors, usage?.Idle.TotalSeconds));
+    }
 
     [Fact]
     public void Usage_OfThisMachine_HasItsProcessors()
     {
-        var usage = MachineUsage.Read();
-        Assert.SkipWhen(usage is null, "This system doesn't tell its idle time.");
-        Assert.InRange(usage.Value.Processors, 1, Directory.GetDirectories("/sys/devices/system/cpu", "cpu*").Length);
+        var tells = OperatingSystem.IsLinux() && File.ReadLines("/proc/stat").First().AsSpan().ContainsAnyInRange('1', '9');
+        Assert.SkipUnless(tells, "This system doesn't tell its idle time.");
+        Assert.InRange(MachineUsage.Read()?.Processors ?? 0, 1, Directory.GetDirectories("/sys/devices/system/cpu", "cpu*").Length);
     }
 }

@@ -74,8 +74,14 @@ internal sealed unsafe partial class EndpointLoop
     public void WakeNow()
     {
         ulong one = 1;
-        _ = LibC.Write(_eventFd, &one, sizeof(ulong));
-        GC.KeepAlive(_eventHandle);
+        try
+        {
+            _ = LibC.Write(_eventHandle, &one, sizeof(ulong));
+        }
+        catch (ObjectDisposedException)
+        {
+            // The loop has ended.
+        }
     }
 
     // After this, other threads do the loop's work. Work that was queued before is found here.

@@ -16,6 +16,9 @@ internal sealed partial class EndpointLoop
     public void HandOver(Shard shard, EndpointLoop destination)
     {
         AssertOwned();
+
+        // Any command makes the destination adopt the shard. It's posted first, because nothing after it can fail.
+        destination.Post(shard, static () => { });
         for (var count = _writes.Count; count > 0; count--)
         {
             var member = _writes.Dequeue();
@@ -41,9 +44,6 @@ internal sealed partial class EndpointLoop
         _connections -= shard.Members.Count;
         shard.IsMoving = true;
         shard.Loop = destination;
-
-        // Any command makes the destination adopt the shard.
-        shard.Post(static () => { });
     }
 
     private bool TryAdopt(Shard shard)
@@ -52,15 +52,8 @@ internal sealed partial class EndpointLoop
         {
             _timers.Reserve(_connections + shard.Members.Count);
             _writes.EnsureCapacity(_writes.Count + shard.Members.Count);
-            foreach (var member in shard.Members)
-            {
-                if (member.OwnSocket is { Loop: null } socket)
-                {
-                    AddSocket(socket);
-                }
-            }
         }
-        catch (Exception e) when (e is OutOfMemoryException or TransportException)
+        catch (OutOfMemoryException)
         {
             // The caller passes its work to the shard's loop, so this loop tries again in its next turn.
             return false;
@@ -74,9 +67,25 @@ internal sealed partial class EndpointLoop
         {
             _timers.Set(member, member.Deadline);
             ScheduleWrite(member);
+            if (member.OwnSocket is { } socket)
+            {
+                AdoptSocket(member, socket);
+            }
         }
 
         return true;
+    }
+
+    private void AdoptSocket(LoopMember member, UdpSocket socket)
+    {
+        try
+        {
+            AddSocket(socket);
+        }
+        catch (Exception e) when (e is OutOfMemoryException or TransportException)
+        {
+            member.Abort(e as OutOfMemoryException ?? new InsufficientMemoryException("The kernel can't watch another socket.", e));
+        }
     }
 
     /// <summary>Passes on what reaches the loop after its end, from threads that hadn't seen a shard leave. Any thread.</summary>
@@ -89,9 +98,16 @@ internal sealed partial class EndpointLoop
 
         while (_commands.TryDequeue(out var command))
         {
-            if (command.Shard is { } shard && shard.Loop != this)
+            try
             {
-                shard.Post(command.Action);
+                if (command.Shard is { } shard && shard.Loop != this)
+                {
+                    shard.Post(command.Action);
+                }
+            }
+            catch (OutOfMemoryException)
+            {
+                // As for a command that runs out of memory itself. The other commands and requests must still move on.
             }
         }
 

@@ -42,10 +42,10 @@ internal sealed unsafe partial class EndpointLoop
     private readonly IoThread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Closed by the finalizer, since another thread may be about to write to it when the loop ends.
+    // A safe handle, since another thread may be about to write to it when the loop ends.
     private readonly SafeFileHandle _eventHandle;
     private readonly int _eventFd;
-    private readonly int _epollFd;
+    private readonly int _epollFd = -1;
     private readonly Lock _turn = new();
     private LoopMember? _ready;
     private int _sleepState;
@@ -68,13 +68,21 @@ internal sealed unsafe partial class EndpointLoop
         Clock = clock;
         _busyPoll = (ulong)options.BusyPoll.TotalNanoseconds;
         _mayEnd = mayEnd;
-        _eventFd = Check(LibC.EventFd(0, LibC.EventFdNonBlock | LibC.EventFdCloseOnExec));
-        _eventHandle = new SafeFileHandle(_eventFd, ownsHandle: true);
-        _epollFd = Check(LibC.EpollCreate(LibC.EpollCloseOnExec));
         PrepareMessages();
         Now = Clock.Read();
-        _thread = new IoThread(name, options.InlineShortCalls, Run);
-        ProcessExit.Add(this);
+        try
+        {
+            _eventFd = Check(LibC.EventFd(0, LibC.EventFdNonBlock | LibC.EventFdCloseOnExec));
+            _eventHandle = new SafeFileHandle(_eventFd, ownsHandle: true);
+            _epollFd = Check(LibC.EpollCreate(LibC.EpollCloseOnExec));
+            _thread = new IoThread(name, options.InlineShortCalls, Run);
+            ProcessExit.Add(this);
+        }
+        catch
+        {
+            Free();
+            throw;
+        }
     }
 
     public Ngtcp2TransportOptions Options { get; }
@@ -342,16 +350,19 @@ internal sealed unsafe partial class EndpointLoop
     private void RunCommands()
     {
         // Commands that are posted meanwhile wait for the next turn, so that this loop ends even if a thread posts all the time.
-        for (var count = _commands.Count; count > 0 && _commands.TryDequeue(out var command); count--)
+        for (var count = _commands.Count; count > 0 && _commands.TryPeek(out var command); count--)
         {
             try
             {
                 if (command.Shard is { } shard && !TryServe(shard))
                 {
+                    // In this order, so that the command stays here if there's no memory to pass it on.
                     shard.Post(command.Action);
+                    _commands.TryDequeue(out _);
                 }
                 else
                 {
+                    _commands.TryDequeue(out _);
                     command.Action();
                 }
             }
@@ -466,6 +477,7 @@ internal sealed unsafe partial class EndpointLoop
     private void Free()
     {
         ListeningSocket?.Dispose();
+        _eventHandle?.Dispose();
         LibC.Close(_epollFd);
         FreeBuffers();
     }
@@ -474,12 +486,4 @@ internal sealed unsafe partial class EndpointLoop
         ? result
         : throw new TransportException(
             TransportError.Internal, $"The I/O loop can't start: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}.");
-}
-
-/// <summary>A pending operation of the application that a loop completes at the end of a turn.</summary>
-internal interface ICompletion
-{
-    LoopMember Owner { get; }
-
-    void Complete();
 }

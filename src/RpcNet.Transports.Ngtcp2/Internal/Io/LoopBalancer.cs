@@ -14,69 +14,90 @@ internal sealed class LoopBalancer(LoopGroup group, ILogger logger)
     // A period counts for this much of a shard's work, and the earlier periods for the rest.
     private const double PeriodWeight = 0.25;
 
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
+    // Far more than the load needs, so that a rising load finds its threads. But a light load doesn't get a large machine's hundreds.
+    private const int ThreadsPerBusyProcessor = 16;
 
     private Dictionary<Shard, Reading> _readings = [];
-    private int _isRunning;
+    private int _maxThreads;
+    private bool _isRunning;
 
     /// <summary>Starts balancing, unless it's running. Any thread.</summary>
     public void Start()
     {
-        if (Interlocked.Exchange(ref _isRunning, 1) == 0)
+        try
         {
-            _ = RunAsync();
+            if (!Interlocked.Exchange(ref _isRunning, true))
+            {
+                _ = RunAsync();
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // The next crowded period tries again.
+            Volatile.Write(ref _isRunning, false);
         }
     }
 
-    // Real threads are watched by the real clock, also when a test controls the loop's.
-    private static Task WaitAsync(TimeSpan time) => Task.Delay(time, TimeProvider.System);
-
     private async Task RunAsync()
     {
+        _maxThreads = group.MaxThreads;
+        var quietPeriods = 0;
         try
         {
-            try
+            ReadWork(group.GetPlacement().Shards);
+            while (quietPeriods < QuietPeriods)
             {
-                await BalanceWhileBusyAsync().ConfigureAwait(false);
+                var wasBusy = await BalancePeriodAsync().ConfigureAwait(false);
+                quietPeriods = wasBusy ? 0 : quietPeriods + 1;
             }
-            finally
+
+            await group.GatherAsync().ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The connections work where they are, and the next crowded period starts again.
+        }
+        finally
+        {
+            _readings.Clear();
+            Volatile.Write(ref _isRunning, false);
+        }
+    }
+
+    /// <summary>Measures one period and evens out its work. Returns false if one thread would have been enough.</summary>
+    private async Task<bool> BalancePeriodAsync()
+    {
+        var began = group.Clock.Read();
+        var busyBefore = group.BusyTime;
+
+        // Real threads are watched by the real clock, also when a test controls the loop's.
+        await Task.Delay(Nanoseconds.ToTimeSpan(LoopLoad.Period), TimeProvider.System).ConfigureAwait(false);
+        var busyProcessors = (group.BusyTime - busyBefore) / (group.Clock.Read() - began);
+        var (shards, threads) = group.GetPlacement();
+        var work = ReadWork(shards);
+        if (busyProcessors <= LoopLoad.BusyShare)
+        {
+            return false;
+        }
+
+        var wanted = Math.Min(_maxThreads, ThreadsPerBusyProcessor * (int)Math.Ceiling(busyProcessors));
+        var plan = ShardPlan.Balance(work, threads, Math.Max(group.Count, wanted));
+        try
+        {
+            if (!plan.SequenceEqual(threads))
             {
-                _readings.Clear();
-                await group.GatherAsync().ConfigureAwait(false);
+                group.Place(shards, plan);
             }
         }
         catch (Exception e) when (e is TransportException or OutOfMemoryException or ThreadStartException)
         {
-            Ngtcp2Log.ThreadsUnavailable(logger, e.Message);
-            await WaitAsync(PauseAfterFailure).ConfigureAwait(false);
+            // The application needs the process's last threads and descriptors more.
+            _maxThreads = Math.Max(1, group.Count / 2);
+            Ngtcp2Log.ThreadsUnavailable(logger, _maxThreads, e.Message);
+            await group.GatherAsync().ConfigureAwait(false);
         }
-        finally
-        {
-            Volatile.Write(ref _isRunning, 0);
-        }
-    }
 
-    private async Task BalanceWhileBusyAsync()
-    {
-        ReadWork(group.GetPlacement().Shards);
-        for (var quiet = 0; quiet < QuietPeriods; quiet++)
-        {
-            var began = group.Clock.Read();
-            var busyBefore = group.BusyTime;
-            await WaitAsync(Nanoseconds.ToTimeSpan(LoopLoad.Period)).ConfigureAwait(false);
-
-            var (shards, threads) = group.GetPlacement();
-            var work = ReadWork(shards);
-            if (group.BusyTime - busyBefore > LoopLoad.BusyShare * (group.Clock.Read() - began))
-            {
-                quiet = 0;
-                var plan = ShardPlan.Balance(work, threads, group.MaxThreads);
-                if (!plan.SequenceEqual(threads))
-                {
-                    group.Place(shards, plan);
-                }
-            }
-        }
+        return true;
     }
 
     /// <summary>Returns the recent packets of each shard in a period.</summary>

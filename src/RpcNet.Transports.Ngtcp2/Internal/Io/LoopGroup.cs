@@ -10,6 +10,8 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// <remarks>A loop may take the group's lock while it holds its own. The group never waits for a loop's lock.</remarks>
 internal sealed class LoopGroup
 {
+    private static readonly TimeSpan GatherInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly List<Shard> _shards = [];
     private readonly List<EndpointLoop> _loops = [];
@@ -134,7 +136,7 @@ internal sealed class LoopGroup
 
             if (_port?.TrySteer(threads) == false)
             {
-                throw new TransportException(TransportError.Internal, "The kernel can't steer packets to several sockets.");
+                throw PortSockets.SteeringFailed();
             }
 
             for (var i = 0; i < shards.Length; i++)
@@ -147,31 +149,10 @@ internal sealed class LoopGroup
     /// <summary>Moves all shards to the first thread, and waits until the other threads have ended.</summary>
     public async Task GatherAsync()
     {
-        Task ended;
-        lock (_gate)
+        // It asks again, because a loop without memory drops a move.
+        while (TryGather() is { } ended)
         {
-            if (_isStopped)
-            {
-                return;
-            }
-
-            // If this fails, the other threads forward their packets until they end.
-            _port?.TrySteer([0]);
-            _shards.ForEach(shard => Send(shard, _loops[0]));
-            _retiring.AddRange(_loops[1..]);
-            _loops.RemoveRange(1, _loops.Count - 1);
-            _retiring.ForEach(static loop => loop.WakeNow());
-            ended = Task.WhenAll(_retiring.Select(static loop => loop.Ended));
-        }
-
-        await ended.ConfigureAwait(false);
-        lock (_gate)
-        {
-            _retiring.Clear();
-            if (!_isStopped)
-            {
-                _port?.EndSharing();
-            }
+            await ended.WaitAsync(GatherInterval, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -198,17 +179,45 @@ internal sealed class LoopGroup
         }
     }
 
+    /// <summary>Returns null once one thread is left, and otherwise the end of the other threads.</summary>
+    private Task? TryGather()
+    {
+        lock (_gate)
+        {
+            if (_isStopped)
+            {
+                return null;
+            }
+
+            _retiring.RemoveAll(static loop => loop.Ended.IsCompleted);
+            if (Count == 1)
+            {
+                _port?.EndSharing();
+                return null;
+            }
+
+            // If this fails, the other threads forward their packets until they end.
+            _port?.TrySteer([0]);
+            _shards.ForEach(shard => Send(shard, _loops[0]));
+            _retiring.AddRange(_loops[1..]);
+            _loops.RemoveRange(1, _loops.Count - 1);
+            foreach (var loop in _retiring)
+            {
+                loop.WakeNow();
+            }
+
+            return Task.WhenAll(_retiring.Select(static loop => loop.Ended));
+        }
+    }
+
     private void StartLoop()
     {
         _loops.EnsureCapacity(_loops.Count + 1);
 
         // The number comes first, because the kernel keeps only 15 characters.
         var name = _loops.Count == 0 ? $"ngtcp2 {_name}" : $"ngtcp2 #{_loops.Count + 1} {_name}";
-        var loop = new EndpointLoop(name, _options, _logger, Clock, MayEnd)
-        {
-            Chunks = new ChunkPool(sharers: _loops.Count == 0 ? 1 : MaxThreads),
-            OnCrowded = _onCrowded,
-        };
+        var chunks = new ChunkPool(sharers: _loops.Count == 0 ? 1 : MaxThreads);
+        var loop = new EndpointLoop(name, _options, _logger, Clock, MayEnd) { Chunks = chunks, OnCrowded = _onCrowded };
         try
         {
             loop.Start(_port?.Open());
@@ -224,10 +233,15 @@ internal sealed class LoopGroup
 
     private void Send(Shard shard, EndpointLoop destination)
     {
-        if (shard.Destination is not null && shard.Destination != destination)
+        if (shard.Destination is null)
+        {
+            return;
+        }
+
+        shard.Destination = destination;
+        if (shard.Loop != destination)
         {
             shard.Post(() => Move(shard));
-            shard.Destination = destination;
         }
     }
 
@@ -238,11 +252,11 @@ internal sealed class LoopGroup
         origin.FlushCompletions();
         lock (_gate)
         {
-            if (!_isStopped && shard.Destination is { } destination && destination != origin)
+            if (!_isStopped && !ProcessExit.IsExiting && shard.Destination is { } destination && destination != origin)
             {
+                origin.HandOver(shard, destination);
                 origin.ShardCount--;
                 destination.ShardCount++;
-                origin.HandOver(shard, destination);
             }
         }
     }

@@ -12,6 +12,7 @@ internal sealed class PortSockets : IDisposable
     private readonly Ngtcp2TransportOptions _options;
     private readonly UdpSocket _first;
     private bool _isFirstTaken;
+    private bool _isShared;
     private UdpSocket? _guard;
 
     /// <exception cref="TransportException">The address can't be bound.</exception>
@@ -32,6 +33,8 @@ internal sealed class PortSockets : IDisposable
 
     public IPEndPoint LocalEndPoint { get; }
 
+    public static TransportException SteeringFailed() => new(TransportError.Internal, "The kernel can't steer packets to several sockets.");
+
     /// <summary>Returns the socket of the next loop. The kernel numbers the sockets in this order.</summary>
     public UdpSocket Open()
     {
@@ -41,10 +44,20 @@ internal sealed class PortSockets : IDisposable
             return _first;
         }
 
-        _guard?.Dispose();
+        var isSecond = !_isShared;
+        CloseGuard();
+        _isShared = true;
         _first.SetShared(true);
         var socket = UdpSocket.Bind(LocalEndPoint, _first.Sink, _options, shared: true);
         _guard = OpenGuard();
+
+        // Without steering, the threads forward most packets to each other. Only a stated number of threads is worth that.
+        if (isSecond && !TrySteer([0]) && _options.FollowsLoad)
+        {
+            socket.Dispose();
+            throw SteeringFailed();
+        }
+
         return socket;
     }
 
@@ -54,17 +67,26 @@ internal sealed class PortSockets : IDisposable
     /// <summary>Only the first socket is left.</summary>
     public void EndSharing()
     {
+        _isShared = false;
         _first.SetShared(false);
-        _guard?.Dispose();
+        CloseGuard();
     }
 
     public void Dispose()
     {
-        _guard?.Dispose();
+        CloseGuard();
         if (!_isFirstTaken)
         {
             _first.Dispose();
         }
+    }
+
+    private void CloseGuard()
+    {
+        // A child process that is just starting keeps a copy open, which mustn't refuse the next socket.
+        _guard?.SetShared(true);
+        _guard?.Dispose();
+        _guard = null;
     }
 
     // Another program of this user could join a shared port by mistake, if it asks to share as msquic does. Linux compares a new socket

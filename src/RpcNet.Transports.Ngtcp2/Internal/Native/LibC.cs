@@ -51,7 +51,6 @@ internal static unsafe partial class LibC
     public const int ClockMonotonic = 1;
     public const int ClockThread = 3;
     public const int UsageOfThread = 1;
-    public const int ProcessorsOnline = 84;
 
     // struct rusage, in fields of 64 bits. musl reserves 16 more than the kernel fills.
     public const int UsageFields = 34;
@@ -75,8 +74,8 @@ internal static unsafe partial class LibC
     public const int ErrNo_ConnRefused = 111;
     public const int ErrNo_HostUnreach = 113;
 
-    [LibraryImport(Library, EntryPoint = "sysconf")]
-    public static partial long SysConf(int name);
+    [LibraryImport(Library, EntryPoint = "sched_getaffinity")]
+    public static partial int GetAffinity(int thread, nuint length, byte* mask);
 
     [LibraryImport(Library, EntryPoint = "socket", SetLastError = true)]
     public static partial int Socket(int family, int type, int protocol);
@@ -100,7 +99,7 @@ internal static unsafe partial class LibC
     public static partial nint Read(int fd, void* buffer, nuint length);
 
     [LibraryImport(Library, EntryPoint = "write", SetLastError = true)]
-    public static partial nint Write(int fd, void* buffer, nuint length);
+    public static partial nint Write(SafeHandle fd, void* buffer, nuint length);
 
     [LibraryImport(Library, EntryPoint = "eventfd", SetLastError = true)]
     public static partial int EventFd(uint initial, int flags);
