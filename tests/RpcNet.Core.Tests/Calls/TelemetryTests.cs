@@ -66,6 +66,37 @@ public sealed class TelemetryTests
         }
     }
 
+    [Theory]
+    [InlineData(true, "OK")]
+    [InlineData(true, "CANCELLED")]
+    [InlineData(false, "OK")]
+    [InlineData(false, "CANCELLED")]
+    public async Task Span_OfAUnaryCall_EndsOnceAndNeverBecomesTheCallersActivity(bool contextFlows, string status)
+    {
+        await using var fixture = await RpcFixture.StartAsync();
+        var spans = new ConcurrentQueue<Activity>();
+        using var root = new Activity("root").Start();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "RpcNet",
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        Task call;
+        using (contextFlows ? null : (IDisposable)ExecutionContext.SuppressFlow())
+        {
+            call = fixture.Client.EchoAsync("", new CancellationToken(status == "CANCELLED")).AsTask();
+            Assert.Same(root, Activity.Current);
+        }
+
+        await Eventually.Soon(Task.WhenAny(call));
+        Assert.Equal(status == "CANCELLED", call.IsCanceled);
+        var span = Assert.Single(spans, s => s.ParentSpanId == root.SpanId);
+        Assert.Equal(status, span.GetTagItem("rpc.response.status_code"));
+    }
+
     [Fact]
     public async Task Metrics_RecordDurationAndStatus()
     {
