@@ -11,6 +11,11 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
 
     private static readonly TimeSpan LongestWarmUp = TimeSpan.FromSeconds(1);
 
+    /// <summary>How much longer a measurement can last while it has no call at all.</summary>
+    private static readonly TimeSpan LongestExtension = TimeSpan.FromSeconds(10);
+
+    private readonly TaskCompletionSource _firstOutcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>Calls for a while before it measures, since both sides compile their code at the first calls.</summary>
     /// <param name="concurrency">The number of loops.</param>
     /// <param name="duration">How long to measure. Calls in progress at the end don't count.</param>
@@ -19,8 +24,8 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
     public async Task<BenchResult> RunAsync(int concurrency, TimeSpan duration, TextWriter? progress, CancellationToken cancellationToken)
     {
         var warmUp = duration / 5 < LongestWarmUp ? duration / 5 : LongestWarmUp;
-        using var limit = new CancellationTokenSource(duration + warmUp, time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var stopping = StopAfterAsync(duration + warmUp, stop);
         var started = time.GetTimestamp() + (long)(warmUp.TotalSeconds * time.TimestampFrequency);
         var loops = Enumerable.Range(0, concurrency).Select(static _ => new Loop()).ToList();
         var running = Task.WhenAll(loops.Select(l => Task.Run(() => RunAsync(l, started, stop.Token), CancellationToken.None)));
@@ -29,13 +34,20 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
             await ReportAsync(loops, running, started, progress).ConfigureAwait(false);
         }
 
-        await running.ConfigureAwait(false);
+        await Task.WhenAll(running, stopping).ConfigureAwait(false);
         var elapsed = TimeSpan.FromTicks(Math.Max(1, time.GetElapsedTime(started).Ticks));
         var latencies = new LatencyRecorder();
         loops.ForEach(l => latencies.Add(l.Latencies));
         var errors = loops.SelectMany(static l => l.Errors).GroupBy(static e => e.Key).OrderByDescending(static g => g.Sum(static e => e.Value.Count))
             .Select(static g => new BenchError(g.Key, g.Sum(static e => e.Value.Count), g.First().Value.Message));
         return new BenchResult(concurrency, elapsed, latencies, [.. errors]);
+    }
+
+    private async Task StopAfterAsync(TimeSpan duration, CancellationTokenSource stop)
+    {
+        await Task.Delay(duration, time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _firstOutcome.Task.WaitAsync(LongestExtension, time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stop.CancelAsync().ConfigureAwait(false);
     }
 
     private async Task RunAsync(Loop loop, long measureFrom, CancellationToken stop)
@@ -49,12 +61,14 @@ internal sealed class Bench(Func<CancellationToken, ValueTask> call, TimeProvide
                 if (started >= measureFrom)
                 {
                     loop.Latencies.Add(time.GetElapsedTime(started));
+                    _firstOutcome.TrySetResult();
                 }
             }
             catch (RpcFaultException fault)
             {
                 // Also during the warm-up: a call that fails is worth knowing.
                 loop.Note(fault);
+                _firstOutcome.TrySetResult();
                 await Task.Delay(PauseAfterFailure, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -20,6 +20,14 @@ public sealed class BenchCommandTests(OrdersServer server) : IClassFixture<Order
     }
 
     [Fact]
+    public async Task Calls_SlowerThanTheMeasurement_AreStillMeasured()
+    {
+        var bench = new Bench(static token => new(Task.Delay(200, token)), TimeProvider.System);
+        var result = await bench.RunAsync(1, TimeSpan.FromMilliseconds(10), progress: null, TestContext.Current.CancellationToken);
+        Assert.NotEqual(0, result.Latencies.Count);
+    }
+
+    [Fact]
     public async Task FailedCalls_AreCountedByStatus()
     {
         var (code, output, _) = await Tool.RunAsync("bench", server.Address, "shop.v1.Orders/Find", $"\"{Guid.Empty}\"", "-c", "2", "-s", "0.3");
