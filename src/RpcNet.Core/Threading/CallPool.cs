@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace RpcNet.Threading;
 
 /// <summary>A bounded pool of the objects that unary calls need. There's one for each type.</summary>
-/// <remarks>An I/O thread usually ends the calls that it has started. So each thread keeps some objects, and threads rarely meet here.</remarks>
+/// <remarks>An I/O thread usually ends the calls that it has started. So each thread keeps some objects.</remarks>
 /// <param name="maxShared">The number of objects that are kept for all threads.</param>
 /// <param name="maxPerThread">The number of objects that each thread keeps for itself.</param>
 internal sealed class CallPool<T>(int maxShared = 1024, int maxPerThread = 2)

@@ -110,7 +110,7 @@ internal sealed class LoopGroup
         }
     }
 
-    /// <summary>Moves the shards of <see cref="GetPlacement"/>, and starts the threads for that. Not during <see cref="GatherAsync"/>.</summary>
+    /// <summary>Moves the shards of <see cref="GetPlacement"/>, and starts their threads. Not during <see cref="GatherAsync"/>.</summary>
     /// <exception cref="TransportException">The system has refused a descriptor, or can't steer packets. No shard has moved.</exception>
     public void Place(Shard[] shards, int[] threads)
     {

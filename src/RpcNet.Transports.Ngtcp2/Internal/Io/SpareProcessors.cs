@@ -20,7 +20,7 @@ internal sealed class SpareProcessors(int limit, TimeProvider time, Func<Machine
 
     public static SpareProcessors OfProcess { get; } = new(Environment.ProcessorCount, TimeProvider.System, MachineUsage.Read);
 
-    /// <summary>Returns a function that tells one thread its share of the spare processors. A thread that asks counts as fully busy.</summary>
+    /// <summary>Returns a function that tells one thread its share of the spare processors. Asking counts it as fully busy.</summary>
     public Func<double> CreateReader()
     {
         var askedInPeriod = long.MinValue;
