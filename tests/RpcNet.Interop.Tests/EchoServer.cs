@@ -70,7 +70,10 @@ internal sealed class EchoServer : IAsyncDisposable
                 do
                 {
                     read = await stream.ReadAsync(buffer, _stop.Token);
-                    await stream.WriteAsync(buffer.AsMemory(0, read), endStream: read == 0, _stop.Token);
+                    if (stream.CanWrite)
+                    {
+                        await stream.WriteAsync(buffer.AsMemory(0, read), endStream: read == 0, _stop.Token);
+                    }
                 }
                 while (read > 0);
             }
