@@ -45,7 +45,16 @@ public static class RpcNetObsoleteServerOptions
         public RpcNetNgtcp2Options Ngtcp2
         {
             get => new() { Owner = options };
-            set => (options.CongestionControl, options.IoThreads, options.Retry, options.SessionTickets) = (value.CongestionControl, value.IoThreads, value.Retry, value.SessionTickets);
+            set
+            {
+                options.CongestionControl = value.CongestionControl;
+                options.Retry = value.Retry;
+                options.SessionTickets = value.SessionTickets;
+                if (options.FixedIoThreads != value.Owner.FixedIoThreads)
+                {
+                    options.IoThreads = value.IoThreads;
+                }
+            }
         }
 
         /// <summary>Has no effect.</summary>

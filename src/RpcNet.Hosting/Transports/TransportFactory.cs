@@ -44,7 +44,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
 
     internal static Ngtcp2TransportOptions CreateOptions(RpcNetTransportOptions options, TransportKeys keys) => new()
     {
-        IoThreads = options.IoThreads,
+        IoThreads = options.FixedIoThreads,
         InlineShortCalls = options.InlineShortCalls,
         CongestionControl = options.CongestionControl,
         Retry = options.RequireAddressValidation ? Ngtcp2RetryPolicy.Always : options.Retry,

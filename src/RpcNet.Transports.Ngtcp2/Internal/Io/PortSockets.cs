@@ -21,7 +21,7 @@ internal sealed class PortSockets : IDisposable
         _options = options;
 
         // A stated number of threads must also work where a socket can't be shared after it was bound.
-        var isShared = options.IoThreads > 1;
+        var isShared = options.FixedIoThreads > 1;
         if (isShared && endPoint.Port != 0)
         {
             UdpSocket.Probe(endPoint, options);
