@@ -13,7 +13,9 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
     private readonly LogCollector _log = new();
-    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+
+    // Chains are checked against the real date, so certificates from a fixed date would expire.
+    private readonly FakeTimeProvider _time = new(TimeProvider.System.GetUtcNow());
     private readonly RpcNetOptions _options = new();
     private readonly Dictionary<string, RpcClientOptions> _clients = [];
     private IReadOnlyList<string> _storeNames = [];
