@@ -39,7 +39,7 @@ internal sealed class HandshakeLimits(Ngtcp2TransportOptions engine, LoopClock c
     /// <summary>Counts a handshake, if there's room for it.</summary>
     /// <param name="provenAddress">
     /// The client's address, if the client has proved it. One address can have half of the handshakes in progress. Other clients aren't
-    /// counted by address: whoever forges an address could lock out its owner.
+    /// counted by address, because an attacker could forge an address to lock out the real client.
     /// </param>
     public bool TryBegin(IPAddress? provenAddress)
     {
