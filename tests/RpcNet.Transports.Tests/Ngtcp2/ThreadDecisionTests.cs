@@ -28,6 +28,19 @@ public sealed class ThreadDecisionTests
         Assert.Equal(new int[5], ShardPlan.Balance([3, 1000, 0, 1, 2], new int[5], maxThreads: 16));
 
     [Fact]
+    public void Work_FitsOneThread_OnlyIfNoPlanWouldStartASecond()
+    {
+        var random = new Random(81);
+        var fitting = Enumerable.Range(0, 1000)
+            .Select(_ => Enumerable.Range(0, random.Next(6)).Select(_ => Math.Floor(1000 * Math.Pow(random.NextDouble(), 4))).ToArray())
+            .ToLookup(ShardPlan.FitsOneThread);
+
+        Assert.All(fitting[true], static work => Assert.Equal(new int[work.Length], ShardPlan.Balance(work, new int[work.Length], 16)));
+        Assert.All(fitting[false], static work => Assert.Contains(1, ShardPlan.Balance(work, new int[work.Length], 16)));
+        Assert.Equal(2, fitting.Count);
+    }
+
+    [Fact]
     public void Plan_ForFewBusyConnections_StartsOneThreadForEach() =>
         Assert.Equal([1, 0, 2, 0], ShardPlan.Balance([100, 0, 90, 80], new int[4], maxThreads: 16));
 

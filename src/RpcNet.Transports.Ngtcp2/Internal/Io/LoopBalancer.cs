@@ -75,7 +75,7 @@ internal sealed class LoopBalancer(LoopGroup group, ILogger logger)
         var busyProcessors = (group.BusyTime - busyBefore) / (group.Clock.Read() - began);
         var (shards, threads) = group.GetPlacement();
         var work = ReadWork(shards);
-        if (busyProcessors <= LoopLoad.BusyShare)
+        if (busyProcessors <= LoopLoad.BusyShare || ShardPlan.FitsOneThread(work))
         {
             return false;
         }

@@ -6,6 +6,9 @@ internal static class ShardPlan
     /// <summary>Threads whose work differs by less than this factor count as even. A move can reorder packets, so it must pay.</summary>
     public const double Tolerance = 1.25;
 
+    /// <summary>Whether one shard has almost all the work, so that <see cref="Balance"/> would keep all shards on one thread.</summary>
+    public static bool FitsOneThread(double[] work) => work.Sum() <= Tolerance * work.DefaultIfEmpty().Max();
+
     /// <summary>Moves shards from threads with too much work to the thread with the least work, the largest shards first.</summary>
     /// <param name="work">The recent work of each shard.</param>
     /// <param name="threads">The current thread of each shard.</param>
