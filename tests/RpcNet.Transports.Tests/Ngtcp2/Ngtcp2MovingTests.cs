@@ -1,23 +1,21 @@
 using System.Net;
 using System.Net.Sockets;
 using RpcNet.Testing.FaultProxy;
-using RpcNet.Transports.Ngtcp2;
 using RpcNet.Transports.Ngtcp2.Internal.Connections;
-using RpcNet.Transports.Ngtcp2.Internal.Endpoints;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
+using static RpcNet.Transports.Tests.Ngtcp2.ShardShuffler;
 
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>Neither an application nor a peer can tell which thread serves a connection, or that the thread changes.</summary>
 public sealed class Ngtcp2MovingTests
 {
-    private static readonly Ngtcp2TransportOptions s_byHand = new() { Processors = ShardShuffler.Threads, Balances = false };
     private static readonly byte[] s_data = [.. Enumerable.Range(0, 700_000).Select(static i => (byte)(i % 251))];
 
     [Fact]
     public async Task Connections_ThatMoveWhileTheyOpenTransferAndClose_LoseNothing()
     {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: s_byHand);
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: ByHand);
         var lasting = await pair.ConnectAsync();
         LoopGroup[] groups = [PortOf(pair).Loops, pair.Transport.ClientLoops!];
         HashSet<EndpointLoop> visited = [];
@@ -31,7 +29,7 @@ public sealed class Ngtcp2MovingTests
         {
             foreach (var group in groups)
             {
-                ShardShuffler.Shuffle(group, random);
+                Shuffle(group, random);
                 if (random.Next(10) == 0)
                 {
                     await group.GatherAsync().WaitAsync(Eventually.Limit);
@@ -45,18 +43,18 @@ public sealed class Ngtcp2MovingTests
 
         await stop.CancelAsync();
         await work;
-        Assert.True(visited.Count > 2 * ShardShuffler.Threads, $"only {visited.Count} threads served the connection");
+        Assert.True(visited.Count > 2 * Threads, $"only {visited.Count} threads served the connection");
     }
 
     [Fact]
     public async Task Work_ForALoopThatHasEnded_FollowsTheShard()
     {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: s_byHand);
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: ByHand);
         await pair.ConnectAsync();
         var group = pair.Transport.ClientLoops!;
         var member = new Requester(group.GetPlacement().Shards.Single());
         group.Place([member.Shard], [1]);
-        await ShardShuffler.SettleAsync(group);
+        await SettleAsync(group);
         var ended = member.Loop;
         await group.GatherAsync().WaitAsync(Eventually.Limit);
 
@@ -71,7 +69,7 @@ public sealed class Ngtcp2MovingTests
     [Fact]
     public async Task ClosedConnection_ThatMoves_IsFreedByItsTimer()
     {
-        await using var pair = await Ngtcp2Pair.StartAsync(engine: s_byHand);
+        await using var pair = await Ngtcp2Pair.StartAsync(engine: ByHand);
         var client = (Connection)(await pair.ConnectAsync()).Client;
         var group = pair.Transport.ClientLoops!;
         await client.CloseAsync(0);
@@ -86,6 +84,7 @@ public sealed class Ngtcp2MovingTests
     [InlineData(0, "0.0.0.0")]
     [InlineData(0, "::")]
     [InlineData(4, "127.0.0.1")]
+    [InlineData(4, "::")]
     public async Task Packets_AfterRebindingOrMigration_ArriveOnTheirConnectionsThread(int ioThreads, string address)
     {
         await using var pair = await StartOnSeveralThreadsAsync(ioThreads, address);
@@ -108,31 +107,6 @@ public sealed class Ngtcp2MovingTests
 
         Task EchoBothAsync() => Task.WhenAll(
             Ngtcp2PacketTests.EchoAsync(rebound.Client, rebound.Server), Ngtcp2PacketTests.EchoAsync(migrated.Client, migrated.Server));
-    }
-
-    [Theory]
-    [InlineData(0, "127.0.0.1")]
-    [InlineData(0, "0.0.0.0")]
-    [InlineData(0, "::")]
-    [InlineData(4, "127.0.0.1")]
-    [InlineData(16, "::")]
-    public async Task Address_OnSeveralThreads_IsInUseUntilTheListenerEnds(int ioThreads, string address)
-    {
-        await using var pair = await StartOnSeveralThreadsAsync(ioThreads, address);
-        var endPoint = pair.Listener.LocalEndPoint;
-        await AssertInUseAsync(endPoint);
-        if (ioThreads == 0)
-        {
-            await PortOf(pair).Loops.GatherAsync();
-            await AssertInUseAsync(endPoint);
-            ShardShuffler.Shuffle(PortOf(pair).Loops, new Random(2));
-            await AssertInUseAsync(endPoint);
-        }
-
-        await pair.Listener.DisposeAsync();
-
-        // A process that another test is starting has a copy of each socket for a moment.
-        await Eventually.True(() => TryBind(endPoint, shares: false));
     }
 
     [Fact]
@@ -168,9 +142,11 @@ public sealed class Ngtcp2MovingTests
         await Eventually.True(() => port.PendingBytes == 0);
     }
 
-    [Fact]
+    [Theory]
     [Tier(Tier.System)]
-    public async Task Threads_ByDefault_ComeWithTheLoadAndGoWithIt()
+    [InlineData(1)]
+    [TierData(Tier.Sweep, 0)]
+    public async Task Threads_ByDefault_ComeWithTheLoadAndGoWithIt(int connectionsThatStayBusy)
     {
         await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { Processors = 4 });
         Assert.Equal(1, PortOf(pair).Loops.Count);
@@ -181,65 +157,23 @@ public sealed class Ngtcp2MovingTests
         }
 
         LoopGroup[] groups = [PortOf(pair).Loops, pair.Transport.ClientLoops!];
-        using var stop = new CancellationTokenSource();
-        var work = Task.WhenAll(connections.Select(c => RepeatAsync(() => TransferAsync(c.Client, c.Server), stop.Token)));
+        using var stopAll = new CancellationTokenSource();
+        using var stopMost = CancellationTokenSource.CreateLinkedTokenSource(stopAll.Token);
+        var work = Task.WhenAll(connections.Select((c, index) =>
+            RepeatAsync(() => TransferAsync(c.Client, c.Server), index < connectionsThatStayBusy ? stopAll.Token : stopMost.Token)));
         try
         {
             await Eventually.True(() => groups.All(static group => group.Count == 4));
+            await stopMost.CancelAsync();
+            await Eventually.True(() => groups.All(static group => group.Count == 1));
         }
         finally
         {
-            await stop.CancelAsync();
+            await stopAll.CancelAsync();
             await work;
         }
 
-        await Eventually.True(() => groups.All(static group => group.Count == 1));
         await Task.WhenAll(connections.Select(static c => Ngtcp2PacketTests.EchoAsync(c.Client, c.Server)));
-    }
-
-    private static ListenerPort PortOf(Ngtcp2Pair pair) => ((Listener)pair.Listener).Port;
-
-    private static async Task<Ngtcp2Pair> StartOnSeveralThreadsAsync(int ioThreads, string address)
-    {
-        Assert.SkipWhen(address == "::" && !Socket.OSSupportsIPv6, "This machine has no IPv6.");
-        var options = Ngtcp2Pair.ListenerOptions(new IPEndPoint(IPAddress.Parse(address), 0));
-        if (ioThreads != 0)
-        {
-            return await Ngtcp2Pair.StartAsync(options, new() { IoThreads = ioThreads });
-        }
-
-        var pair = await Ngtcp2Pair.StartAsync(options, s_byHand);
-        ShardShuffler.Shuffle(PortOf(pair).Loops, new Random(1));
-        await ShardShuffler.SettleAsync(PortOf(pair).Loops);
-        return pair;
-    }
-
-    private static async Task AssertInUseAsync(IPEndPoint endPoint)
-    {
-        Assert.False(TryBind(endPoint, shares: false));
-        Assert.False(TryBind(endPoint, shares: true));
-        foreach (var ioThreads in (int[])[0, 1, 2])
-        {
-            var e = await Assert.ThrowsAsync<TransportException>(
-                () => Ngtcp2Pair.StartAsync(Ngtcp2Pair.ListenerOptions(endPoint), new() { IoThreads = ioThreads }));
-            Assert.Equal(TransportError.AddressInUse, e.Error);
-        }
-    }
-
-    private static bool TryBind(IPEndPoint endPoint, bool shares)
-    {
-        // A socket for IPv4 and IPv6. On Linux, ReuseAddress sets SO_REUSEPORT too.
-        using var socket = new Socket(SocketType.Dgram, ProtocolType.Udp);
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, shares);
-        try
-        {
-            socket.Bind(endPoint);
-            return true;
-        }
-        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-        {
-            return false;
-        }
     }
 
     private static Task RepeatAsync(Func<Task> work, CancellationToken stop) => Task.Run(

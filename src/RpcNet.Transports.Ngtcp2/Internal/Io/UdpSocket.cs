@@ -20,6 +20,7 @@ internal sealed unsafe class UdpSocket : IDisposable
 {
     private const int ControlLength = 128;
     private const int FullAttempts = 4;
+    private const int UnusedInterface = int.MaxValue;
 
     /// <summary>How long a send waits for space in the kernel's buffer, in nanoseconds.</summary>
     public const int FullWait = 2_000_000;
@@ -106,10 +107,8 @@ internal sealed unsafe class UdpSocket : IDisposable
         var address = SockAddr.From(endPoint);
         var fd = LibC.Socket(address.Family, LibC.SockDgram | LibC.SockCloseOnExec, 0);
         var guard = new UdpSocket(fd, in address, connected: false, wildcard: false, sink, segmentation: false);
-        var unusedInterface = int.MaxValue;
         guard.SetShared(true);
-        if (LibC.SetSockOpt(fd, LibC.SolSocket, LibC.SoBindToInterfaceIndex, &unusedInterface, sizeof(int)) != 0
-            || LibC.Bind(fd, (byte*)&address, address.Length) != 0)
+        if (!guard.TryStopReceiving() || LibC.Bind(fd, (byte*)&address, address.Length) != 0)
         {
             guard.Dispose();
             return null;
@@ -177,6 +176,19 @@ internal sealed unsafe class UdpSocket : IDisposable
     /// <summary>Sets whether further sockets of this user may bind the address.</summary>
     public void SetShared(bool isShared) => SetOption(_fd, LibC.SolSocket, LibC.SoReusePort, isShared ? 1 : 0);
 
+    /// <summary>Ties the socket to an interface that doesn't exist. It keeps its address. Before Linux 5.7, that needs a capability.</summary>
+    public bool TryStopReceiving()
+    {
+        // A link-local address has its interface, and would be free for others if the socket left it.
+        if (GetInterface() != 0)
+        {
+            return false;
+        }
+
+        SetOption(_fd, LibC.SolSocket, LibC.SoBindToInterfaceIndex, UnusedInterface);
+        return GetInterface() == UnusedInterface;
+    }
+
     /// <summary>Sets the program that picks one of the address's sockets for each packet. Returns false if the kernel refuses.</summary>
     public bool TrySetSteering(FilterInstruction[] instructions)
     {
@@ -194,6 +206,14 @@ internal sealed unsafe class UdpSocket : IDisposable
             LibC.Close(_fd);
             _fd = -1;
         }
+    }
+
+    /// <summary>Returns the index of the socket's interface, 0 if it has none, and null if the kernel doesn't tell.</summary>
+    private int? GetInterface()
+    {
+        int index;
+        uint length = sizeof(int);
+        return LibC.GetSockOpt(_fd, LibC.SolSocket, LibC.SoBindToInterfaceIndex, &index, &length) == 0 ? index : null;
     }
 
     private int SendEach(byte* data, int length, int segment, byte ecn, SockAddr* remote, SockAddr* source)

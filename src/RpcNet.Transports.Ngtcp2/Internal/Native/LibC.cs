@@ -92,6 +92,9 @@ internal static unsafe partial class LibC
     [LibraryImport(Library, EntryPoint = "setsockopt", SetLastError = true)]
     public static partial int SetSockOpt(int fd, int level, int option, void* value, uint length);
 
+    [LibraryImport(Library, EntryPoint = "getsockopt")]
+    public static partial int GetSockOpt(int fd, int level, int option, void* value, uint* length);
+
     [LibraryImport(Library, EntryPoint = "close", SetLastError = true)]
     public static partial int Close(int fd);
 
