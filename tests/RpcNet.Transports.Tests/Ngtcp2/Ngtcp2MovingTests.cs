@@ -144,9 +144,9 @@ public sealed class Ngtcp2MovingTests
 
     [Theory]
     [Tier(Tier.System)]
-    [InlineData(1)]
-    [TierData(Tier.Sweep, 0)]
-    public async Task Threads_ByDefault_ComeWithTheLoadAndGoWithIt(int connectionsThatStayBusy)
+    [InlineData(true)]
+    [TierData(Tier.Sweep, false)]
+    public async Task Threads_ByDefault_ComeWithTheLoadAndGoWithIt(bool oneStaysBusy)
     {
         await using var pair = await Ngtcp2Pair.StartAsync(engine: new() { Processors = 4 });
         Assert.Equal(1, PortOf(pair).Loops.Count);
@@ -159,18 +159,23 @@ public sealed class Ngtcp2MovingTests
         LoopGroup[] groups = [PortOf(pair).Loops, pair.Transport.ClientLoops!];
         using var stopAll = new CancellationTokenSource();
         using var stopMost = CancellationTokenSource.CreateLinkedTokenSource(stopAll.Token);
-        var work = Task.WhenAll(connections.Select((c, index) =>
-            RepeatAsync(() => TransferAsync(c.Client, c.Server), index < connectionsThatStayBusy ? stopAll.Token : stopMost.Token)));
+        List<Task> work = [.. connections.Select(c => RepeatAsync(() => TransferAsync(c.Client, c.Server), stopMost.Token))];
         try
         {
             await Eventually.True(() => groups.All(static group => group.Count == 4));
             await stopMost.CancelAsync();
+            await Task.WhenAll(work);
+            if (oneStaysBusy)
+            {
+                work.Add(RepeatAsync(() => OccupyAsync(connections[0].Client, connections[0].Server), stopAll.Token));
+            }
+
             await Eventually.True(() => groups.All(static group => group.Count == 1));
         }
         finally
         {
             await stopAll.CancelAsync();
-            await work;
+            await Task.WhenAll(work);
         }
 
         await Task.WhenAll(connections.Select(static c => Ngtcp2PacketTests.EchoAsync(c.Client, c.Server)));
@@ -186,6 +191,14 @@ public sealed class Ngtcp2MovingTests
             while (!stop.IsCancellationRequested);
         },
         CancellationToken.None);
+
+    /// <summary>Keeps the threads of one connection busy on any machine, as slow handlers would.</summary>
+    private static Task OccupyAsync(ITransportConnection client, ITransportConnection server)
+    {
+        ((Connection)client).Shard.Post(static () => Thread.Sleep(50));
+        ((Connection)server).Shard.Post(static () => Thread.Sleep(50));
+        return TransferAsync(client, server);
+    }
 
     private static async Task ConnectAndTransferAsync(Ngtcp2Pair pair)
     {
