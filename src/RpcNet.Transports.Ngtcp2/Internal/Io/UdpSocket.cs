@@ -176,7 +176,7 @@ internal sealed unsafe class UdpSocket : IDisposable
     /// <summary>Sets whether further sockets of this user may bind the address.</summary>
     public void SetShared(bool isShared) => SetOption(_fd, LibC.SolSocket, LibC.SoReusePort, isShared ? 1 : 0);
 
-    /// <summary>Ties the socket to an interface that doesn't exist. It keeps its address. Before Linux 5.7, that needs a capability.</summary>
+    /// <summary>Ties the socket to an interface that doesn't exist. Before Linux 5.7, that needs a capability.</summary>
     public bool TryStopReceiving()
     {
         // A link-local address has its interface, and would be free for others if the socket left it.
