@@ -5,6 +5,8 @@ using static RpcNet.Transports.Tests.Ngtcp2.ShardShuffler;
 namespace RpcNet.Transports.Tests.Ngtcp2;
 
 /// <summary>A listener with several threads has its address to itself, just like a listener with one thread.</summary>
+/// <remarks>It runs alone, because a process that another test is starting keeps closed sockets open for a moment.</remarks>
+[TestClass(DisableParallelization = true)]
 public sealed class Ngtcp2SharedPortTests
 {
     private const int SolSocket = 1;
@@ -44,8 +46,6 @@ public sealed class Ngtcp2SharedPortTests
         }
 
         await pair.Listener.DisposeAsync();
-
-        // A process that another test is starting has a copy of each socket for a moment.
         await Eventually.True(() => new Rival(address).TryBind(port, []));
     }
 
