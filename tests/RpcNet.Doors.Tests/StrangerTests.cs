@@ -6,6 +6,7 @@ using Doors.Protos;
 using Grpc.Net.Client;
 using Grpc.Net.Client.Web;
 using Microsoft.Extensions.Hosting;
+using RpcNet.Cluster;
 using RpcNet.Server;
 
 namespace Doors.Tests;
@@ -221,6 +222,10 @@ public sealed class StrangerTests
         }.StartAsync();
         var server = deployment.Worker.Services.GetRequiredService<RpcServer>();
         await AssertServedAsync(deployment, [door]);
+
+        // The director and the front end may start to watch the worker's load a second later, which can take a connection each.
+        var reporter = deployment.Worker.Services.GetRequiredService<WorkerLoadReporter>();
+        await Eventually.True(() => reporter.Watchers == 2);
         var connections = server.Connections;
         using var leave = new CancellationTokenSource();
         var idle = await HoldAsync(deployment, door, kind, (PerConnection / 2) + (8 * PerConnection), leave.Token);
