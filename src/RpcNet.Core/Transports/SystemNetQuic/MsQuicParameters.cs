@@ -32,7 +32,9 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const ulong HasCongestionControl = 1 << 17;
     private const ulong HasMinimumMtu = 1 << 22;
     private const ulong HasMaximumMtu = 1 << 23;
+    private const ulong HasSendBuffering = 1 << 24;
     private const ushort Bbr = 1;
+    private const byte SendBufferingSwitch = 1;
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
     private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", Private);
@@ -85,6 +87,13 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     public void SetKeepAliveInterval(TimeSpan interval)
     {
         var settings = new Settings { IsSet = HasKeepAliveInterval, KeepAliveIntervalMs = (uint)Math.Max(1, interval.TotalMilliseconds) };
+        TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
+    /// <summary>Sets whether msquic copies writes and completes them early. What it has copied already stays.</summary>
+    public void SetSendBuffering(bool isOn)
+    {
+        var settings = new Settings { IsSet = HasSendBuffering, Switches = isOn ? SendBufferingSwitch : default };
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
@@ -204,5 +213,8 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
 
         [FieldOffset(104)]
         public ushort MaximumMtu;
+
+        [FieldOffset(106)]
+        public byte Switches;
     }
 }

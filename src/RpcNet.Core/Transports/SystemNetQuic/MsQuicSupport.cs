@@ -38,7 +38,8 @@ internal sealed record MsQuicSupport(Version? Library, int Runtime, bool HasMemb
             if (!ReachesConnections)
             {
                 return "connections end at their idle timeout instead of waiting for a paused peer, don't notice a "
-                    + "path that drops large packets, and aren't protected from crashes of msquic before 2.5.10";
+                    + "path that drops large packets, keep their send buffer when memory is tight, and aren't protected from "
+                    + "crashes of msquic before 2.5.10";
             }
 
             if (!HasPingPadding)

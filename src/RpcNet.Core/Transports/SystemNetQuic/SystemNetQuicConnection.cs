@@ -65,6 +65,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         {
             _path = new PathMonitor(native, options is TransportListenerOptions, () => Watch?.IdleTimeout ?? options.IdleTimeout, OnUndelivered);
             _silence = SilenceMonitor.IsUsedFor(options, support) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
+            Buffering = new SendBuffering(new MsQuicParameters(native), options.Memory);
         }
 
         _pump = PumpAsync();
@@ -87,6 +88,9 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
 
     /// <summary>An estimate, because msquic doesn't say what it buffers.</summary>
     internal MemoryAccount Memory { get; }
+
+    /// <summary>Null if the engine can't set msquic's parameters.</summary>
+    internal SendBuffering? Buffering { get; }
 
     internal long DefaultStreamErrorCode => _options.DefaultStreamErrorCode;
 
@@ -143,7 +147,11 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         }
     }
 
-    internal void OnWriting(int bytes) => _path?.OnWriting(bytes);
+    internal void OnWriting(int bytes)
+    {
+        Buffering?.Update();
+        _path?.OnWriting(bytes);
+    }
 
     /// <summary>Frees a stream in the background, because this waits for the peer's acknowledgements.</summary>
     internal void Release(QuicStream stream)

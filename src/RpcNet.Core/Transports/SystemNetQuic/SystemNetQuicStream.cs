@@ -117,8 +117,10 @@ internal sealed class SystemNetQuicStream : ITransportStream
 
         // .NET copies each write to native memory.
         var largest = (int)_connection.Memory.Budget.LimitBuffer(LargestWrite);
-        var copied = Math.Min(buffer.Length, largest);
+        var length = buffer.Length;
+        var copied = Math.Min(length, largest);
         _connection.Memory.Add(copied);
+        _connection.Buffering?.BeginWrite(length);
         try
         {
             while (buffer.Length > largest)
@@ -143,6 +145,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
         }
         finally
         {
+            _connection.Buffering?.EndWrite(length);
             _connection.Memory.Add(-copied);
         }
     }

@@ -1,0 +1,136 @@
+using System.Net;
+using System.Net.Security;
+using RpcNet.Memory;
+using RpcNet.Testing;
+using RpcNet.Testing.FaultProxy;
+
+namespace RpcNet.Transports.Tests.SystemNetQuic;
+
+/// <summary>A write that ends on a path which loses every packet is in msquic's buffer, where the budget doesn't see it.</summary>
+[Tier(Tier.System)]
+public sealed class SendBufferingTests : IAsyncDisposable
+{
+    private const int Budget = 64 << 20;
+    private const int Small = 100;
+    private const int Large = MemoryBudget.TightBufferBytes;
+
+    private static readonly SslApplicationProtocol s_alpn = new("rpcnet-buffering/1");
+
+    private readonly MemoryBudget _memory = MemoryBudget.Create(Budget);
+    private readonly Stack<IAsyncDisposable> _owned = new();
+    private UdpFaultProxy _proxy = null!;
+
+    [Theory]
+    [InlineData(false, false, Large, false)]
+    [InlineData(false, true, Small, false)]
+    [InlineData(false, true, Large, true)]
+    [InlineData(true, false, Large, false)]
+    [InlineData(true, true, Small, false)]
+    [InlineData(true, true, Large, true)]
+    public async Task Write_WaitsForThePeer_OnlyIfItIsLargeAndTheBudgetIsTight(bool isServer, bool isTight, int bytes, bool waits)
+    {
+        var (sender, receiver) = await ConnectAsync(isServer);
+        var stream = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
+        var data = new byte[bytes];
+        new Random(1).NextBytes(data);
+        _memory.Add(isTight ? Budget : 0);
+        SetLossRate(1);
+
+        var writing = stream.WriteAsync(data, endStream: false).AsTask();
+
+        await Eventually.Soon(waits ? Task.Delay(300) : writing);
+        Assert.Equal(waits, !writing.IsCompleted);
+        SetLossRate(0);
+        await Eventually.Soon(writing);
+        Assert.Equal(data, await Eventually.Soon(ReadAsync(Own(await receiver.AcceptStreamAsync()), bytes)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task SmallWrite_AfterTheLargeWriteOrTheTightBudgetHasEnded_DoesNotWait(bool staysTight)
+    {
+        var (sender, _) = await ConnectAsync(isServer: false);
+        var large = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
+        var small = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
+        _memory.Add(Budget);
+        SetLossRate(1);
+        using var giveUp = new CancellationTokenSource();
+        var writing = large.WriteAsync(new byte[Budget / 64], endStream: false, giveUp.Token).AsTask();
+
+        if (staysTight)
+        {
+            await giveUp.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.Soon(writing));
+        }
+        else
+        {
+            _memory.Add(-Budget);
+        }
+
+        await Eventually.Soon(small.WriteAsync(new byte[Small], endStream: false));
+        await giveUp.CancelAsync();
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_proxy is not null)
+        {
+            SetLossRate(0);
+        }
+
+        while (_owned.TryPop(out var owned))
+        {
+            await owned.DisposeAsync();
+        }
+    }
+
+    private static async Task<byte[]> ReadAsync(ITransportStream stream, int bytes)
+    {
+        var data = new byte[bytes];
+        var length = 0;
+        while (length < bytes && await stream.ReadAsync(data.AsMemory(length)) is > 0 and var read)
+        {
+            length += read;
+        }
+
+        return data;
+    }
+
+    private void SetLossRate(double rate) => _proxy.SetFaults(new UdpFaults { LossRate = rate });
+
+    private T Own<T>(T disposable)
+        where T : IAsyncDisposable
+    {
+        _owned.Push(disposable);
+        return disposable;
+    }
+
+    private async Task<(ITransportConnection Sender, ITransportConnection Receiver)> ConnectAsync(bool isServer)
+    {
+        Assert.SkipUnless(SystemNetQuicTransport.IsSupported, SystemNetQuicTransport.UnsupportedReason ?? "");
+        var transport = new SystemNetQuicTransport();
+        var listener = Own(await transport.ListenAsync(new TransportListenerOptions
+        {
+            EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
+            ApplicationProtocols = [s_alpn],
+            IdleTimeout = 2 * Eventually.Limit,
+            Memory = isServer ? _memory : MemoryBudget.Create(Budget),
+            Tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server },
+        }));
+        _proxy = Own(new UdpFaultProxy(listener.LocalEndPoint));
+        var client = Own(await Eventually.Soon(transport.ConnectAsync(new TransportConnectOptions
+        {
+            EndPoint = _proxy.EndPoint,
+            ApplicationProtocols = [s_alpn],
+            IdleTimeout = 2 * Eventually.Limit,
+            HandshakeTimeout = Eventually.Limit,
+            MaxInboundBidirectionalStreams = 1,
+            Memory = isServer ? MemoryBudget.Create(Budget) : _memory,
+            Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
+        })));
+        var server = Own(await Eventually.Soon(listener.AcceptAsync()));
+        return isServer ? (server, client) : (client, server);
+    }
+}
