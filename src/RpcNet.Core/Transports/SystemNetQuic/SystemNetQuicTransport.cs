@@ -104,13 +104,13 @@ public sealed class SystemNetQuicTransport : ITransport
         WarnOfUncheckedVersions();
         try
         {
-            await ProbeAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
+            var endPoint = await ProbeAsync(options.EndPoint, cancellationToken).ConfigureAwait(false);
             var isLimited = HandshakeLimit.TryApply(AlwaysRetries);
             var checks = new ConditionalWeakTable<QuicConnection, PeerCertificateCheck>();
             var listener = await QuicListener.ListenAsync(
                 new QuicListenerOptions
                 {
-                    ListenEndPoint = options.EndPoint,
+                    ListenEndPoint = endPoint,
                     ApplicationProtocols = [.. options.ApplicationProtocols],
                     ListenBacklog = options.Backlog,
                     ConnectionOptionsCallback = (connection, hello, _) =>
@@ -235,21 +235,29 @@ public sealed class SystemNetQuicTransport : ITransport
 
     // msquic always binds the wildcard address and lets another process share the port. So this checks first whether the port is free, unless
     // msquic still has it open for this process. msquic closes its sockets in the background, so this waits for a port that was just in use.
-    private static async ValueTask ProbeAsync(IPEndPoint endPoint, CancellationToken cancellationToken)
+    // It also replaces port 0 with a free port, because for msquic, Linux may choose one that another process shares.
+    private static async ValueTask<IPEndPoint> ProbeAsync(IPEndPoint endPoint, CancellationToken cancellationToken)
     {
         for (var attempt = 1; !BoundPorts.Shared.Holds(endPoint.Port); attempt++)
         {
             using var probe = new Socket(endPoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            if (endPoint.Address.Equals(IPAddress.IPv6Any))
+            {
+                probe.DualMode = true;
+            }
+
             try
             {
                 probe.Bind(endPoint);
-                return;
+                return new IPEndPoint(endPoint.Address, ((IPEndPoint)probe.LocalEndPoint!).Port);
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < ProbeAttempts)
             {
                 await Task.Delay(s_probeInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
         }
+
+        return endPoint;
     }
 
     private static TransportException Unavailable() =>

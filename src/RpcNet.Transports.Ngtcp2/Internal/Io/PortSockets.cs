@@ -28,9 +28,10 @@ internal sealed class PortSockets : IDisposable
 
         // A stated number of threads must also work where a socket can't be shared after it was bound.
         var isShared = options.FixedIoThreads > 1;
-        if (isShared && endPoint.Port != 0)
+        if (isShared)
         {
-            UdpSocket.Probe(endPoint, options);
+            // A shared socket could join another program's port, even if Linux chooses the port.
+            endPoint = UdpSocket.Probe(endPoint, options);
         }
 
         _first = UdpSocket.Bind(endPoint, sink, options, isShared);

@@ -61,9 +61,12 @@ internal sealed unsafe class UdpSocket : IDisposable
     /// </summary>
     public long Dropped { get; private set; }
 
-    /// <summary>Throws an exception if the address is in use.</summary>
-    public static void Probe(IPEndPoint endPoint, Ngtcp2TransportOptions options) =>
-        Bind(endPoint, sink: null!, options).Dispose(); // No loop reads this socket.
+    /// <summary>Throws an exception if the address is in use. Returns the address, with a free port in place of 0.</summary>
+    public static IPEndPoint Probe(IPEndPoint endPoint, Ngtcp2TransportOptions options)
+    {
+        using var probe = Bind(endPoint, sink: null!, options); // No loop reads this socket.
+        return new IPEndPoint(endPoint.Address, probe.Local.ToEndPoint().Port);
+    }
 
     /// <param name="endPoint">The address.</param>
     /// <param name="sink">Receives the datagrams.</param>
