@@ -44,7 +44,7 @@ public sealed class SmallContainerTests
         var report = Regex.Match(output, @"\| (ended=\d+ )?ok=\d+ (refused=\d+ )?\| server outOfMemory=0 peakMiB=(?<peak>\d+)");
         Assert.True(report.Success, output);
 
-        // msquic grows its windows by itself: docs/reference/limits.md.
+        // msquic's windows grow uncounted until the budget is tight: docs/reference/limits.md.
         if (engine != "SystemNetQuic" || calls <= 300)
         {
             Assert.InRange(int.Parse(report.Groups["peak"].Value, CultureInfo.InvariantCulture), 0, 255);

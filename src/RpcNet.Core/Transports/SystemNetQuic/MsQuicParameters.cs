@@ -27,6 +27,7 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const uint PingPaddingParameter = 0x85000003;
     private const uint SegmentationFeature = 1 << 2;
     private const ulong HasIdleTimeout = 1 << 2;
+    private const ulong HasConnectionWindow = 1 << 8;
     private const ulong HasDisconnectTimeout = 1 << 15;
     private const ulong HasKeepAliveInterval = 1 << 16;
     private const ulong HasCongestionControl = 1 << 17;
@@ -90,10 +91,20 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
-    /// <summary>Sets whether msquic copies writes and completes them early. What it has copied already stays.</summary>
-    public void SetSendBuffering(bool isOn)
+    /// <summary>Sets how the buffers of a connection that has started may grow. What they hold already stays.</summary>
+    /// <param name="windowLimit">
+    /// The size at which a stream's window stops growing. msquic takes it from the setting for the connection's window, which
+    /// itself is fixed by now. It also lets only one packet for each KiB of it wait for the worker thread.
+    /// </param>
+    /// <param name="buffersWrites">Whether msquic copies writes and completes them early.</param>
+    public void SetBuffers(int windowLimit, bool buffersWrites)
     {
-        var settings = new Settings { IsSet = HasSendBuffering, Switches = isOn ? SendBufferingSwitch : default };
+        var settings = new Settings
+        {
+            IsSet = HasConnectionWindow | HasSendBuffering,
+            ConnFlowControlWindow = (uint)windowLimit,
+            Switches = buffersWrites ? SendBufferingSwitch : default,
+        };
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
     }
 
@@ -198,6 +209,9 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
 
         [FieldOffset(24)]
         public ulong IdleTimeoutMs;
+
+        [FieldOffset(56)]
+        public uint ConnFlowControlWindow;
 
         [FieldOffset(84)]
         public uint DisconnectTimeoutMs;

@@ -85,12 +85,20 @@ internal static class NativeOptions
         return native;
     }
 
+    /// <summary>
+    /// msquic increases a stream's window while its reader keeps up, and counts unread data against the connection's window. So the
+    /// connection's window includes the initial window of each stream, and unread streams can't block the others.
+    /// </summary>
+    public static int GetConnectionWindow(TransportConnectionOptions options)
+    {
+        var streams = Math.Max(options.MaxInboundBidirectionalStreams, LocalStreams);
+        var bytes = (ulong)options.ConnectionReceiveWindow + ((ulong)streams * (ulong)PowerOfTwo(options.GuaranteedStreamWindow));
+        return (int)Math.Min(1 << 30, BitOperations.RoundUpToPowerOf2(bytes));
+    }
+
     private static void Apply(TransportConnectionOptions options, QuicConnectionOptions native, MsQuicSupport support)
     {
-        // msquic increases a stream's window while its reader keeps up, and counts unread data against the connection's window. So the
-        // connection's window includes the initial window of each stream, and unread streams can't block the others.
         var first = PowerOfTwo(options.GuaranteedStreamWindow);
-        var streams = Math.Max(options.MaxInboundBidirectionalStreams, LocalStreams);
         (native.IdleTimeout, native.KeepAliveInterval) = Silence(options.IdleTimeout, options.KeepAliveInterval);
         if (SilenceMonitor.IsUsedFor(options, support))
         {
@@ -107,7 +115,7 @@ internal static class NativeOptions
                 : options.MaxInboundUnidirectionalStreams;
         native.InitialReceiveWindowSizes = new QuicReceiveWindowSizes
         {
-            Connection = (int)Math.Min(1 << 30, BitOperations.RoundUpToPowerOf2((ulong)options.ConnectionReceiveWindow + ((ulong)streams * (ulong)first))),
+            Connection = GetConnectionWindow(options),
             LocallyInitiatedBidirectionalStream = first,
             RemotelyInitiatedBidirectionalStream = first,
             UnidirectionalStream = PowerOfTwo(options.StreamReceiveWindow),

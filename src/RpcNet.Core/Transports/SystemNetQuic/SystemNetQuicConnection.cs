@@ -65,7 +65,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         {
             _path = new PathMonitor(native, options is TransportListenerOptions, () => Watch?.IdleTimeout ?? options.IdleTimeout, OnUndelivered);
             _silence = SilenceMonitor.IsUsedFor(options, support) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
-            Buffering = new SendBuffering(new MsQuicParameters(native), options.Memory);
+            Buffers = new TightBuffers(new MsQuicParameters(native), options);
         }
 
         _pump = PumpAsync();
@@ -90,7 +90,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
     internal MemoryAccount Memory { get; }
 
     /// <summary>Null if the engine can't set msquic's parameters.</summary>
-    internal SendBuffering? Buffering { get; }
+    internal TightBuffers? Buffers { get; }
 
     internal long DefaultStreamErrorCode => _options.DefaultStreamErrorCode;
 
@@ -149,7 +149,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
 
     internal void OnWriting(int bytes)
     {
-        Buffering?.Update();
+        Buffers?.Update();
         _path?.OnWriting(bytes);
     }
 

@@ -77,6 +77,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
                 return 0;
             }
 
+            _connection.Buffers?.Update();
             BeginRead();
             if (cancellationToken.CanBeCanceled || _readable is not null)
             {
@@ -120,7 +121,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
         var length = buffer.Length;
         var copied = Math.Min(length, largest);
         _connection.Memory.Add(copied);
-        _connection.Buffering?.BeginWrite(length);
+        _connection.Buffers?.BeginWrite(length);
         try
         {
             while (buffer.Length > largest)
@@ -145,7 +146,7 @@ internal sealed class SystemNetQuicStream : ITransportStream
         }
         finally
         {
-            _connection.Buffering?.EndWrite(length);
+            _connection.Buffers?.EndWrite(length);
             _connection.Memory.Add(-copied);
         }
     }

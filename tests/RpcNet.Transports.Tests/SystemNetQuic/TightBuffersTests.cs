@@ -6,17 +6,23 @@ using RpcNet.Testing.FaultProxy;
 
 namespace RpcNet.Transports.Tests.SystemNetQuic;
 
-/// <summary>A write that ends on a path which loses every packet is in msquic's buffer, where the budget doesn't see it.</summary>
+/// <summary>
+/// msquic's buffers, which the budget doesn't see. A write that ends on a path which loses every packet is in the send buffer.
+/// </summary>
 [Tier(Tier.System)]
-public sealed class SendBufferingTests : IAsyncDisposable
+public sealed class TightBuffersTests : IAsyncDisposable
 {
     private const int Budget = 64 << 20;
     private const int Small = 100;
     private const int Large = MemoryBudget.TightBufferBytes;
 
+    // The first window of 64 KiB, and what .NET takes out of it before anybody reads.
+    private const int MostUnreadInFirstWindow = 192 << 10;
+
     private static readonly SslApplicationProtocol s_alpn = new("rpcnet-buffering/1");
 
     private readonly MemoryBudget _memory = MemoryBudget.Create(Budget);
+    private readonly MemoryBudget _peersMemory = MemoryBudget.Create(Budget);
     private readonly Stack<IAsyncDisposable> _owned = new();
     private UdpFaultProxy _proxy = null!;
 
@@ -73,6 +79,49 @@ public sealed class SendBufferingTests : IAsyncDisposable
         await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Window_OfAStreamThatIsReadQuickly_GrowsOnlyWhileTheBudgetIsNotTight(bool isServer)
+    {
+        var (sender, receiver) = await ConnectAsync(isServer);
+        _proxy.SetFaults(new UdpFaults { Delay = TimeSpan.FromMilliseconds(10) });
+
+        // With its own budget tight, the sender counts only bytes that the receiver has acknowledged.
+        _memory.Add(Budget);
+        var sending = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
+        await sending.WriteAsync(new byte[1], endStream: false);
+        var receiving = Own(await Eventually.Soon(receiver.AcceptStreamAsync()));
+        await Eventually.Soon(ReadAsync(receiving, 1));
+        _peersMemory.Add(Budget);
+
+        long unread = 0;
+        using var stop = new CancellationTokenSource();
+        var reading = ReadSomeAsync();
+        var writing = WriteAsync();
+        await Eventually.Soon(reading);
+        await Task.Delay(500);
+        Assert.InRange(Interlocked.Read(ref unread), 0, MostUnreadInFirstWindow);
+
+        _peersMemory.Add(-Budget);
+        await Eventually.Soon(ReadSomeAsync());
+        await Eventually.True(() => Interlocked.Read(ref unread) > MostUnreadInFirstWindow);
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.Soon(writing));
+
+        async Task ReadSomeAsync() => Interlocked.Add(ref unread, -(await ReadAsync(receiving, 512 << 10)).Length);
+
+        async Task WriteAsync()
+        {
+            while (true)
+            {
+                await sending.WriteAsync(new byte[Large], endStream: false, stop.Token);
+                Interlocked.Add(ref unread, Large);
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (_proxy is not null)
@@ -116,7 +165,7 @@ public sealed class SendBufferingTests : IAsyncDisposable
             EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
             ApplicationProtocols = [s_alpn],
             IdleTimeout = 2 * Eventually.Limit,
-            Memory = isServer ? _memory : MemoryBudget.Create(Budget),
+            Memory = isServer ? _memory : _peersMemory,
             Tls = new TlsServerOptions { SelectIdentity = _ => TestCertificates.Shared.Server },
         }));
         _proxy = Own(new UdpFaultProxy(listener.LocalEndPoint));
@@ -127,7 +176,7 @@ public sealed class SendBufferingTests : IAsyncDisposable
             IdleTimeout = 2 * Eventually.Limit,
             HandshakeTimeout = Eventually.Limit,
             MaxInboundBidirectionalStreams = 1,
-            Memory = isServer ? MemoryBudget.Create(Budget) : _memory,
+            Memory = isServer ? _peersMemory : _memory,
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
         })));
         var server = Own(await Eventually.Soon(listener.AcceptAsync()));

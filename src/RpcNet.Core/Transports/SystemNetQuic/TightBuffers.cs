@@ -1,0 +1,73 @@
+using System.Runtime.Versioning;
+using RpcNet.Memory;
+
+namespace RpcNet.Transports.SystemNetQuic;
+
+/// <summary>Stops the growth of a connection's buffers in msquic while the budget is tight. The budget can't see them.</summary>
+/// <remarks>
+/// <para>
+/// msquic doubles a stream's receive window whenever data is read quickly, and never shrinks it. So windows get a limit.
+/// </para>
+/// <para>
+/// The send buffer grows with the data in flight, to more than 10 MiB for a peer that is short of processor time, and can
+/// only be turned off. Without it, a write ends when the peer has acknowledged it, so each stream holds one write, which
+/// the budget counts. A connection with only small writes keeps the buffer, because each would wait a round trip for the last.
+/// </para>
+/// </remarks>
+[SupportedOSPlatform("linux")]
+[SupportedOSPlatform("macos")]
+[SupportedOSPlatform("windows")]
+internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnectionOptions options)
+{
+    private const int TightWindow = 64 << 10;
+
+    private readonly Lock _gate = new();
+    private int _largeWrites;
+    private volatile Level _level;
+
+    private enum Level
+    {
+        Free,
+        SmallWindows,
+        SmallWindowsAndNoSendBuffer,
+    }
+
+    public void BeginWrite(int bytes) => Count(bytes, 1);
+
+    public void EndWrite(int bytes) => Count(bytes, -1);
+
+    /// <summary>Call it before each read and write. A change waits for msquic's worker thread.</summary>
+    public void Update()
+    {
+        if (_level == ChooseLevel())
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            _level = ChooseLevel();
+            parameters.SetBuffers(
+                windowLimit: _level == Level.Free ? NativeOptions.GetConnectionWindow(options) : TightWindow,
+                buffersWrites: _level != Level.SmallWindowsAndNoSendBuffer);
+        }
+    }
+
+    private Level ChooseLevel()
+    {
+        if (!options.Memory.IsTight)
+        {
+            return Level.Free;
+        }
+
+        return Volatile.Read(ref _largeWrites) > 0 ? Level.SmallWindowsAndNoSendBuffer : Level.SmallWindows;
+    }
+
+    private void Count(int bytes, int change)
+    {
+        if (bytes >= MemoryBudget.TightBufferBytes)
+        {
+            Interlocked.Add(ref _largeWrites, change);
+        }
+    }
+}
