@@ -60,7 +60,8 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             {
                 foreach (var (hub, state) in _hubs)
                 {
-                    state.Unlisted.SetListed(_listed.Contains(hub));
+                    // A hub's old generation may have led to its new process, and calls may be running there.
+                    state.Unlisted.SetListed(_listed.Any(listed => listed.Address.Equals(hub.Address)));
                 }
 
                 OnChanged();
@@ -86,7 +87,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             unlisted.IsSilent = watch.IsSilent;
             try
             {
-                await watch.RunAsync((notice, route) => Apply(state, notice, route), ended.Token).ConfigureAwait(false);
+                await watch.RunAsync((notice, route) => Apply(hub, state, notice, route), ended.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (Link.IsFailure(e))
             {
@@ -124,7 +125,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
         }
     }
 
-    private void Apply(HubState hub, AgentNotice notice, AgentRoute? route)
+    private void Apply(HubAddress hub, HubState state, AgentNotice notice, AgentRoute? route)
     {
         lock (_gate)
         {
@@ -132,16 +133,20 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
             switch (notice)
             {
                 case AgentNotice.Complete:
-                    hub.WasAsked = true;
-                    hub.Failure = null;
-                    hub.Failures = 0;
+                    state.WasAsked = true;
+                    state.Failure = null;
+                    state.Failures = 0;
                     break;
                 case AgentNotice.Present when !(agent?.Route?.Record.Sequence > route!.Record.Sequence):
-                    (agent ?? Add(route.Record)).Set(route);
+                    (agent ?? Add(route.Record)).AddRoute(hub, route);
                     break;
-                case AgentNotice.Absent when agent is not null && ReferenceEquals(agent.Route, route):
-                    agent.Set(route: null);
-                    _background.Add(ExpireAsync(agent, agent.Changed));
+                case AgentNotice.Absent when agent?.Route is not null:
+                    agent.RemoveRoute(hub, route!);
+                    if (agent.Route is null)
+                    {
+                        _background.Add(ExpireAsync(agent, agent.Changed));
+                    }
+
                     break;
                 case AgentNotice.State:
                     agent?.UpdateState();
@@ -181,7 +186,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
     {
         agent.IsReplaced = isReplaced;
         _agents.Remove(agent.Resolved.Id);
-        agent.Set(route: null, isGone: true);
+        agent.SetGone();
     }
 
     private void OnChanged()

@@ -15,6 +15,9 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     private static readonly TimeSpan s_newsDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly AgentAccess _access;
+
+    /// <summary>The ways to the agent's newest connection. There are several if the caller follows its hub under two generations.</summary>
+    private readonly Dictionary<HubAddress, AgentRoute> _routes = [];
     private volatile Phase _phase = new(Route: null, IsGone: false);
 
     public AgentEndPoint(AgentRecord record, AgentAccess access)
@@ -37,20 +40,39 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     /// <summary>Whether it's gone because it has said so.</summary>
     public bool HasStopped { get; set; }
 
-    /// <summary>Completes with the next <see cref="Set"/>.</summary>
+    /// <summary>Completes when <see cref="Route"/> changes, or the agent is gone.</summary>
     public Task Changed => _phase.Over.Task;
 
     public override TimeSpan? ReconnectTime => ReturnTime;
 
-    public void Set(AgentRoute? route, bool isGone = false)
+    /// <summary>Uses this route from now on, and forgets those to the agent's earlier connections.</summary>
+    public void AddRoute(HubAddress hub, AgentRoute route)
     {
-        var before = _phase;
-        Resolved = route is null
-            ? Resolved with { State = ResolvedState.Suspect }
-            : Resolved with { State = ResolvedState.Ready, Tags = route.Record.FreezeTags() };
-        _phase = new Phase(route, isGone);
-        before.Over.SetResult();
+        if (Route?.Record.Sequence != route.Record.Sequence)
+        {
+            _routes.Clear();
+        }
+
+        _routes[hub] = route;
+        Set(route);
     }
+
+    /// <summary>Forgets this route. If it was in use, another one takes over, if there is any.</summary>
+    public void RemoveRoute(HubAddress hub, AgentRoute route)
+    {
+        if (ReferenceEquals(_routes.GetValueOrDefault(hub), route))
+        {
+            _routes.Remove(hub);
+        }
+
+        if (ReferenceEquals(Route, route))
+        {
+            Set(_routes.Values.FirstOrDefault());
+            UpdateState();
+        }
+    }
+
+    public void SetGone() => Set(route: null, isGone: true);
 
     public void UpdateState() => Resolved = Resolved with { State = AnsweringRoute is null ? ResolvedState.Suspect : ResolvedState.Ready };
 
@@ -93,6 +115,16 @@ internal sealed class AgentEndPoint : CarriedEndPoint
     }
 
     public override string ToString() => $"agent {Resolved.Name}";
+
+    private void Set(AgentRoute? route, bool isGone = false)
+    {
+        var before = _phase;
+        Resolved = route is null
+            ? Resolved with { State = ResolvedState.Suspect }
+            : Resolved with { State = ResolvedState.Ready, Tags = route.Record.FreezeTags() };
+        _phase = new Phase(route, isGone);
+        before.Over.SetResult();
+    }
 
     /// <summary>Gives up when the route is outdated, so that an agent that stalls the handshake can't delay its hub's stop.</summary>
     private async Task<ITransportConnection> ShakeHandsAsync(
