@@ -61,7 +61,7 @@ internal sealed class AgentDirectory(AgentAccess access) : IAsyncDisposable
                 foreach (var (hub, state) in _hubs)
                 {
                     // A hub's old generation may have led to its new process, and calls may be running there.
-                    state.Unlisted.SetListed(_listed.Any(listed => listed.Address.Equals(hub.Address)));
+                    state.Unlisted.SetListed(_listed.Any(listed => listed.Id == hub.Id && listed.Address.Equals(hub.Address)));
                 }
 
                 OnChanged();

@@ -1,3 +1,4 @@
+using System.Net;
 using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Cluster;
@@ -64,6 +65,26 @@ public sealed class RestartedHubTests : TargetTests
         await d.Cluster.AdvanceAsync(2 * AgentEndPoint.ReturnTime);
 
         Assert.Equal(d.Workers[0].Name, await d.RunAsync(() => client.RunAsync(new Job())));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Member_ReplacedInTheListByAnotherNodeId_IsDropped(bool hasSameAddress, int successors)
+    {
+        await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);
+        var directory = d.Front.Get<AgentTargets>().Directory;
+        var member = d.Of(Deployment.Hub)[0].Get<IClusterMembership>().Local;
+        var client = d.Client(TargetKind.Agents);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        var address = hasSameAddress ? member.Address : new IPEndPoint(member.Address.Address, member.Address.Port + 1);
+        directory.SetHubs([new HubAddress("another", 1, address, Cluster: member.ClusterName)]);
+        await d.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+
+        Assert.Equal(successors, directory.View.Agents.Count);
+        Assert.Equal(
+            successors, d.Front.Transport.Connections.Count(static c => c.ApplicationProtocol == AgentProtocol.Alpn && !c.Closed.IsCompleted));
     }
 
     /// <summary>The old generation is the last to tell of the agent, so calls go through its connection.</summary>
