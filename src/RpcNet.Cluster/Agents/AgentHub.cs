@@ -196,16 +196,39 @@ internal sealed class AgentHub(IClusterMembership cluster, int maxAgents, TimePr
             var refusal = client.Request switch
             {
                 HubRequest.Register => Register(client, AgentRecord.Read(fields), hasOtherHub: fields.ReadBoolean()),
-                HubRequest.Watch or HubRequest.Call => Note(address, RefuseCaller(client.Connection) ?? RefuseOtherCluster(fields)),
+                HubRequest.Watch or HubRequest.Call => AdmitCaller(client, fields),
                 _ => "the request is unknown",
             };
-            client.FollowsStates = refusal is null && client.Agent is null && Link.HasMore(fields) && fields.ReadBoolean();
             return await client.AnswerAsync(refusal, StreamLimit, limit.Token).ConfigureAwait(false);
         }
         finally
         {
             _limits.EndGreeting(certificate!);
         }
+    }
+
+    /// <returns>The refusal, or null.</returns>
+    private string? AdmitCaller(HubClient client, BinaryReader request)
+    {
+        var refusal = RefuseCaller(client.Connection) ?? RefuseOtherCluster(request);
+        if (refusal is not null)
+        {
+            return Note(client.Connection.RemoteEndPoint, refusal);
+        }
+
+        client.FollowsStates = Link.HasMore(request) && request.ReadBoolean();
+        return RefuseOtherNode(request);
+    }
+
+    /// <summary>
+    /// A caller that took this member for its predecessor at this address would drop it, with its running calls, once the
+    /// predecessor has left the member list. That mistake is usual after a restart, so it isn't logged.
+    /// </summary>
+    private string? RefuseOtherNode(BinaryReader request)
+    {
+        var own = cluster.Local.Id.Value;
+        var expected = Link.HasMore(request) ? request.ReadString() : own;
+        return expected == own ? null : $"its address now belongs to the member {own}";
     }
 
     /// <summary>Clusters can share a certificate, and this process may have the address that another cluster's hub had.</summary>

@@ -162,6 +162,7 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
 
             // See HubClient.FollowsStates.
             writer.Write(true);
+            writer.Write(hub.Id);
         }
     }
 

@@ -1,15 +1,17 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Cluster;
 using RpcNet.Cluster.Agents;
+using RpcNet.Hosting;
 using RpcNet.Hosting.Agents;
 
 namespace RpcNet.Calls.Tests.Agents;
 
 /// <summary>
 /// A caller that connects to a restarted member before gossip tells of the restart follows that member twice: under its old
-/// generation and its new one.
+/// generation and its new one. A member with another node id isn't the member that the caller meant to reach.
 /// </summary>
 [Tier(Tier.System)]
 public sealed class RestartedHubTests : TargetTests
@@ -40,12 +42,41 @@ public sealed class RestartedHubTests : TargetTests
         Assert.All(callers, static caller => Assert.Equal(3, caller.View.Agents.Count(static a => a.Route is not null)));
     }
 
-    [Fact]
-    public async Task Call_ThroughTheOldGeneration_RunsToItsEnd()
+    [Theory]
+    [InlineData(0)]
+    [TierData(Tier.Sweep, 0.3)]
+    [TierData(Tier.Sweep, 1)]
+    public async Task Member_CrashesAndIsBackUnderAnotherNodeId_NewCallsRunToTheirEnd(double seconds)
+    {
+        await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);
+        var hub = d.Of(Deployment.Hub)[0];
+        List<IJobs> callers = [d.Client(TargetKind.Agents)];
+        while (callers.Count < 3)
+        {
+            var caller = d.Add("stock");
+            caller.After = static builder => builder.Services.AddRpcClient<IJobs>("agents:");
+            callers.Add((await d.StartAsync(caller)).Get<IJobs>());
+        }
+
+        await d.RunAsync(() => Task.WhenAll(callers.Select(static caller => caller.RunAsync(new Job()))));
+        await d.Cluster.KillAsync(hub.Name);
+        await d.AdvanceAsync(seconds);
+        hub.After += static builder => builder.Services.PostConfigure<RpcNetOptions>(static o => o.Cluster.NodeId = "successor");
+        await d.StartAsync(hub);
+
+        var outcomes = await d.OfferAsync(30, milliseconds: 200, i => callers[i % 3].RunAsync(new Job(Milliseconds: 60_000)));
+
+        Assert.All(outcomes, outcome => Assert.Equal(d.Workers[0].Name, outcome));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("predecessor")]
+    public async Task Call_WhileTheOldEntryIsFollowedToo_RunsToItsEnd(string? oldId)
     {
         await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);
         var client = d.Client(TargetKind.Agents);
-        await FollowTwiceAsync(d);
+        await FollowTwiceAsync(d, oldId);
 
         var call = await d.BeginAsync(client, new Job(Milliseconds: 35_000));
         await d.Cluster.AdvanceAsync(TimeSpan.FromSeconds(36));
@@ -68,9 +99,9 @@ public sealed class RestartedHubTests : TargetTests
     }
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public async Task Member_ReplacedInTheListByAnotherNodeId_IsDropped(bool hasSameAddress, int successors)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Member_ReplacedInTheListByAnotherNodeId_IsDropped(bool hasSameAddress)
     {
         await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);
         var directory = d.Front.Get<AgentTargets>().Directory;
@@ -78,23 +109,24 @@ public sealed class RestartedHubTests : TargetTests
         var client = d.Client(TargetKind.Agents);
         await d.RunAsync(() => client.RunAsync(new Job()));
 
+        var connections = d.Front.Transport.Connections.Where(static c => c.ApplicationProtocol == AgentProtocol.Alpn).ToList();
         var address = hasSameAddress ? member.Address : new IPEndPoint(member.Address.Address, member.Address.Port + 1);
         directory.SetHubs([new HubAddress("another", 1, address, Cluster: member.ClusterName)]);
         await d.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
 
-        Assert.Equal(successors, directory.View.Agents.Count);
-        Assert.Equal(
-            successors, d.Front.Transport.Connections.Count(static c => c.ApplicationProtocol == AgentProtocol.Alpn && !c.Closed.IsCompleted));
+        Assert.Empty(directory.View.Agents);
+        Assert.NotEmpty(connections);
+        Assert.All(connections, static c => Assert.True(c.Closed.IsCompleted));
     }
 
     /// <summary>The old generation is the last to tell of the agent, so calls go through its connection.</summary>
-    private static async Task FollowTwiceAsync(Deployment d)
+    private static async Task FollowTwiceAsync(Deployment d, string? oldId = null)
     {
         var directory = d.Front.Get<AgentTargets>().Directory;
         var member = d.Of(Deployment.Hub)[0].Get<IClusterMembership>().Local;
         var current = new HubAddress(member.Id.Value, member.Generation, member.Address, Cluster: member.ClusterName);
         await d.AdvanceAsync(1);
-        directory.SetHubs([current, current with { Generation = 0 }]);
+        directory.SetHubs([current, current with { Id = oldId ?? current.Id, Generation = 0 }]);
         await d.AdvanceAsync(1);
         directory.SetHubs([current]);
     }

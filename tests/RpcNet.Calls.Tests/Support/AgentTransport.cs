@@ -27,7 +27,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
                 TestCertificates.Shared.Trust(peer with { TargetHost = name == "worker" ? "localhost" : null }),
         });
         own(directory);
-        directory.SetHubs([new HubAddress("hub", 1, hub)]);
+        directory.SetHubs([new HubAddress(new FakeMembership().Local.Id.Value, 1, hub)]);
         return new RpcTarget("agents:", new AgentResolver(directory, TagExpression.Any));
     }
 
