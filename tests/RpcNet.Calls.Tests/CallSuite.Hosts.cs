@@ -60,6 +60,7 @@ public abstract partial class CallSuite
     private async Task<IHost> StartAgentAsync(HostApplicationBuilder agent)
     {
         var builder = Builder();
+        builder.Configuration["RpcNet:Cluster:NodeId"] = AgentTransport.HubId;
         builder.Services.AddRpcNet(o => o.Listen.Address = $"{Address}:0").AcceptAgents();
         var hub = Own(new RunningHost(await StartAsync(builder))).Host;
         agent.Services.AddRpcNet().AddAgent($"{hub.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint}");

@@ -16,6 +16,9 @@ namespace RpcNet.Calls.Tests.Support;
 /// <summary>Listens as an agent. The address belongs to its hub, which starts and stops with it.</summary>
 internal sealed class AgentTransport(ITransport engine) : ITransport
 {
+    /// <summary>The node id under which <see cref="CreateTarget"/> lists a hub, in place of gossip.</summary>
+    public static string HubId { get; } = new FakeMembership().Local.Id.Value;
+
     public string Name => engine.Name;
 
     public static RpcTarget CreateTarget(ITransport engine, IPEndPoint hub, RpcChannelOptions options, Action<IAsyncDisposable> own)
@@ -27,7 +30,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
                 TestCertificates.Shared.Trust(peer with { TargetHost = name == "worker" ? "localhost" : null }),
         });
         own(directory);
-        directory.SetHubs([new HubAddress(new FakeMembership().Local.Id.Value, 1, hub)]);
+        directory.SetHubs([new HubAddress(HubId, 1, hub)]);
         return new RpcTarget("agents:", new AgentResolver(directory, TagExpression.Any));
     }
 
