@@ -24,7 +24,7 @@ internal sealed record AgentAccess(ITransport Transport, TcpTransport Engine, Ti
 /// <param name="Generation">Differs after a restart.</param>
 /// <param name="Address">Where it listens.</param>
 /// <param name="Local">Its agents, if it's this process. Their calls need no relay.</param>
-/// <param name="Cluster">The name of its cluster; null if that's unknown.</param>
+/// <param name="Cluster">The name of its cluster; null for a caller that isn't a member.</param>
 internal sealed record HubAddress(string Id, ulong Generation, IPEndPoint Address, AgentList? Local = null, string? Cluster = null);
 
 /// <summary>A way to an agent.</summary>

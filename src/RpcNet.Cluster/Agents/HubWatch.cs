@@ -162,7 +162,12 @@ internal sealed class HubWatch(HubAddress hub, AgentAccess access) : IAsyncDispo
 
             // See HubClient.FollowsStates.
             writer.Write(true);
-            writer.Write(hub.Id);
+
+            // A process outside the cluster never learns of a successor, so it takes the hub that now has the address.
+            if (hub.Cluster is not null)
+            {
+                writer.Write(hub.Id);
+            }
         }
     }
 

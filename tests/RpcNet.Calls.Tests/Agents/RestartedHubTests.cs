@@ -119,6 +119,21 @@ public sealed class RestartedHubTests : TargetTests
         Assert.All(connections, static c => Assert.True(c.Closed.IsCompleted));
     }
 
+    /// <summary>The command-line tool asks for the members once.</summary>
+    [Fact]
+    public async Task Caller_WhoseListNeverChanges_ReachesTheSuccessor()
+    {
+        await using var d = await MoveTests.StartAsync(agents: 1, hubs: 1);
+        var member = d.Of(Deployment.Hub)[0].Get<IClusterMembership>().Local;
+        var client = d.Client(TargetKind.Agents);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        d.Front.Get<AgentTargets>().SetHubs([("predecessor", member.Address)]);
+        await d.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+
+        Assert.Equal(d.Workers[0].Name, await d.RunAsync(() => client.RunAsync(new Job())));
+    }
+
     /// <summary>The old generation is the last to tell of the agent, so calls go through its connection.</summary>
     private static async Task FollowTwiceAsync(Deployment d, string? oldId = null)
     {
