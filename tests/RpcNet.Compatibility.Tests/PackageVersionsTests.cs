@@ -14,9 +14,7 @@ public sealed class PackageVersionsTests(Versions versions)
     public async Task Package_Packed_DependsOnOurExactVersion()
     {
         var (project, folder) = (Path.Combine(versions.Rebuilt.Sources, "src", "RpcNet.Hosting"), versions.Rebuilt.CreateFolder());
-        await Shell.RunAsync(
-            new("dotnet", ["pack", project, "-c", Repository.Configuration, "-o", folder, "--no-build", "--disable-build-servers", "-p:Precompile=false"]),
-            TestDefaults.ProgramLimit);
+        await WorkTreePackages.PackAsync(project, folder, "--disable-build-servers", "-p:Precompile=false");
         using var package = ZipFile.OpenRead(Path.Combine(folder, $"RpcNet.Hosting.{Version}.nupkg"));
         var ranges = XDocument.Load(package.GetEntry("RpcNet.Hosting.nuspec")!.Open()).Descendants().Where(static e => e.Name.LocalName == "dependency")
             .ToLookup(static e => e.Attribute("id")!.Value.StartsWith("RpcNet.", StringComparison.Ordinal), static e => e.Attribute("version")!.Value);

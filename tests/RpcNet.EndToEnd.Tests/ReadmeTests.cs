@@ -51,7 +51,7 @@ public sealed class ReadmeTests : IDisposable
         var projects = Packages.Select(static name => $@"src\RpcNet.{name}\RpcNet.{name}.csproj");
         var solution = new { path = Repository.Solution, projects };
         File.WriteAllText(filter, JsonSerializer.Serialize(new { solution }));
-        await Shell.RunAsync("dotnet", ["pack", filter, "--no-build", "-c", Repository.Configuration, "-o", $"{_root}/feed", "-m:1"]);
+        await WorkTreePackages.PackAsync(filter, Path.Combine(_root, "feed"));
         File.WriteAllText(
             Path.Combine(_root, "nuget.config"),
             """<configuration><packageSources><add key="rpcnet" value="feed" /></packageSources></configuration>""");

@@ -14,6 +14,7 @@ public sealed class SingleCopyTests
     [InlineData("Repository.cs", @"class Repository\b|""RpcNet\.sln""|\[CallerFilePath\]|(\.\./){4}")]
     [InlineData("ChildProcess.cs", @"\bProcess\.Start\(|new Process\s*[({]|EntryPoint = ""kill""")]
     [InlineData("TestRun.cs", @"""RPCNET_(TESTS|PART|SEEDS|UPDATE_FILES)""\)")]
+    [InlineData("WorkTreePackages.cs", @"""pack"",.*""--no-build""")]
     public void Helper_IsOnlyInTheKit(string owner, string pattern)
     {
         var tests = Path.Combine(Repository.Root, "tests");

@@ -159,11 +159,7 @@ public sealed class PackagesTests(PackagesTests.PackagesFixture packages) : ICla
         private static Task PackTheBuildAsync(string folder)
         {
             Directory.CreateDirectory(folder).Delete(recursive: true);
-            return Shell.RunAsync("dotnet",
-            [
-                "pack", Repository.Solution, "--no-build", "-c", Repository.Configuration, "-m:1",
-                $"-p:PackageOutputPath={folder.Replace(",", "%2C")}", "-p:RepositoryUrl=https://example.test/rpcnet.git",
-            ]);
+            return WorkTreePackages.PackAsync(Repository.Solution, folder, "-p:RepositoryUrl=https://example.test/rpcnet.git");
         }
     }
 }
