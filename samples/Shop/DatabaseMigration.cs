@@ -9,7 +9,11 @@ internal sealed class DatabaseMigration<TContext>(IServiceScopeFactory scopes) :
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await using var scope = scopes.CreateAsyncScope();
-        await scope.ServiceProvider.GetRequiredService<TContext>().Database.MigrateAsync(cancellationToken);
+        var context = scope.ServiceProvider.GetRequiredService<TContext>();
+        await context.Database.MigrateAsync(cancellationToken);
+
+        // All calls share the table mappings. EF Core 10 would build them at their first use, which isn't thread-safe.
+        _ = context.Model.GetRelationalModel();
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
