@@ -297,6 +297,10 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     public IAsyncEnumerable<ClusterEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
         _hub.SubscribeAsync(cancellationToken);
 
+    /// <summary>The events of <see cref="SubscribeAsync"/>, and <see cref="FailedMemberListed"/>.</summary>
+    internal IAsyncEnumerable<ClusterEvent> SubscribeWithFailedAsync(CancellationToken cancellationToken) =>
+        _hub.SubscribeAsync(listsFailed: true, cancellationToken);
+
     /// <inheritdoc/>
     public ValueTask<ImmutableArray<ClusterMember>> WaitForAsync(
         Func<ImmutableArray<ClusterMember>, bool> condition,

@@ -117,6 +117,7 @@ internal sealed class ReceivedRows(
             if (entry.Record?.Generation != entry.Generation)
             {
                 node.Members.Update(entry, entry.Generation, Math.Max(entry.Incarnation, row.Incarnation), MemberState.Failed, row.Record, now);
+                node.Effects.Changed(entry);
             }
         }
     }

@@ -44,6 +44,17 @@ public class EventHubTests
     }
 
     [Fact]
+    public async Task Subscribe_ListingsOfFailedMembers_NeitherShowNorFillTheBuffer()
+    {
+        await using var events = _hub.SubscribeAsync(CancellationToken.None).GetAsyncEnumerator();
+        await Next(events);
+
+        _hub.Publish(null, [.. Enumerable.Repeat(new FailedMemberListed(DateTimeOffset.UnixEpoch, Member("a")), 20), Joined("b")]);
+
+        Assert.IsType<NodeJoined>(await Next(events));
+    }
+
+    [Fact]
     public async Task Close_EndsSubscriptionsAndWaits()
     {
         await using var events = _hub.SubscribeAsync(CancellationToken.None).GetAsyncEnumerator();

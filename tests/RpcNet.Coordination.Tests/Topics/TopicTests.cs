@@ -6,6 +6,7 @@ using RpcNet.Cluster;
 using RpcNet.Coordination.Tests.Support;
 using RpcNet.Hosting;
 using RpcNet.Testing;
+using RpcNet.Testing.InMemory;
 using RpcNet.Transports;
 
 namespace RpcNet.Coordination.Tests.Topics;
@@ -245,6 +246,54 @@ public sealed class TopicTests : IAsyncDisposable
         Assert.Equal((4, "c1"), (_members.Get<IClusterMembership>("a").Members.Length, Seen("a")[^1]));
     }
 
+    public static MatrixTheoryData<bool, string> KeptOutAndNewcomer => new([true, false], ["runs", "stops", "dies"]);
+
+    [Theory]
+    [Tier(Tier.System)]
+    [MemberData(nameof(KeptOutAndNewcomer))]
+    public async Task Newcomer_AndAMemberThatIsKeptOut_HearEachOther(bool keptOutSends, string senderEnd)
+    {
+        await StartAsync(5);
+        await KeepOutAsync("c");
+
+        // Otherwise the start would wait until the two have met.
+        _members.Cluster.Add("f", builder => Configure(builder, builder.Services.AddRpcNet().AddCluster(static o => o.NodeId = "f")));
+        await _members.CutOffAsync("f");
+        await _members.Cluster.StartAsync("f");
+        await _members.Cluster.HealAsync();
+        await _members.AdvanceUntilAsync(() => _members.Get<IClusterMembership>("f").Members.Length > 1, 10);
+        var (sender, receiver) = keptOutSends ? ("c", "f") : ("f", "c");
+        _subscribers[receiver].Items.Clear();
+
+        await PublishAsync(sender, 1, 1);
+        await _members.AdvanceAsync(0.05);
+        await (senderEnd switch
+        {
+            "stops" => _members.Cluster.StopAsync(sender),
+            "dies" => _members.Cluster.KillAsync(sender),
+            _ => Task.CompletedTask,
+        });
+
+        await _members.AdvanceUntilAsync(
+            () => Seen(receiver).Contains($"{sender}1") || (senderEnd == "dies" && Seen(receiver).Contains(Gap)), 20);
+    }
+
+    [Fact]
+    public async Task Crash_BeforeTheSubscribersMemberJoins_IsNoGap()
+    {
+        await StartAsync(3);
+        await _members.Cluster.KillAsync("c");
+        await _members.AdvanceAsync(15);
+
+        await _members.AddAsync(Configure);
+        await _members.AdvanceAsync(20);
+        await PublishAsync("b", 1, 1);
+        await _members.AdvanceAsync(1);
+
+        Assert.Equal(["b1"], Seen("d"));
+        Assert.DoesNotContain(_members.Log, static l => l is { Member: "d", Level: >= LogLevel.Warning });
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(50, true)]
@@ -468,6 +517,26 @@ public sealed class TopicTests : IAsyncDisposable
     {
         await _members.AddAsync(count, Configure);
         await _members.AdvanceAsync(1);
+    }
+
+    /// <summary>A member that fails while it hears the others is put on probation: it runs, but counts as failed.</summary>
+    private async Task KeepOutAsync(string member)
+    {
+        var others = _members.Running.Except([member]).ToList();
+        await _members.AdvanceAsync(15);
+        foreach (var other in others)
+        {
+            _members.Cluster.Network.PartitionOneWay(TransportOf(member), TransportOf(other));
+        }
+
+        await _members.AdvanceUntilAsync(() => others.All(IsOutAt), 15);
+        await _members.Cluster.HealAsync();
+        await _members.AdvanceAsync(4);
+        Assert.True(others.All(IsOutAt), _members.Story);
+
+        InMemoryTransport TransportOf(string name) => (InMemoryTransport)_members.Get<ITransport>(name);
+
+        bool IsOutAt(string other) => _members.Get<IClusterMembership>(other).Members.All(m => m.Id.Value != member);
     }
 
     private void Configure(HostApplicationBuilder builder, IRpcNetBuilder rpc) => rpc.AddClusterTopic<PriceChanged>().Services.AddHostedService(services =>

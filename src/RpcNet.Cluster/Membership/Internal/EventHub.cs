@@ -48,9 +48,14 @@ internal sealed class EventHub(int bufferSize, TimeProvider time)
         changed?.TrySetResult();
     }
 
-    public async IAsyncEnumerable<ClusterEvent> SubscribeAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<ClusterEvent> SubscribeAsync(CancellationToken cancellationToken) =>
+        SubscribeAsync(listsFailed: false, cancellationToken);
+
+    /// <summary>With <paramref name="listsFailed"/>, the events include <see cref="FailedMemberListed"/>.</summary>
+    public async IAsyncEnumerable<ClusterEvent> SubscribeAsync(
+        bool listsFailed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var subscription = new Subscription(bufferSize);
+        var subscription = new Subscription(bufferSize, listsFailed);
         var end = Watchdog.EndOf(cancellationToken);
         lock (_lock)
         {
@@ -179,7 +184,7 @@ internal sealed class EventHub(int bufferSize, TimeProvider time)
     /// <summary>
     /// A bounded buffer. Once it's full, it drops events until its reader has emptied it. Guarded by the hub's lock.
     /// </summary>
-    private sealed class Subscription(int capacity)
+    private sealed class Subscription(int capacity, bool listsFailed)
     {
         private readonly Queue<ClusterEvent> _events = new();
         private TaskCompletionSource? _waiter;
@@ -188,6 +193,11 @@ internal sealed class EventHub(int bufferSize, TimeProvider time)
 
         public void Add(ClusterEvent e)
         {
+            if (e is FailedMemberListed && !listsFailed)
+            {
+                return;
+            }
+
             if (Dropped > 0 || _events.Count >= capacity)
             {
                 Dropped++;

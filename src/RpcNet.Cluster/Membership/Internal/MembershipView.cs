@@ -67,7 +67,14 @@ internal sealed class MembershipView : ISwimEffects
 
     void ISwimEffects.Doubt(IPEndPoint to) => _connections.Doubt(to);
 
-    void ISwimEffects.Changed(MemberEntry entry) => _isChanged = true;
+    void ISwimEffects.Changed(MemberEntry entry)
+    {
+        _isChanged = true;
+        if (entry is { State: MemberState.Failed, Record: { } record })
+        {
+            _events.Add(new FailedMemberListed(_time.GetUtcNow(), MemberOf(record, MemberState.Failed)));
+        }
+    }
 
     void ISwimEffects.ResolveSeeds() => _seeds.Resolve();
 

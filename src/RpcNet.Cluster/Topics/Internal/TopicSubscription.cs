@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Cluster.Links;
+using RpcNet.Cluster.Membership;
 
 namespace RpcNet.Cluster.Topics;
 
@@ -22,7 +23,7 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         links.Node.MayHaveOverlooked += inbox.AddGap;
         try
         {
-            await foreach (var change in links.Node.SubscribeAsync(cancellationToken).ConfigureAwait(false))
+            await foreach (var change in links.Node.SubscribeWithFailedAsync(cancellationToken).ConfigureAwait(false))
             {
                 await ApplyAsync(change, cancellationToken).ConfigureAwait(false);
             }
@@ -62,6 +63,9 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
             case NodeFailed failed:
                 await FollowAsync(failed.Member, cancellationToken).ConfigureAwait(false);
                 break;
+            case FailedMemberListed listed when !IsFollowed(listed.Member):
+                await FollowAsync(listed.Member, cancellationToken).ConfigureAwait(false);
+                break;
             case NodeLeft left:
                 await EndAsync(left.Member.Id).ConfigureAwait(false);
                 break;
@@ -79,10 +83,16 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         }
     }
 
+    private bool IsFollowed(ClusterMember member) => _runs.TryGetValue(member.Id, out var run)
+        && run.Member.Generation == member.Generation
+        && run.Member.Address.Equals(member.Address);
+
     private async Task FollowAsync(ClusterMember member, CancellationToken cancellationToken)
     {
         var hasFailed = member.State == MemberState.Failed;
-        var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger) { WasApart = hasFailed };
+        var wasMissed = hasFailed && !IsFollowed(member);
+        var feed = await EndAsync(member.Id).ConfigureAwait(false) ?? new TopicFeed(links, topic, _subscribed, inbox, logger);
+        feed.WasApart |= wasMissed;
         if (member.IsLocal)
         {
             return;
@@ -97,7 +107,8 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         }
 
         var gone = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _runs[member.Id] = new Run(feed, gone, member.ServesLinks ? feed.RunAsync(member, gone.Token, cancellationToken) : Task.CompletedTask);
+        var running = member.ServesLinks ? feed.RunAsync(member, gone.Token, cancellationToken) : Task.CompletedTask;
+        _runs[member.Id] = new Run(member, feed, gone, running);
         if (hasFailed && _failed.TryAdd(member.Id, true) && _failed.Count > MaxFailed)
         {
             await EndAsync(_failed.GetAt(0).Key).ConfigureAwait(false);
@@ -126,5 +137,5 @@ internal sealed class TopicSubscription(MemberLinks links, TopicName topic, Topi
         return run.Feed;
     }
 
-    private sealed record Run(TopicFeed Feed, CancellationTokenSource Gone, Task Task);
+    private sealed record Run(ClusterMember Member, TopicFeed Feed, CancellationTokenSource Gone, Task Task);
 }
