@@ -82,7 +82,7 @@ internal sealed class Refutation(
             case MemberState.Left:
                 break;
             case MemberState.Suspect:
-                Refute(now, update.Incarnation);
+                Refute(now, update);
                 break;
             default:
                 if (!standing.IsMember(now))
@@ -96,16 +96,21 @@ internal sealed class Refutation(
                 {
                     // During a probation the others refuse every refutation, and each refusal accuses the node again.
                     _nextWhenFailed = now + MinIntervalWhenFailed;
-                    Refute(now, update.Incarnation);
+                    Refute(now, update);
                 }
 
                 break;
         }
     }
 
-    private void Refute(TimeSpan now, ulong accused)
+    private void Refute(TimeSpan now, MemberUpdate accusation)
     {
-        if (!node.Rules.CallsForRefutation(node.Record.Incarnation, accused))
+        var accused = accusation.Incarnation;
+        var isExcused = interruptions.IsExcused(now) || partitions.IsPartitioned;
+
+        // A newer record that was published for another reason, such as new tags, has no excuse and would lead to a probation.
+        var owesExcuse = isExcused && accusation.State == MemberState.Failed && !node.Record.Flags.HasFlag(RecordFlags.Resumed);
+        if (!owesExcuse && !node.Rules.CallsForRefutation(node.Record.Incarnation, accused))
         {
             if (!dissemination.IsPending(node.Id))
             {
@@ -127,6 +132,6 @@ internal sealed class Refutation(
         dissemination.Publish(
             now,
             node.Rules.RefutingIncarnation(node.Record.Incarnation, accused),
-            flags: interruptions.IsExcused(now) || partitions.IsPartitioned ? RecordFlags.Resumed : RecordFlags.None);
+            flags: isExcused ? RecordFlags.Resumed : RecordFlags.None);
     }
 }
