@@ -25,6 +25,9 @@ internal sealed class Refutation(
     private TimeSpan _nextWhenFailed = TimeSpan.MinValue;
     private TimeSpan _nextDoubt = TimeSpan.MinValue;
 
+    /// <summary>The newest accusation that came without an interruption. A later interruption doesn't excuse it.</summary>
+    private (ulong Generation, ulong Incarnation) _heardInTime;
+
     public void Receive(TimeSpan now, MemberUpdate update, NodeId source)
     {
         var own = node.Record;
@@ -103,14 +106,23 @@ internal sealed class Refutation(
         }
     }
 
+    private bool WasHeardInTime(MemberUpdate accusation) =>
+        accusation.Subject.Generation == _heardInTime.Generation && accusation.Incarnation <= _heardInTime.Incarnation;
+
+    /// <summary>A record that was published for another reason, such as new tags, has no excuse and would lead to a probation.</summary>
+    private bool OwesExcuse(MemberUpdate accusation) =>
+        accusation.State == MemberState.Failed && !WasHeardInTime(accusation) && !node.Record.Flags.HasFlag(RecordFlags.Resumed);
+
     private void Refute(TimeSpan now, MemberUpdate accusation)
     {
         var accused = accusation.Incarnation;
         var isExcused = interruptions.IsExcused(now) || partitions.IsPartitioned;
+        if (!isExcused && !WasHeardInTime(accusation))
+        {
+            _heardInTime = (accusation.Subject.Generation, accused);
+        }
 
-        // A newer record that was published for another reason, such as new tags, has no excuse and would lead to a probation.
-        var owesExcuse = isExcused && accusation.State == MemberState.Failed && !node.Record.Flags.HasFlag(RecordFlags.Resumed);
-        if (!owesExcuse && !node.Rules.CallsForRefutation(node.Record.Incarnation, accused))
+        if (!OwesExcuse(accusation) && !node.Rules.CallsForRefutation(node.Record.Incarnation, accused))
         {
             if (!dissemination.IsPending(node.Id))
             {
