@@ -17,6 +17,9 @@ internal sealed class LostStreams(Connection connection)
     private const ulong ShortestInterval = 1_000_000_000;
     private const ulong IntervalInProbes = 8;
 
+    // A slow handshake inflates the probe timeout, and a connection that waits for streams has no traffic to correct it.
+    private const ulong LongestInterval = 8_000_000_000;
+
     // A quarter of the response streams that a client allows.
     private const int TooMany = 64;
 
@@ -50,7 +53,7 @@ internal sealed class LostStreams(Connection connection)
         // No stream can close while the peer doesn't answer.
         var wasConnected = connection.KeepAlive.Silence < now - _checkedAt || connection.Native.BytesInFlight == 0;
         _checkedAt = now;
-        _checkAt = now + Math.Max(ShortestInterval, IntervalInProbes * NgApi.GetPto(connection.Native.Handle));
+        _checkAt = now + Math.Clamp(IntervalInProbes * NgApi.GetPto(connection.Native.Handle), ShortestInterval, LongestInterval);
         var lost = CheckStreams(wasConnected);
         var isPeerShort = connection.Streams.CheckForShortage();
         if (lost >= TooMany)
