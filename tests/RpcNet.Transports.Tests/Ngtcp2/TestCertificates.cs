@@ -10,15 +10,20 @@ internal sealed class TestCertificates
     private static readonly DateTimeOffset s_now = DateTimeOffset.UtcNow;
     private readonly X509Certificate2 _root;
 
-    private TestCertificates(X509Certificate2 root) => _root = root;
+    private TestCertificates(X509Certificate2 root)
+    {
+        _root = root;
+        Server = Issue("localhost", client: false);
+        Client = Issue("client", client: true);
+    }
 
     public static TestCertificates Shared { get; } = Create("RpcNet test root");
 
     public X509Certificate2Collection Roots => [X509CertificateLoader.LoadCertificate(_root.RawData)];
 
-    public TlsIdentity Server => field ??= Issue("localhost", client: false);
+    public TlsIdentity Server { get; }
 
-    public TlsIdentity Client => field ??= Issue("client", client: true);
+    public TlsIdentity Client { get; }
 
     public static TestCertificates Create(string name)
     {
