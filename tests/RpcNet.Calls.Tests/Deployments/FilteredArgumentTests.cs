@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using RpcNet.Calls.Tests.Support;
 
@@ -19,6 +20,35 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
         ["other spelling"] = static batch => batch.Headers.TryAdd("CARD", "0"),
         ["new list"] = static batch => batch.Parts = [.. batch.Parts.Skip(1)],
         ["grow set"] = static batch => batch.Set.Add(new()),
+    };
+
+    /// <summary>Each returns what undoes it.</summary>
+    private static readonly Dictionary<string, Func<Batch, Action>> Edits = new()
+    {
+        ["text"] = static batch => Swap(batch.Stamp, "x", value => batch.Stamp = value),
+        ["object"] = static batch => Swap(batch.Main, new() { Position = 9 }, value => batch.Main = value),
+        ["nested number"] = static batch => Swap(batch.Main!.Position, 9, value => batch.Main.Position = value),
+        ["bytes"] = static batch => Swap(batch.Data, [9, .. batch.Data], value => batch.Data = value),
+        ["list"] = static batch => Swap(batch.Parts, [new() { Position = 9 }], value => batch.Parts = value),
+        ["item"] = static batch => Swap(batch.Parts[0], new() { Position = 9 }, value => batch.Parts[0] = value),
+        ["plain item"] = static batch => Swap(batch.Times[0], DateTime.UnixEpoch, value => batch.Times[0] = value),
+        ["entry"] = static batch => Swap(batch.Headers["card"], "****", value => batch.Headers["card"] = value),
+        ["new entry"] = static batch =>
+        {
+            batch.Named.Add("b", new() { Position = 9 });
+            return () => batch.Named.Remove("b");
+        },
+        ["new item"] = static batch =>
+        {
+            batch.Parts.Add(new() { Position = 9 });
+            return () => batch.Parts.RemoveAt(2);
+        },
+        ["no item"] = static batch =>
+        {
+            var first = batch.Parts[0];
+            batch.Parts.RemoveAt(0);
+            return () => batch.Parts.Insert(0, first);
+        },
     };
 
     private Deployment _d = null!;
@@ -116,6 +146,85 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Change_ThatAFilterUndoes_GivesTheCallerItsOwnObjectsBack()
+    {
+        foreach (var (name, edit) in Edits)
+        {
+            var (sent, expected) = (CreateFull(), CreateFull());
+            edit(expected);
+            var own = ListObjects(sent);
+            var during = "";
+            var client = _d.Channel(TargetKind.Address, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
+            {
+                var undo = edit((Batch)call.Request!);
+                await next(call);
+                during = Show(sent);
+                undo();
+            }))).CreateClient<IRows>();
+
+            await _d.RunAsync(() => client.ReadAsync(sent).AsTask());
+
+            Assert.Equal((name, Show(expected), Show(CreateFull())), (name, during, Show(sent)));
+            Assert.Equal(own, ListObjects(sent), ReferenceEqualityComparer.Instance);
+        }
+    }
+
+    [Theory]
+    [InlineData("get wait stamp")]
+    [InlineData("wait get stamp")]
+    public async Task Object_ThatTheCallerHasChangedInAnyWay_GetsNoStamp(string steps)
+    {
+        var client = Client(TargetKind.Address, steps);
+        foreach (var (name, edit) in Edits)
+        {
+            var (sent, expected) = (CreateFull(), CreateFull());
+            edit(expected);
+
+            var answer = await _d.RunAsync(() =>
+            {
+                var call = client.ReadAsync(sent).AsTask();
+                edit(sent);
+                return call;
+            });
+
+            Assert.Equal((name, "a!", Show(expected)), (name, answer, Show(sent)));
+        }
+    }
+
+    [Fact]
+    public async Task Entries_InAnotherOrder_GetTheirOwnChanges()
+    {
+        var client = ClientWith(static batch => batch.Concurrent!.ToList().ForEach(static e => e.Value.Position = int.Parse(e.Key)));
+        var sent = new Batch { Concurrent = new(concurrencyLevel: 1, capacity: 1000) };
+        Enumerable.Range(1, 20).ToList().ForEach(i => sent.Concurrent[$"{i}"] = new());
+
+        await _d.RunAsync(() => client.ReadAsync(sent).AsTask());
+
+        Assert.All(sent.Concurrent, static entry => Assert.Equal(entry.Key, $"{entry.Value.Position}"));
+    }
+
+    [Fact]
+    public async Task Values_ThatDoNotTravel_SurviveEveryChange()
+    {
+        foreach (var (name, edit) in Edits.Where(static e => e.Key is not ("no item" or "plain item")))
+        {
+            var sent = CreateFull();
+            sent.Main!.RowId = sent.Parts[0].RowId = 7;
+            var client = ClientWith(batch =>
+            {
+                edit(batch);
+                batch.Times.Add(DateTime.UnixEpoch);
+            });
+
+            await _d.RunAsync(() => client.ReadAsync(sent).AsTask());
+
+            var times = name is "object" or "list" or "item" ? 1 : 2;
+            Assert.Equal((name, 7, 7, times), (name, sent.Main.RowId, sent.Parts[0].RowId, sent.Times.Count));
+            Assert.Equal(DateTimeKind.Local, sent.Times[0].Kind);
+        }
+    }
+
+    [Fact]
     public async Task Key_ThatAFilterClearsAfterTheAnswer_IsClearedAtTheCaller()
     {
         var client = _d.Channel(TargetKind.Address, static o => o.AddFilter(new RpcInlineFilter(static async (call, next) =>
@@ -186,6 +295,28 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
 
         Assert.Equal(["a!"], answers.Distinct());
     }
+
+    private static Action Swap<T>(T old, T value, Action<T> set)
+    {
+        set(value);
+        return () => set(old);
+    }
+
+    private static Batch CreateFull() => new()
+    {
+        Rows = ["a"],
+        Main = new() { Position = 1 },
+        Data = [1],
+        Parts = [new() { Position = 1 }, new() { Position = 2 }],
+        Times = [new(2026, 1, 1, 12, 0, 0, DateTimeKind.Local)],
+        Headers = { ["card"] = "4111" },
+        Named = { ["a"] = new() { Position = 1 } },
+    };
+
+    private static object[] ListObjects(Batch batch) => [batch.Main!, batch.Data, batch.Parts, .. batch.Parts, .. batch.Named.Values];
+
+    private static string Show(Batch batch) =>
+        JsonSerializer.Serialize(new { batch.Stamp, batch.Main, batch.Data, batch.Parts, batch.Times, batch.Headers, batch.Named });
 
     private IRows ClientWith(Action<Batch> change) => _d.Channel(TargetKind.Address, o => o.AddFilter(new RpcInlineFilter((call, next) =>
     {

@@ -19,6 +19,14 @@ public sealed class Batch
 
     public System.Collections.Immutable.ImmutableArray<Cursor> Fixed { get; set; } = [];
 
+    public Cursor? Main { get; set; }
+
+    public byte[] Data { get; set; } = [];
+
+    public List<DateTime> Times { get; set; } = [];
+
+    public ConcurrentDictionary<string, Cursor>? Concurrent { get; set; }
+
     [System.Runtime.Serialization.IgnoreDataMember]
     public string? Local { get; set; }
 
@@ -30,6 +38,9 @@ public sealed class Batch
 public sealed class Cursor
 {
     public int Position { get; set; }
+
+    [System.Runtime.Serialization.IgnoreDataMember]
+    public int RowId { get; set; }
 }
 
 /// <summary>Each method answers with the rows that it has got.</summary>

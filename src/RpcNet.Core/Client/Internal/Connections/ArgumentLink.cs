@@ -6,7 +6,7 @@ using static RpcNet.Client.Internal.MessageParts;
 namespace RpcNet.Client.Internal;
 
 /// <summary>An object of the filters' copy of the arguments, and the caller's object that it stands for.</summary>
-/// <param name="parts">A link for each field or item; null if the two objects can't be compared part by part.</param>
+/// <param name="parts">A link for each member or item; null if the two objects can't be compared part by part.</param>
 internal sealed class ArgumentLink(object copy, object? original, ArgumentLink?[]? parts)
 {
     public object Copy => copy;
@@ -51,6 +51,11 @@ internal sealed class ArgumentLink(object copy, object? original, ArgumentLink?[
     /// <summary>Whether this copy or one of its parts is among the objects.</summary>
     public bool HasCopyIn(HashSet<object> objects) => objects.Contains(copy) || (parts ?? []).Any(part => part?.HasCopyIn(objects) == true);
 
+    /// <summary>Whether the caller's object has values that a copy lacks. So would an object that a filter has made from the copy.</summary>
+    public bool HasMoreThan(object? unchangedCopy) => IsFollowed && unchangedCopy is not null && ReadParts(unchangedCopy, original)
+        .Where((pair, i) => FindPart(i)?.HasMoreThan(pair.OfCopy) ?? !IsSame(pair.OfCopy, pair.OfOriginal))
+        .Any();
+
     private static ArgumentLink? Create(object? copy, object? original, HashSet<object> visited)
     {
         if (copy is null || IsScalar(copy) || IsSame(copy, original))
@@ -58,20 +63,20 @@ internal sealed class ArgumentLink(object copy, object? original, ArgumentLink?[
             return null;
         }
 
-        var hasItems = HasItems(copy) && HasItems(original);
-        var fields = hasItems ? [] : FindFields(copy, original);
+        var areCollections = (HasItems(copy) && HasItems(original)) || (copy is IDictionary && original is IDictionary);
+        var fields = areCollections ? [] : FindFields(copy, original);
         if (fields.Length > 0 && !Array.Exists(fields, MayHaveParts))
         {
             // Long lists of such flat objects are common, so they must be cheap.
             return new ArgumentLink(copy, original, parts: []);
         }
 
-        if ((!hasItems && fields.Length == 0) || !visited.Add(copy))
+        if ((!areCollections && fields.Length == 0) || !visited.Add(copy))
         {
             return new ArgumentLink(copy, original, parts: null);
         }
 
-        var links = hasItems ? LinkItems(copy, original!, visited) : LinkFields(fields, copy, original, visited);
+        var links = areCollections ? LinkItems(copy, original!, visited) : LinkFields(fields, copy, original, visited);
         return new ArgumentLink(copy, original, links);
     }
 
@@ -82,8 +87,8 @@ internal sealed class ArgumentLink(object copy, object? original, ArgumentLink?[
 
     private static ArgumentLink?[] LinkItems(object copy, object original, HashSet<object> visited)
     {
-        // The first two parts of a dictionary are a key and its value.
-        var isPlain = copy is not ITuple && ReadItems(copy).Take(2).All(IsScalar);
-        return isPlain ? [] : [.. ReadItems(copy).Zip(ReadItems(original), (from, to) => Create(from, to, visited))];
+        var pairs = ReadParts(copy, original);
+        var isPlain = copy is not ITuple && IsScalar(pairs.FirstOrDefault().OfCopy);
+        return isPlain ? [] : [.. pairs.Select(pair => Create(pair.OfCopy, pair.OfOriginal, visited))];
     }
 }

@@ -7,19 +7,21 @@ namespace RpcNet.Client.Internal;
 internal sealed class FiltersCopy<T>
 {
     private readonly Lock _gate = new();
-    private readonly T _original;
+    private readonly MessageSnapshot<T> _arguments;
 
-    /// <summary>The arguments as the caller's object had them after the last write.</summary>
-    private MessageSnapshot<T> _shared;
+    /// <summary>The copy as it was at the last write.</summary>
+    private MessageSnapshot<T> _written;
 
     /// <summary>Null once the caller's object no longer follows the copy.</summary>
     private ArgumentLink? _link;
-    private bool _hasWritten;
+
+    /// <summary>The changes that the caller's object has got; null for none.</summary>
+    private ArgumentChanges? _changes;
 
     public FiltersCopy(MessageSnapshot<T> arguments, T original)
     {
-        _shared = arguments;
-        _original = original;
+        _arguments = arguments;
+        _written = arguments;
         Value = arguments.ReadCopy();
         try
         {
@@ -50,32 +52,51 @@ internal sealed class FiltersCopy<T>
                 return;
             }
 
-            current ??= _shared.TakeIfChanged(Value);
-            if (current is null || current.HasBytesOf(_shared))
+            current ??= _written.TakeIfChanged(Value);
+            if (current is null || current.HasBytesOf(_written))
             {
                 return;
             }
 
+            _written = current;
             _link = null;
             try
             {
-                var draft = _shared.ReadCopy();
-
-                // Later writes may undo the first ones, so they're made whatever else the caller has changed.
-                var changes = new ArgumentChanges(checksCaller: !_hasWritten);
-                if (!current.HasFailed && changes.TryCollect(link, draft) && current.TakeIfChanged(draft) is null)
-                {
-                    changes.Apply();
-                    _hasWritten = true;
-                    _shared = current;
-                    _link = ArgumentLink.Create(Value, _original);
-                }
+                _link = TryWrite(link, current) ? link : null;
             }
             catch (Exception e) when (IsFromCallersObject(e))
             {
                 // The caller is changing a collection, so it has moved on from these arguments.
             }
         }
+    }
+
+    /// <summary>Starts from the caller's own values each time. So a filter that restores its copy also restores the caller's object.</summary>
+    private bool TryWrite(ArgumentLink link, MessageSnapshot<T> current)
+    {
+        var earlier = _changes;
+        _changes = null;
+        if (earlier?.Undo() == false || current.HasFailed)
+        {
+            return false;
+        }
+
+        if (current.HasBytesOf(_arguments))
+        {
+            return true;
+        }
+
+        // Changes that the caller has already had stay, whatever else it has changed since.
+        var changes = new ArgumentChanges(checksCaller: earlier is null);
+        var draft = _arguments.ReadCopy();
+        if (!changes.TryCollect(link, draft) || current.TakeIfChanged(draft) is not null)
+        {
+            return false;
+        }
+
+        changes.Apply();
+        _changes = changes;
+        return true;
     }
 
     private static bool IsFromCallersObject(Exception e) => e is ArgumentException or InvalidOperationException or IndexOutOfRangeException;

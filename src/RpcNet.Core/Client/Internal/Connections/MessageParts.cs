@@ -2,23 +2,48 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Reads and writes the parts of a message: an object's fields, a collection's items, or a dictionary's keys and values.</summary>
+/// <summary>
+/// Reads and writes the parts of a message. They're <em>members</em> (an object's fields, or a dictionary's keys) or a
+/// collection's <em>items</em>.
+/// </summary>
 internal static class MessageParts
 {
+    /// <summary>The value of a key that a dictionary doesn't have.</summary>
+    public static readonly object Absent = new();
+
+    /// <inheritdoc cref="IsSame"/>
+    public static readonly EqualityComparer<object?> Sameness = EqualityComparer<object?>.Create(
+        IsSame, static value => value is string or ValueType ? value.GetHashCode() : RuntimeHelpers.GetHashCode(value));
+
     private static readonly ConditionalWeakTable<Type, FieldInfo[]> Fields = [];
 
     /// <summary>Compares objects by reference, texts by their characters, and structs by their bits.</summary>
     public static bool IsSame(object? one, object? other) => one is string ? one.Equals(other) : RuntimeHelpers.Equals(one, other);
 
-    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) =>
-        some.SequenceEqual(others, EqualityComparer<object?>.Create(IsSame));
+    /// <summary>Ignores what doesn't survive serializing, such as the kind of a date.</summary>
+    public static bool IsSameOnWire(object? original, object? copy) => IsSame(original, copy)
+        || (IsScalar(original) && original!.Equals(copy))
+        || (original is DateTime { Kind: DateTimeKind.Local } time && time.ToUniversalTime().Equals(copy));
+
+    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) => some.SequenceEqual(others, Sameness);
+
+    /// <summary>Whether both are arrays of numbers, and differ.</summary>
+    public static bool HaveOtherNumbers(object? one, object? other)
+    {
+        var areNumbers = one is Array && one.GetType() == other?.GetType() && one.GetType().GetElementType()!.IsPrimitive;
+        return areNumbers && !AsBytes((Array)one!).SequenceEqual(AsBytes((Array)other!));
+
+        static ReadOnlySpan<byte> AsBytes(Array numbers) =>
+            MemoryMarshal.CreateReadOnlySpan(ref MemoryMarshal.GetArrayDataReference(numbers), Buffer.ByteLength(numbers));
+    }
 
     public static bool IsScalar(object? value) => value is IConvertible or Guid or TimeSpan or DateTimeOffset;
 
-    /// <summary>Whether it's a collection that can be read again. A query or an iterator may not allow that.</summary>
+    /// <summary>Whether it's a collection without keys that can be read again. A query or an iterator may not allow that.</summary>
     public static bool HasItems(object? value)
     {
         if (value is Array array)
@@ -26,34 +51,82 @@ internal static class MessageParts
             return array.Rank == 1 && !array.GetType().GetElementType()!.IsPrimitive;
         }
 
-        return value is ICollection or ITuple || (value?.GetType() is { IsGenericType: true } type && IsSet(type));
+        return value is (ICollection and not IDictionary) or ITuple || (value?.GetType() is { IsGenericType: true } type && IsSet(type));
 
         static bool IsSet(Type type) => type.GetGenericTypeDefinition() == typeof(HashSet<>);
     }
 
-    public static IEnumerable<object?> ReadItems(object collection) => collection switch
+    /// <summary>Returns the values of all members or items of two objects, in the copy's order.</summary>
+    public static IEnumerable<(object? OfCopy, object? OfOriginal)> ReadParts(object copy, object? original)
     {
-        IDictionary entries => ReadEntries(entries),
-        ITuple tuple => Enumerable.Range(0, tuple.Length).Select(i => tuple[i]),
-        _ => ((IEnumerable)collection).Cast<object?>(),
+        if (HasItems(copy) && HasItems(original))
+        {
+            return ReadItems(copy).Zip(ReadItems(original!));
+        }
+
+        return FindMembers(copy, original).Select(member => (Read(copy, member), Read(original!, member)));
+    }
+
+    public static IEnumerable<object?> ReadItems(object collection) =>
+        collection is ITuple tuple ? Enumerable.Range(0, tuple.Length).Select(i => tuple[i]) : ((IEnumerable)collection).Cast<object?>();
+
+    /// <summary>Whether the caller's collection can take any items that its copy can take.</summary>
+    public static bool CanWriteItems(object original, object copy) => (original, copy) switch
+    {
+        (Array, Array) => original.GetType() == copy.GetType(),
+        (IList { IsReadOnly: false, IsFixedSize: false }, IList { IsReadOnly: false, IsFixedSize: false }) =>
+            original.GetType().GenericTypeArguments.SequenceEqual(copy.GetType().GenericTypeArguments),
+        _ => false,
     };
 
-    public static bool CanWriteItems(object collection) => collection is Array or IList { IsReadOnly: false, IsFixedSize: false }
-        or IDictionary { IsReadOnly: false };
-
-    /// <summary>Changes a collection in place, without emptying it, because other calls may be reading it.</summary>
+    /// <summary>Changes a list in place, without emptying it, because other calls may be reading it.</summary>
     public static void WriteItems(object collection, object?[] items)
     {
         lock (collection)
         {
-            if (collection is IDictionary entries)
+            WriteList((IList)collection, items);
+        }
+    }
+
+    public static object[] FindMembers(object copy, object? original) =>
+        copy is IDictionary entries && original is IDictionary ? [.. entries.Keys.Cast<object>()] : FindFields(copy, original);
+
+    public static object? Read(object owner, object member) => owner switch
+    {
+        IDictionary entries => entries.Contains(member) ? entries[member] : Absent,
+        _ => ((FieldInfo)member).GetValue(owner),
+    };
+
+    public static void Write(object owner, object member, object? value)
+    {
+        if (owner is not IDictionary entries)
+        {
+            ((FieldInfo)member).SetValue(owner, value);
+            return;
+        }
+
+        // Several calls can have the same dictionary.
+        lock (entries)
+        {
+            if (value == Absent)
             {
-                WriteEntries(entries, items);
+                entries.Remove(member);
             }
             else
             {
-                WriteList((IList)collection, items);
+                entries[member] = value;
             }
+        }
+    }
+
+    /// <summary>Only an empty dictionary takes its entries in the given order.</summary>
+    public static void SortEntries(IDictionary entries, object[] keys)
+    {
+        var values = Array.ConvertAll(keys, key => Read(entries, key));
+        entries.Clear();
+        foreach (var (key, value) in keys.Zip(values))
+        {
+            Write(entries, key, value);
         }
     }
 
@@ -79,28 +152,6 @@ internal static class MessageParts
         }
 
         return [.. type.GetFields(Own).Where(static f => !f.FieldType.IsAssignableTo(typeof(Delegate))), .. ListFields(type.BaseType!)];
-    }
-
-    private static IEnumerable<object?> ReadEntries(IDictionary entries)
-    {
-        foreach (DictionaryEntry entry in entries)
-        {
-            yield return entry.Key;
-            yield return entry.Value;
-        }
-    }
-
-    private static void WriteEntries(IDictionary entries, object?[] items)
-    {
-        var gone = entries.Keys.Cast<object?>().Except(items.Where(static (_, i) => i % 2 == 0)).ToList();
-        gone.ForEach(key => entries.Remove(key!));
-        foreach (var entry in items.Chunk(2))
-        {
-            if (!entries.Contains(entry[0]!) || !IsSame(entries[entry[0]!], entry[1]))
-            {
-                entries[entry[0]!] = entry[1];
-            }
-        }
     }
 
     private static void WriteList(IList list, object?[] items)
