@@ -14,27 +14,28 @@ internal sealed class CallerSources(AmbientWork ambient, ScopedDependencies depe
     private sealed class WatchedServices(IServiceProvider services, ScopedDependencies dependencies, Action<Type, CallerSource> onNeeded)
         : IKeyedServiceProvider
     {
-        public object? GetService(Type serviceType) => services.GetService(Report(serviceType, key: null));
+        public object? GetService(Type serviceType) => Resolve(serviceType, key: null, () => services.GetService(serviceType));
 
         public object? GetKeyedService(Type serviceType, object? serviceKey) =>
-            services.GetKeyedService(Report(serviceType, serviceKey), serviceKey);
+            Resolve(serviceType, serviceKey, () => services.GetKeyedService(serviceType, serviceKey));
 
         public object GetRequiredKeyedService(Type serviceType, object? serviceKey) =>
-            services.GetRequiredKeyedService(Report(serviceType, serviceKey), serviceKey);
+            Resolve(serviceType, serviceKey, () => services.GetRequiredKeyedService(serviceType, serviceKey))!;
 
-        private Type Report(Type type, object? key)
+        private object? Resolve(Type type, object? key, Func<object?> resolve)
         {
-            if (dependencies.ReadsScope(type, key))
+            var made = dependencies.HasHiddenClass(type, key) ? resolve() : null;
+            if (dependencies.ReadsScope(type, key, made?.GetType()))
             {
                 onNeeded(type, CallerSource.Scope);
             }
 
-            if (dependencies.ReadsRequest(type, key))
+            if (dependencies.ReadsRequest(made?.GetType() ?? type, key))
             {
                 onNeeded(type, CallerSource.Request);
             }
 
-            return type;
+            return made ?? resolve();
         }
     }
 }

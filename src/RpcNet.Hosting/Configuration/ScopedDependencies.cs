@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace RpcNet.Hosting.Configuration;
 
 /// <summary>Follows constructors as the container does, to find scoped services. It can't see what a factory asks for.</summary>
-/// <param name="distrustsFactories">Whether a transient service from a factory counts as needing a scope.</param>
+/// <param name="distrustsFactories">Whether a transient service from a factory counts as needing a scope, unless it's a typed HttpClient.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The container needs the same classes and constructors.")]
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The container needs the same classes and constructors.")]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The container needs the same classes and constructors.")]
@@ -22,8 +22,20 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
         NeedsScope(Find(type, key) ?? ServiceDescriptor.Transient(type, type), type, depth: 0);
 
     /// <summary>Whether a service, or one in a list of services, may lose its state with its scope. Settings don't.</summary>
-    public bool ReadsScope(Type type, object? key) =>
-        DefinitionOf(type) != typeof(IOptionsSnapshot<>) && NeedsScope(type, key, depth: 0);
+    /// <param name="made">The class of the object that the service's factory has made; null if it isn't known.</param>
+    public bool ReadsScope(Type type, object? key, Type? made)
+    {
+        if (made is not null && Find(type, key) is { } entry)
+        {
+            return NeedsScope(entry, made, depth: 0);
+        }
+
+        return DefinitionOf(type) != typeof(IOptionsSnapshot<>) && NeedsScope(type, key, depth: 0);
+    }
+
+    /// <summary>Whether it's a transient service whose class shows only in the object.</summary>
+    public bool HasHiddenClass(Type type, object? key) =>
+        type.IsAbstract && Find(type, key) is { Lifetime: ServiceLifetime.Transient } entry && ClassOf(entry, type) is null;
 
     /// <summary>Whether a service or class gives the current request or call, or its constructor takes such a service.</summary>
     public bool ReadsRequest(Type type, object? key = null, int depth = 0)
@@ -44,6 +56,10 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
     }
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    /// <summary>The factory of a typed client fills the rest of its constructor as the container does.</summary>
+    private static bool IsHttpClient(Type type) => type == typeof(HttpClient)
+        || type.GetConstructors().SelectMany(static c => c.GetParameters()).Any(static p => p.ParameterType == typeof(HttpClient));
 
     private static Type? ClassOf(ServiceDescriptor entry, Type service)
     {
@@ -66,7 +82,8 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
             return entry.Lifetime == ServiceLifetime.Scoped;
         }
 
-        if (ClassOf(entry, service) is not { } type)
+        var type = ClassOf(entry, service) ?? (distrustsFactories && IsHttpClient(service) ? service : null);
+        if (type is null)
         {
             return distrustsFactories;
         }

@@ -24,7 +24,7 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     public enum Check { Nobody, Authenticator, Filter }
 
     /// <summary>What adds the token at the client.</summary>
-    public enum Source { BearerToken, TokenFromFactory, ScopedFilter, Metadata }
+    public enum Source { BearerToken, TokenFromFactory, TokenFromHttpClient, ScopedFilter, Metadata }
 
     /// <summary>What happens to the caller's scope once the call has begun.</summary>
     public enum Fate { Stays, Ends, GetsAnotherUser }
@@ -72,6 +72,8 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
 
     [Theory]
     [InlineData("site token", Check.Filter)]
+    [InlineData("typed client", Check.Filter)]
+    [InlineData("typed client's interface", Check.Filter)]
     [InlineData("site signature", Check.Filter)]
     [InlineData("slow signature", Check.Filter)]
     [InlineData("site token", Check.Authenticator)]
@@ -228,6 +230,12 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
             .AddBearerToken((scope, _) => new(Sign(scope.GetRequiredService<Uri>().AbsolutePath)));
         services.AddRpcClient<IJobs>(target, "site token").AddBearerToken(
             (scope, _) => new(Sign(scope.GetRequiredService<IOptionsSnapshot<Session>>().Value.User)));
+        services.AddHttpClient<SiteLogin>();
+        services.AddHttpClient<ILogin, SiteLogin>("site");
+        services.AddHttpClient<IUserLogin, UserLogin>();
+        AddLogin<SiteLogin>("typed client");
+        AddLogin<ILogin>("typed client's interface");
+        AddLogin<IUserLogin>($"{Source.TokenFromHttpClient}");
         AddSigner($"{Source.ScopedFilter}", call => UserOf(call.Services!));
         AddSigner("site signature", _ => "site");
 
@@ -247,12 +255,32 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
 
         static string UserOf(IServiceProvider scope) => scope.GetRequiredService<Session>().User;
 
+        void AddLogin<T>(string name) where T : ILogin =>
+            services.AddRpcClient<IJobs>(target, name).AddBearerToken((scope, _) => new(Sign(scope.GetRequiredService<T>().User)));
+
         void AddSigner(string name, Func<RpcCallContext, string> findUser) =>
             services.AddRpcClient<IJobs>(target, name).AddFilter(new RpcInlineFilter((call, next) =>
             {
                 call.RequestMetadata.Add(Header, Sign(findUser(call)));
                 return next(call);
             }));
+    }
+
+    private interface ILogin
+    {
+        string User { get; }
+    }
+
+    private interface IUserLogin : ILogin;
+
+    private sealed record SiteLogin(HttpClient Http) : ILogin
+    {
+        public string User => "site";
+    }
+
+    private sealed record UserLogin(HttpClient Http, Session Session) : IUserLogin
+    {
+        public string User => Session.User;
     }
 
     private sealed class Session
