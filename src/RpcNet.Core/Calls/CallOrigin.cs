@@ -32,8 +32,8 @@ internal sealed class CallOrigin
     /// <summary>What each filter, by its position, has last done while it could find the caller.</summary>
     public ConcurrentDictionary<int, KeptTurn> Turns { get; } = new(concurrencyLevel: 1, capacity: 3);
 
-    /// <summary>The snapshot of the arguments as the filters have last sent them; null if they haven't changed them.</summary>
-    public object? ChangedArguments { get; set; }
+    /// <summary>The last attempt whose filters have had both the arguments and the caller.</summary>
+    public KeptAttempt? LastSent { get; set; }
 
     /// <summary>The last value of AddBearerToken.</summary>
     public string? Token { get; set; }
@@ -58,3 +58,7 @@ internal sealed class CallOrigin
 
 /// <summary>The metadata that a client's filter has added, and whether the filter has had the arguments.</summary>
 internal sealed record KeptTurn(KeyValuePair<string, RpcMetadataValue>[] Added, bool UsedArguments);
+
+/// <summary>What an attempt has sent.</summary>
+/// <param name="ChangedArguments">Their snapshot; null if the filters haven't changed them.</param>
+internal sealed record KeptAttempt(object? ChangedArguments, RpcMetadata Metadata);

@@ -50,6 +50,26 @@ public sealed class OutlivingCallTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Ways))]
+    public async Task Retry_WithTheEarlierArguments_HasTheMetadataThatWasMadeForThem(Way way)
+    {
+        var signer = new RpcInlineFilter(static (call, next) =>
+        {
+            call.RequestMetadata.Add("nonce", $"{((Job)call.Request!).Id}");
+            return next(call);
+        });
+        await StartAsync(2, TargetKind.Cluster, client =>
+        {
+            AddStamp(client, way);
+            client.AddFilter(signer);
+        });
+        FailFirstRun();
+
+        Assert.Equal(["Ok"], await RunAsAnnAsync([JobKind.Read]));
+        Assert.Equal([$"{Ann}", $"{Ann}"], _nonces);
+    }
+
+    [Theory]
+    [MemberData(nameof(Ways))]
     public async Task Resume_OfAJobWhoseFilterStampsItsArguments_DoesNotSendTheSitesStamp(Way way)
     {
         await StartAsync(2, TargetKind.Cluster, client => AddStamp(client, way));

@@ -202,14 +202,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     {
         if (_turns is { HasOutdatedArguments: true })
         {
-            // A resumed stream has a new position, so its earlier arguments can't stand in.
-            var earlier = (MessageSnapshot?)_origin!.ChangedArguments;
-            if (Arguments is null && earlier is not null)
-            {
-                throw CallOrigin.CreateRefusal(typeof(TRequest));
-            }
-
-            return earlier ?? Arguments;
+            return RepeatEarlierAttempt(_origin!);
         }
 
         if (!_hasOwnRequest || Arguments is not { } original)
@@ -218,9 +211,30 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         }
 
         var changed = original.TakeIfChanged(TypedRequest);
-        _origin?.ChangedArguments = changed;
+        _origin?.LastSent = new KeptAttempt(changed, RequestMetadata.TakeSnapshot());
         WriteBack(_hasSetRequest ? null : changed ?? original);
         return changed ?? original;
+    }
+
+    /// <summary>Returns the earlier arguments. Metadata that the filters have made for other arguments, such as a signature, goes too.</summary>
+    private MessageSnapshot<TRequest>? RepeatEarlierAttempt(CallOrigin origin)
+    {
+        var changed = (MessageSnapshot<TRequest>?)origin.LastSent?.ChangedArguments;
+        if (Arguments is null)
+        {
+            // A resumed stream has a new position, so its earlier arguments can't stand in.
+            return changed is null ? null : throw CallOrigin.CreateRefusal(typeof(TRequest));
+        }
+
+        var earlier = changed ?? Arguments;
+        if (origin.LastSent is { } sent && _hasOwnRequest && earlier.TakeIfChanged(TypedRequest) is not null)
+        {
+            RequestMetadata = [];
+            RequestMetadata.AddAll(sent.Metadata);
+            _token?.AddLatest(RequestMetadata);
+        }
+
+        return earlier;
     }
 
     /// <inheritdoc cref="FiltersCopy{T}.WriteBack"/>
