@@ -192,6 +192,26 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Key_OfAnOrderThatIsSentAgainMeanwhile_Stays()
+    {
+        var count = 0;
+        var client = _d.Channel(TargetKind.Address, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
+        {
+            var batch = (Batch)call.Request!;
+            batch.Stamp ??= $"{++count}";
+            batch.Headers["attempt"] = $"{++count}";
+            await next(call);
+            batch.Headers["done"] = "yes";
+        }))).CreateClient<IRows>();
+        var sent = new Batch();
+
+        var answers = await _d.RunAsync(() => Task.WhenAll(client.ReadAsync(sent).AsTask(), client.ReadAsync(sent).AsTask()));
+
+        Assert.Equal(["1", "1"], answers);
+        Assert.Equal(("1", "3", "yes"), (sent.Stamp, sent.Headers["attempt"], sent.Headers["done"]));
+    }
+
+    [Fact]
     public async Task Entries_InAnotherOrder_GetTheirOwnChanges()
     {
         var client = ClientWith(static batch => batch.Concurrent!.ToList().ForEach(static e => e.Value.Position = int.Parse(e.Key)));

@@ -8,29 +8,22 @@ namespace RpcNet.Client.Internal;
 /// Each write is first made in a <em>draft</em>, a second copy of the unchanged arguments. The writes are complete only if the draft
 /// then equals the filters' copy. docs/decisions/0063-filters-write-through-a-copy.md has the reasons.
 /// </remarks>
-/// <param name="checksCaller">Whether any change by the caller prevents the writes, because its object may be another message now.</param>
-internal sealed class ArgumentChanges(bool checksCaller)
+/// <param name="earlier">The writes that the caller has already got. The changes always count from the start of the call.</param>
+internal sealed class ArgumentChanges(CallerWrites earlier)
 {
-    private readonly List<CallerWrite> _writes = [];
+    /// <summary>Any change by the caller prevents the first writes, because its object may be another message now.</summary>
+    private readonly bool _checksCaller = earlier.IsEmpty;
     private readonly List<object?> _newValues = [];
     private bool _hasCallerMovedOn;
     private bool _losesValues;
+
+    public Dictionary<ArgumentPlace, object?> Writes { get; } = [];
 
     /// <summary>Changes the draft. Returns false if the writes can't be right, whatever the draft looks like.</summary>
     public bool TryCollect(ArgumentLink arguments, object? draft)
     {
         Collect(arguments, draft);
-        return !(checksCaller && _hasCallerMovedOn) && !_losesValues && !HoldCopiesOrIterators(arguments);
-    }
-
-    public void Apply() => _writes.ForEach(static write => write.Make());
-
-    /// <summary>Gives the caller its own values back. Leaves those that it has overwritten, and returns false if there are any.</summary>
-    public bool Undo()
-    {
-        var intact = _writes.FindAll(static write => write.IsIntact());
-        intact.ForEach(static write => write.Undo());
-        return intact.Count == _writes.Count;
+        return !(_checksCaller && _hasCallerMovedOn) && !_losesValues && !HoldCopiesOrIterators(arguments);
     }
 
     private static bool IsAsAtStart(object? ofCaller, object? ofDraft, ArgumentLink? part) =>
@@ -67,12 +60,13 @@ internal sealed class ArgumentChanges(bool checksCaller)
     {
         var original = link.Original!;
         var ofFilters = Read(link.Copy, member);
-        var ofCaller = Read(original, member);
+        var place = new ArgumentPlace(original, member);
+        var ofCaller = earlier.TryGetOwn(place, out var own) ? own : place.Read();
         var ofDraft = Read(draft, member);
         if (!IsAsAtStart(ofCaller, ofDraft, part))
         {
             _hasCallerMovedOn |= part is not null || draft is IDictionary;
-            if (checksCaller && draft is not IDictionary && ofCaller is (null or string or ValueType))
+            if (_checksCaller && draft is not IDictionary && ofCaller is (null or string or ValueType))
             {
                 // The caller's value spoils the draft unless it doesn't travel. An object of the caller must not be serialized again.
                 Write(draft, member, ofCaller);
@@ -90,10 +84,7 @@ internal sealed class ArgumentChanges(bool checksCaller)
             _losesValues |= ofFilters is not null && ofFilters != Absent && part?.HasMoreThan(ofDraft) == true;
             Write(draft, member, ofFilters);
             _newValues.Add(ofFilters);
-            _writes.Add(new CallerWrite(
-                Make: () => Write(original, member, ofFilters),
-                IsIntact: () => IsSame(Read(original, member), ofFilters),
-                Undo: () => Write(original, member, ofCaller)));
+            Writes[place] = ofFilters;
         }
     }
 
@@ -112,46 +103,62 @@ internal sealed class ArgumentChanges(bool checksCaller)
         }
     }
 
+    /// <remarks>Most lists are untouched, and some are long. So their items are only enumerated.</remarks>
     private void CollectItems(ArgumentLink link, object draft)
     {
-        var original = link.Original!;
-        object?[] ofFilters = [.. ReadItems(link.Copy)], ofCaller = [.. ReadItems(original)], ofDraft = [.. ReadItems(draft)];
-        if (ofCaller.Length != ofDraft.Length || ofCaller.Where((item, i) => !IsAsAtStart(item, ofDraft[i], link.FindPart(i))).Any())
+        var place = new ArgumentPlace(link.Original!, Member: null);
+        var ofCaller = earlier.TryGetOwn(place, out var own) ? (object?[])own! : ReadItems(place.Owner);
+        var changed = ofCaller.Zip(ReadItems(draft)).Where((pair, i) => !IsAsAtStart(pair.First, pair.Second, link.FindPart(i)));
+        if (ofCaller.Count() != ReadItems(draft).Count() || changed.Any())
         {
             _hasCallerMovedOn = true;
             return;
         }
 
-        var kept = ofFilters.ToHashSet(Sameness);
+        var before = ReadItems(draft).Select((item, i) => link.FindPart(i)?.Copy ?? item);
+        if (AreSame(ReadItems(link.Copy), before))
+        {
+            foreach (var (i, item) in ReadItems(draft).Index())
+            {
+                if (link.FindPart(i) is { } part)
+                {
+                    Collect(part, item);
+                }
+            }
+        }
+        else if (CanWriteItems(place.Owner, draft))
+        {
+            Writes[place] = Rearrange(link, draft, [.. ofCaller], [.. before]);
+        }
+    }
+
+    /// <summary>Returns the caller's new items. One that the filters have kept or moved stays the caller's own.</summary>
+    private object?[] Rearrange(ArgumentLink link, object draft, object?[] ofCaller, object?[] before)
+    {
+        object?[] ofFilters = [.. ReadItems(link.Copy)], ofDraft = [.. ReadItems(draft)];
+        var positions = before.Index().ToLookup(static e => e.Item, static e => e.Index, ReferenceEqualityComparer.Instance);
+        int[] sources = [.. ofFilters.Select(FindSource)];
+        var kept = sources.ToHashSet();
         foreach (var (i, item) in ofDraft.Index())
         {
-            if (link.FindPart(i) is { } part && kept.Contains(part.Copy))
+            if (!kept.Contains(i))
+            {
+                _losesValues |= kept.Contains(-1) && (link.FindPart(i)?.HasMoreThan(item) ?? !IsEqual(ofCaller[i], item));
+            }
+            else if (link.FindPart(i) is { } part)
             {
                 Collect(part, item);
             }
         }
 
-        object?[] before = [.. ofDraft.Select((item, i) => link.FindPart(i)?.Copy ?? item)];
-        if (AreSame(ofFilters, before) || !CanWriteItems(original, draft))
-        {
-            return;
-        }
-
-        // An item that the filters have kept or moved stays the caller's own.
-        var positions = before.Index().ToLookup(static entry => entry.Item, static entry => entry.Index, Sameness);
-        var added = Array.FindAll(ofFilters, item => !positions.Contains(item));
-        var lostValues = ofDraft.Where((item, i) => !kept.Contains(before[i]) && link.FindPart(i)?.HasMoreThan(item) == true);
-        _losesValues |= added.Length > 0 && lostValues.Any();
-        _newValues.AddRange(added);
-
+        _newValues.AddRange(ofFilters.Where((_, i) => sources[i] < 0));
         WriteItems(draft, Arrange(ofDraft));
-        var arranged = Arrange(ofCaller);
-        _writes.Add(new CallerWrite(
-            Make: () => WriteItems(original, arranged),
-            IsIntact: () => AreSame(ReadItems(original), arranged),
-            Undo: () => WriteItems(original, ofCaller)));
+        return Arrange(ofCaller);
 
-        object?[] Arrange(object?[] own) => [.. ofFilters.Select(item => positions.Contains(item) ? own[positions[item].First()] : item)];
+        // Returns the position that an item of the filters had at the start; -1 for a new item.
+        int FindSource(object? item, int i) => i < before.Length && IsSame(item, before[i]) ? i : positions[item].FirstOrDefault(-1);
+
+        object?[] Arrange(object?[] own) => [.. sources.Select((source, i) => source < 0 ? ofFilters[i] : own[source])];
     }
 
     /// <summary>The caller must not get a copy in place of its own object, and an iterator must not be read again.</summary>
@@ -174,6 +181,4 @@ internal sealed class ArgumentChanges(bool checksCaller)
 
         return held.Count > 0 && arguments.HasCopyIn(held);
     }
-
-    private sealed record CallerWrite(Action Make, Func<bool> IsIntact, Action Undo);
 }

@@ -51,9 +51,9 @@ internal sealed class ArgumentLink(object copy, object? original, ArgumentLink?[
     /// <summary>Whether this copy or one of its parts is among the objects.</summary>
     public bool HasCopyIn(HashSet<object> objects) => objects.Contains(copy) || (parts ?? []).Any(part => part?.HasCopyIn(objects) == true);
 
-    /// <summary>Whether the caller's object has values that a copy lacks. So would an object that a filter has made from the copy.</summary>
+    /// <summary>Whether the caller's object has values that a copy lacks, and so does an object made from it.</summary>
     public bool HasMoreThan(object? unchangedCopy) => IsFollowed && unchangedCopy is not null && ReadParts(unchangedCopy, original)
-        .Where((pair, i) => FindPart(i)?.HasMoreThan(pair.OfCopy) ?? !IsSame(pair.OfCopy, pair.OfOriginal))
+        .Where((pair, i) => FindPart(i)?.HasMoreThan(pair.OfCopy) ?? !IsEqual(pair.OfCopy, pair.OfOriginal))
         .Any();
 
     private static ArgumentLink? Create(object? copy, object? original, HashSet<object> visited)

@@ -1,12 +1,13 @@
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// The copy of a call's arguments that its filters get. The caller's object gets all of their changes or none, and never affects
-/// what is sent. Thread-safe.
+/// The copy of a call's arguments that its filters get. The caller's object gets all of their changes or none.
+/// Thread-safe.
 /// </summary>
 internal sealed class FiltersCopy<T>
 {
     private readonly Lock _gate = new();
+    private readonly CallerWrites _writes = new();
     private readonly MessageSnapshot<T> _arguments;
 
     /// <summary>The copy as it was at the last write.</summary>
@@ -14,9 +15,6 @@ internal sealed class FiltersCopy<T>
 
     /// <summary>Null once the caller's object no longer follows the copy.</summary>
     private ArgumentLink? _link;
-
-    /// <summary>The changes that the caller's object has got; null for none.</summary>
-    private ArgumentChanges? _changes;
 
     public FiltersCopy(MessageSnapshot<T> arguments, T original)
     {
@@ -64,38 +62,35 @@ internal sealed class FiltersCopy<T>
             {
                 _link = TryWrite(link, current) ? link : null;
             }
-            catch (Exception e) when (IsFromCallersObject(e))
+            catch (Exception e) when (IsFromCallersObject(e) || e.IsOutOfMemory())
             {
-                // The caller is changing a collection, so it has moved on from these arguments.
+                // The caller is changing a collection, or one is too long. The call itself can go on.
             }
         }
     }
 
-    /// <summary>Starts from the caller's own values each time. So a filter that restores its copy also restores the caller's object.</summary>
     private bool TryWrite(ArgumentLink link, MessageSnapshot<T> current)
     {
-        var earlier = _changes;
-        _changes = null;
-        if (earlier?.Undo() == false || current.HasFailed)
-        {
-            return false;
-        }
-
         if (current.HasBytesOf(_arguments))
         {
+            _writes.UndoExcept([]);
             return true;
         }
 
-        // Changes that the caller has already had stay, whatever else it has changed since.
-        var changes = new ArgumentChanges(checksCaller: earlier is null);
+        var changes = new ArgumentChanges(_writes);
         var draft = _arguments.ReadCopy();
-        if (!changes.TryCollect(link, draft) || current.TakeIfChanged(draft) is not null)
+        var isComplete = changes.TryCollect(link, draft) && !current.HasFailed && current.TakeIfChanged(draft) is null;
+        _writes.UndoExcept(changes.Writes.Keys);
+        if (!isComplete)
         {
             return false;
         }
 
-        changes.Apply();
-        _changes = changes;
+        foreach (var (place, value) in changes.Writes)
+        {
+            _writes.Write(place, value);
+        }
+
         return true;
     }
 

@@ -15,21 +15,20 @@ internal static class MessageParts
     /// <summary>The value of a key that a dictionary doesn't have.</summary>
     public static readonly object Absent = new();
 
-    /// <inheritdoc cref="IsSame"/>
-    public static readonly EqualityComparer<object?> Sameness = EqualityComparer<object?>.Create(
-        IsSame, static value => value is string or ValueType ? value.GetHashCode() : RuntimeHelpers.GetHashCode(value));
-
     private static readonly ConditionalWeakTable<Type, FieldInfo[]> Fields = [];
 
     /// <summary>Compares objects by reference, texts by their characters, and structs by their bits.</summary>
     public static bool IsSame(object? one, object? other) => one is string ? one.Equals(other) : RuntimeHelpers.Equals(one, other);
 
-    /// <summary>Ignores what doesn't survive serializing, such as the kind of a date.</summary>
-    public static bool IsSameOnWire(object? original, object? copy) => IsSame(original, copy)
-        || (IsScalar(original) && original!.Equals(copy))
-        || (original is DateTime { Kind: DateTimeKind.Local } time && time.ToUniversalTime().Equals(copy));
+    /// <summary>Also accepts dates that differ only in their kind.</summary>
+    public static bool IsEqual(object? one, object? other) => IsSame(one, other) || (IsScalar(one) && one!.Equals(other));
 
-    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) => some.SequenceEqual(others, Sameness);
+    /// <summary>A local time travels in UTC.</summary>
+    public static bool IsSameOnWire(object? original, object? copy) =>
+        IsEqual(original, copy) || (original is DateTime { Kind: DateTimeKind.Local } time && time.ToUniversalTime().Equals(copy));
+
+    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) =>
+        some.SequenceEqual(others, EqualityComparer<object?>.Create(IsSame));
 
     /// <summary>Whether both are arrays of numbers, and differ.</summary>
     public static bool HaveOtherNumbers(object? one, object? other)
