@@ -6,7 +6,9 @@ using Microsoft.Extensions.Options;
 namespace RpcNet.Hosting.Configuration;
 
 /// <summary>Follows constructors as the container does, to find scoped services. It can't see what a factory asks for.</summary>
-/// <param name="distrustsFactories">Whether a transient service from a factory counts as needing a scope, unless it's a typed HttpClient.</param>
+/// <param name="distrustsFactories">
+/// Whether it looks for services that may know a scope's user. A transient service from a factory then counts, and settings don't.
+/// </param>
 [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The container needs the same classes and constructors.")]
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The container needs the same classes and constructors.")]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The container needs the same classes and constructors.")]
@@ -23,15 +25,8 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
 
     /// <summary>Whether a service, or one in a list of services, may lose its state with its scope. Settings don't.</summary>
     /// <param name="made">The class of the object that the service's factory has made; null if it isn't known.</param>
-    public bool ReadsScope(Type type, object? key, Type? made)
-    {
-        if (made is not null && Find(type, key) is { } entry)
-        {
-            return NeedsScope(entry, made, depth: 0);
-        }
-
-        return DefinitionOf(type) != typeof(IOptionsSnapshot<>) && NeedsScope(type, key, depth: 0);
-    }
+    public bool ReadsScope(Type type, object? key, Type? made) =>
+        made is not null && Find(type, key) is { } entry ? NeedsScope(entry, made, depth: 0) : NeedsScope(type, key, depth: 0);
 
     /// <summary>Whether it's a transient service whose class shows only in the object.</summary>
     public bool HasHiddenClass(Type type, object? key) =>
@@ -57,10 +52,6 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
 
-    /// <summary>The factory of a typed client fills the rest of its constructor as the container does.</summary>
-    private static bool IsHttpClient(Type type) => type == typeof(HttpClient)
-        || type.GetConstructors().SelectMany(static c => c.GetParameters()).Any(static p => p.ParameterType == typeof(HttpClient));
-
     private static Type? ClassOf(ServiceDescriptor entry, Type service)
     {
         var type = entry.IsKeyedService ? entry.KeyedImplementationType : entry.ImplementationType;
@@ -75,6 +66,15 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
         }
     }
 
+    /// <summary>Whether it's a typed HttpClient that can learn its user only from the services in its constructor.</summary>
+    private bool IsPlainHttpClient(Type type)
+    {
+        var parameters = type.GetConstructors().SelectMany(static c => c.GetParameters()).Select(static p => p.ParameterType).ToList();
+        var isTyped = parameters.Contains(typeof(HttpClient)) && parameters.All(p => Find(p, key: null) is not null);
+        var handlers = services.Where(static d => d.ServiceType.IsAssignableTo(typeof(DelegatingHandler)));
+        return (isTyped || type == typeof(HttpClient)) && !handlers.Any(d => ReadsRequest(d.ServiceType, d.ServiceKey));
+    }
+
     private bool NeedsScope(ServiceDescriptor entry, Type service, int depth)
     {
         if (entry.Lifetime != ServiceLifetime.Transient || depth > MaxDepth)
@@ -82,7 +82,7 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
             return entry.Lifetime == ServiceLifetime.Scoped;
         }
 
-        var type = ClassOf(entry, service) ?? (distrustsFactories && IsHttpClient(service) ? service : null);
+        var type = ClassOf(entry, service) ?? (distrustsFactories && IsPlainHttpClient(service) ? service : null);
         if (type is null)
         {
             return distrustsFactories;
@@ -100,6 +100,11 @@ internal sealed class ScopedDependencies(IServiceCollection services, bool distr
 
     private bool NeedsScope(Type type, object? key, int depth)
     {
+        if (distrustsFactories && DefinitionOf(type) == typeof(IOptionsSnapshot<>))
+        {
+            return false;
+        }
+
         if (Find(type, key) is { } entry)
         {
             return NeedsScope(entry, type, depth);

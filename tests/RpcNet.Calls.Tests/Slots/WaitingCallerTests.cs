@@ -24,7 +24,7 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
     public enum Check { Nobody, Authenticator, Filter }
 
     /// <summary>What adds the token at the client.</summary>
-    public enum Source { BearerToken, TokenFromFactory, TokenFromHttpClient, ScopedFilter, Metadata }
+    public enum Source { BearerToken, TokenFromFactory, TokenFromHttpClient, TokenFromMadeClient, ScopedFilter, Metadata }
 
     /// <summary>What happens to the caller's scope once the call has begun.</summary>
     public enum Fate { Stays, Ends, GetsAnotherUser }
@@ -233,6 +233,8 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
         services.AddHttpClient<SiteLogin>();
         services.AddHttpClient<ILogin, SiteLogin>("site");
         services.AddHttpClient<IUserLogin, UserLogin>();
+        services.AddHttpClient("made").AddTypedClient((http, scope) => new MadeLogin(http, UserOf(scope)));
+        AddLogin<MadeLogin>($"{Source.TokenFromMadeClient}");
         AddLogin<SiteLogin>("typed client");
         AddLogin<ILogin>("typed client's interface");
         AddLogin<IUserLogin>($"{Source.TokenFromHttpClient}");
@@ -273,10 +275,12 @@ public sealed class WaitingCallerTests : TargetTests, IAsyncDisposable
 
     private interface IUserLogin : ILogin;
 
-    private sealed record SiteLogin(HttpClient Http) : ILogin
+    private sealed record SiteLogin(HttpClient Http, IOptionsSnapshot<Session> Settings) : ILogin
     {
-        public string User => "site";
+        public string User => Settings.Value.User;
     }
+
+    private sealed record MadeLogin(HttpClient Http, string User) : ILogin;
 
     private sealed record UserLogin(HttpClient Http, Session Session) : IUserLogin
     {
