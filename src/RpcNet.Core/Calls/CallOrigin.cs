@@ -52,6 +52,10 @@ internal sealed class CallOrigin
         "The call has outlived its scope or request, so this service no longer knows the call's user. "
         + "Await the call, or get the service before a filter or the token delegate awaits anything.");
 
+    /// <summary>Returns the metadata of the filters that have had the arguments, so that it may depend on them.</summary>
+    public KeyValuePair<string, RpcMetadataValue>[] ListEntriesOfArguments() =>
+        [.. from turn in Turns where turn.Value.UsedArguments orderby turn.Key from entry in turn.Value.Added select entry];
+
     /// <inheritdoc cref="ICallerSources.Watch"/>
     public IServiceProvider Watch(IServiceProvider services, Action<Type, CallerSource> onNeeded) => _sources.Watch(services, onNeeded);
 }
@@ -61,4 +65,5 @@ internal sealed record KeptTurn(KeyValuePair<string, RpcMetadataValue>[] Added, 
 
 /// <summary>What an attempt has sent.</summary>
 /// <param name="ChangedArguments">Their snapshot; null if the filters haven't changed them.</param>
-internal sealed record KeptAttempt(object? ChangedArguments, RpcMetadata Metadata);
+/// <param name="Entries">See <see cref="CallOrigin.ListEntriesOfArguments"/>.</param>
+internal sealed record KeptAttempt(object? ChangedArguments, KeyValuePair<string, RpcMetadataValue>[] Entries);

@@ -57,15 +57,21 @@ public sealed class OutlivingCallTests : IAsyncDisposable
             call.RequestMetadata.Add("nonce", $"{((Job)call.Request!).Id}");
             return next(call);
         });
+        var attempts = 0;
+        var counter = new RpcInlineFilter((call, next) =>
+        {
+            call.RequestMetadata.Add("attempt", $"/{++attempts}");
+            return next(call);
+        });
         await StartAsync(2, TargetKind.Cluster, client =>
         {
-            AddStamp(client, way);
+            AddStamp(client.AddFilter(counter), way);
             client.AddFilter(signer);
         });
         FailFirstRun();
 
         Assert.Equal(["Ok"], await RunAsAnnAsync([JobKind.Read]));
-        Assert.Equal([$"{Ann}", $"{Ann}"], _nonces);
+        Assert.Equal([$"{Ann}/1", $"{Ann}/{attempts}"], _nonces);
     }
 
     [Theory]
@@ -207,7 +213,7 @@ public sealed class OutlivingCallTests : IAsyncDisposable
             var metadata = new RpcContextAccessor().Context!.RequestMetadata;
             if (metadata[Header] is { } user)
             {
-                _nonces.Enqueue(metadata["nonce"]);
+                _nonces.Enqueue(metadata["attempt"] is { } attempt ? metadata["nonce"] + attempt : metadata["nonce"]);
                 _runs.Enqueue((int.Parse(user), job.Id));
             }
 

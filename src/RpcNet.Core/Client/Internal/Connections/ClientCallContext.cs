@@ -211,12 +211,12 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         }
 
         var changed = original.TakeIfChanged(TypedRequest);
-        _origin?.LastSent = new KeptAttempt(changed, RequestMetadata.TakeSnapshot());
+        _origin?.LastSent = new KeptAttempt(changed, _origin.ListEntriesOfArguments());
         WriteBack(_hasSetRequest ? null : changed ?? original);
         return changed ?? original;
     }
 
-    /// <summary>Returns the earlier arguments. Metadata that the filters have made for other arguments, such as a signature, goes too.</summary>
+    /// <summary>Returns the earlier arguments, and restores the metadata that was made for them, such as a signature.</summary>
     private MessageSnapshot<TRequest>? RepeatEarlierAttempt(CallOrigin origin)
     {
         var changed = (MessageSnapshot<TRequest>?)origin.LastSent?.ChangedArguments;
@@ -229,9 +229,10 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         var earlier = changed ?? Arguments;
         if (origin.LastSent is { } sent && _hasOwnRequest && earlier.TakeIfChanged(TypedRequest) is not null)
         {
+            var outdated = origin.ListEntriesOfArguments();
+            var others = RequestMetadata.Where(entry => !outdated.Contains(entry)).ToList();
             RequestMetadata = [];
-            RequestMetadata.AddAll(sent.Metadata);
-            _token?.AddLatest(RequestMetadata);
+            RequestMetadata.AddAll([.. others, .. sent.Entries]);
         }
 
         return earlier;

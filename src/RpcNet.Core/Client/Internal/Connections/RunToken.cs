@@ -58,15 +58,6 @@ internal sealed class RunToken(CallOrigin? origin, FilterTurns? turns, ICallerSc
         }
     }
 
-    /// <summary>Replaces the token in the metadata of an earlier attempt.</summary>
-    public void AddLatest(RpcMetadata metadata)
-    {
-        if (origin?.Token is { } token)
-        {
-            Set(metadata, token);
-        }
-    }
-
     private void Set(RpcMetadata metadata, string token)
     {
         metadata.Remove(Key);
