@@ -20,7 +20,7 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     private Replica _site = null!;
 
     /// <summary>How a filter learns the user.</summary>
-    public enum Way { ScopedClass, ScopedService, AccessorClass, AccessorService }
+    public enum Way { ScopedClass, ScopedService, AccessorClass, AccessorService, HttpHandler }
 
     public static TheoryData<Way> Ways => new(Enum.GetValues<Way>());
 
@@ -158,6 +158,8 @@ public sealed class OutlivingCallTests : IAsyncDisposable
         Way.AccessorClass => client.AddFilter<AccessorStamp>(),
         Way.ScopedService => client.AddFilter(new RpcInlineFilter(static (call, next) =>
             new SessionStamp(call.Services!.GetRequiredService<Session>()).InvokeAsync(call, next))),
+        Way.HttpHandler => client.AddFilter(new RpcInlineFilter(static async (call, next) =>
+            await StampAsync(call, next, await call.Services!.GetRequiredService<UserDirectory>().FindUserAsync()))),
         _ => client.AddFilter(new RpcInlineFilter(static (call, next) =>
             new AccessorStamp(call.Services!.GetRequiredService<IRpcContextAccessor>()).InvokeAsync(call, next))),
     };
@@ -223,6 +225,7 @@ public sealed class OutlivingCallTests : IAsyncDisposable
         _site.After = builder =>
         {
             builder.Services.AddScoped<Session>().AddSingleton<Starter>().AddRpcNet().AddService<INewer, Endpoint>();
+            builder.Services.AddTransient<UserHandler>().AddHttpClient<UserDirectory>().AddHttpMessageHandler<UserHandler>();
             configure(builder.Services.AddRpcClient<IJobs>(_d.Target(target), "jobs"));
         };
         await _d.StartAsync(_site);
@@ -281,6 +284,22 @@ public sealed class OutlivingCallTests : IAsyncDisposable
             context.RequestMetadata.Add(Header, $"{accessor.Context?.Request ?? Site}");
             return next(context);
         }
+    }
+
+    private sealed class UserDirectory(HttpClient http)
+    {
+        public async Task<int> FindUserAsync()
+        {
+            using var response = await http.GetAsync(new Uri("http://localhost/"), HttpCompletionOption.ResponseHeadersRead);
+            return int.Parse(response.ReasonPhrase!);
+        }
+    }
+
+    /// <summary>Answers by itself.</summary>
+    private sealed class UserHandler(IRpcContextAccessor accessor) : DelegatingHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage { ReasonPhrase = $"{accessor.Context?.Request ?? Site}" });
     }
 
     private sealed class AccessorStamp(IRpcContextAccessor accessor) : IRpcFilter
