@@ -212,6 +212,40 @@ public sealed class FilteredArgumentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Undo_AfterChangesByTheCaller_KeepsItsItemsAndRestoresFieldsTogether()
+    {
+        var client = _d.Channel(TargetKind.Address, static o => o.AddFilter(new RpcInlineFilter(static async (call, next) =>
+        {
+            var batch = (Batch)call.Request!;
+            var undo = Edits["new item"](batch) + Edits["text"](batch) + Edits["bytes"](batch);
+            await next(call);
+            undo();
+        }))).CreateClient<IRows>();
+        var sent = CreateFull();
+
+        await _d.RunAsync(() =>
+        {
+            var call = client.ReadAsync(sent).AsTask();
+            sent.Parts.Add(new() { Position = 3 });
+            sent.Data = [5];
+            return call;
+        });
+
+        Assert.Equal([1, 2, 3], sent.Parts.Select(static part => part.Position));
+        Assert.Equal((null, 1), (sent.Stamp, (int)sent.Data.Single()));
+    }
+
+    [Fact]
+    public async Task Dates_ThatAFilterSorts_KeepTheirKind()
+    {
+        var sent = new Batch { Times = [new(2026, 2, 1), new(2026, 1, 1, 0, 0, 0, DateTimeKind.Local)] };
+
+        await _d.RunAsync(() => ClientWith(static batch => batch.Times.Sort()).ReadAsync(sent).AsTask());
+
+        Assert.Equal([DateTimeKind.Local, DateTimeKind.Unspecified], sent.Times.Select(static time => time.Kind));
+    }
+
+    [Fact]
     public async Task Entries_InAnotherOrder_GetTheirOwnChanges()
     {
         var client = ClientWith(static batch => batch.Concurrent!.ToList().ForEach(static e => e.Value.Position = int.Parse(e.Key)));

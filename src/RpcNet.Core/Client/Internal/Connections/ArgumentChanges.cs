@@ -136,7 +136,7 @@ internal sealed class ArgumentChanges(CallerWrites earlier)
     private object?[] Rearrange(ArgumentLink link, object draft, object?[] ofCaller, object?[] before)
     {
         object?[] ofFilters = [.. ReadItems(link.Copy)], ofDraft = [.. ReadItems(draft)];
-        var positions = before.Index().ToLookup(static e => e.Item, static e => e.Index, ReferenceEqualityComparer.Instance);
+        var positions = before.Index().ToLookup(static e => e.Item, static e => e.Index, Sameness);
         int[] sources = [.. ofFilters.Select(FindSource)];
         var kept = sources.ToHashSet();
         foreach (var (i, item) in ofDraft.Index())

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using static RpcNet.Client.Internal.MessageParts;
 
@@ -26,20 +27,31 @@ internal sealed class CallerWrites
             _made[place] = (place.Read(), value);
             place.Write(value);
         }
-        else if (place.Holds(made.Written) && !place.Holds(value))
+        else if (place.Holds(made.Written))
         {
+            place.Replace(made.Written, value);
             _made[place] = (made.Own, value);
-            place.Write(value);
         }
     }
 
     /// <summary>Gives the caller its own values back in all other places.</summary>
     public void UndoExcept(ICollection<ArgumentPlace> kept)
     {
-        foreach (var place in _made.Keys.Where(place => !kept.Contains(place)).ToList())
+        var undone = _made.Keys.Where(place => !kept.Contains(place));
+        foreach (var places in undone.ToLookup(static place => place.Owner, ReferenceEqualityComparer.Instance))
         {
-            Write(place, _made[place].Own);
-            _made.Remove(place);
+            // An object's fields can belong together, like the case and the value of a protobuf oneof. So all go back, or none.
+            var undoesFields = places.Any(place => place.Member is FieldInfo && place.Holds(_made[place].Written));
+            foreach (var place in places)
+            {
+                var (own, written) = _made[place];
+                if (undoesFields || place.Holds(written))
+                {
+                    place.Replace(written, own);
+                }
+
+                _made.Remove(place);
+            }
         }
     }
 }
@@ -50,7 +62,13 @@ internal readonly record struct ArgumentPlace(object Owner, object? Member)
 {
     public object? Read() => Member is null ? ReadItems(Owner).ToArray() : MessageParts.Read(Owner, Member);
 
-    public bool Holds(object? value) => Member is null ? AreSame(ReadItems(Owner), (object?[])value!) : IsSame(Read(), value);
+    /// <summary>A list may have further items, which the caller has added since.</summary>
+    public bool Holds(object? value) =>
+        Member is null && value is object?[] items ? AreSame(ReadItems(Owner).Take(items.Length), items) : IsSame(Read(), value);
+
+    /// <summary>Replaces a value that the place holds. A list keeps its further items.</summary>
+    public void Replace(object? old, object? value) =>
+        Write(Member is null ? ((object?[])value!).Concat(ReadItems(Owner).Skip(((object?[])old!).Length)).ToArray() : value);
 
     public void Write(object? value)
     {

@@ -15,6 +15,10 @@ internal static class MessageParts
     /// <summary>The value of a key that a dictionary doesn't have.</summary>
     public static readonly object Absent = new();
 
+    /// <summary>Finds objects and plain values by <see cref="IsSame"/>. It finds no other struct, since its hash may be poor.</summary>
+    public static readonly EqualityComparer<object?> Sameness = EqualityComparer<object?>.Create(
+        IsSame, static value => IsScalar(value) ? value!.GetHashCode() : RuntimeHelpers.GetHashCode(value));
+
     private static readonly ConditionalWeakTable<Type, FieldInfo[]> Fields = [];
 
     /// <summary>Compares objects by reference, texts by their characters, and structs by their bits.</summary>
@@ -27,8 +31,7 @@ internal static class MessageParts
     public static bool IsSameOnWire(object? original, object? copy) =>
         IsEqual(original, copy) || (original is DateTime { Kind: DateTimeKind.Local } time && time.ToUniversalTime().Equals(copy));
 
-    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) =>
-        some.SequenceEqual(others, EqualityComparer<object?>.Create(IsSame));
+    public static bool AreSame(IEnumerable<object?> some, IEnumerable<object?> others) => some.SequenceEqual(others, Sameness);
 
     /// <summary>Whether both are arrays of numbers, and differ.</summary>
     public static bool HaveOtherNumbers(object? one, object? other)
