@@ -66,4 +66,4 @@ internal sealed record KeptTurn(KeyValuePair<string, RpcMetadataValue>[] Added, 
 /// <summary>What an attempt has sent.</summary>
 /// <param name="ChangedArguments">Their snapshot; null if the filters haven't changed them.</param>
 /// <param name="Entries">See <see cref="CallOrigin.ListEntriesOfArguments"/>.</param>
-internal sealed record KeptAttempt(object? ChangedArguments, KeyValuePair<string, RpcMetadataValue>[] Entries);
+internal sealed record KeptAttempt(object? ChangedArguments, RpcMetadata Metadata, KeyValuePair<string, RpcMetadataValue>[] Entries);

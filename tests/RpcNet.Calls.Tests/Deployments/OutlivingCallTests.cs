@@ -18,11 +18,14 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     private readonly ConcurrentQueue<string?> _nonces = [];
     private Deployment _d = null!;
     private Replica _site = null!;
+    private bool _hasFirstAttemptExpired;
 
     /// <summary>How a filter learns the user.</summary>
     public enum Way { ScopedClass, ScopedService, AccessorClass, AccessorService, HttpHandler }
 
     public static TheoryData<Way> Ways => new(Enum.GetValues<Way>());
+
+    public static MatrixTheoryData<Way, bool> Expiries => new(Enum.GetValues<Way>(), [false, true]);
 
     [Theory]
     [MemberData(nameof(Ways))]
@@ -49,8 +52,8 @@ public sealed class OutlivingCallTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task Retry_WithTheEarlierArguments_HasTheMetadataThatWasMadeForThem(Way way)
+    [MemberData(nameof(Expiries))]
+    public async Task Retry_WithTheEarlierArguments_HasTheirMetadataUntilItIsRejected(Way way, bool hasExpired)
     {
         var signer = new RpcInlineFilter(static (call, next) =>
         {
@@ -69,9 +72,10 @@ public sealed class OutlivingCallTests : IAsyncDisposable
             client.AddFilter(signer);
         });
         FailFirstRun();
+        _hasFirstAttemptExpired = hasExpired;
 
         Assert.Equal(["Ok"], await RunAsAnnAsync([JobKind.Read]));
-        Assert.Equal([$"{Ann}/1", $"{Ann}/{attempts}"], _nonces);
+        Assert.Equal([$"{Ann}/1", $"{Ann}/{(hasExpired ? attempts : 1)}"], _nonces);
     }
 
     [Theory]
@@ -242,6 +246,9 @@ public sealed class OutlivingCallTests : IAsyncDisposable
                 builder.Configuration["RpcNet:Server:ConcurrencyLimits:tests.calls.Jobs/*:MaxCalls"] = "1";
             }
 
+            builder.Services.AddRpcNet().AddFilter((call, next) => _hasFirstAttemptExpired && !_runs.IsEmpty && call.RequestMetadata["attempt"] == "/1"
+                ? throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The header is too old.")
+                : next(call));
             builder.Services.AddRpcNet().AddFilter((call, next) => deniesAnn && call.RequestMetadata[Header] == $"{Ann}"
                 ? throw new RpcFaultException(RpcStatusCode.PermissionDenied, "Ann may not run jobs.")
                 : next(call));

@@ -211,7 +211,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         }
 
         var changed = original.TakeIfChanged(TypedRequest);
-        _origin?.LastSent = new KeptAttempt(changed, _origin.ListEntriesOfArguments());
+        _origin?.LastSent = new KeptAttempt(changed, RequestMetadata.TakeSnapshot(), _origin.ListEntriesOfArguments());
         WriteBack(_hasSetRequest ? null : changed ?? original);
         return changed ?? original;
     }
@@ -229,10 +229,13 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         var earlier = changed ?? Arguments;
         if (origin.LastSent is { } sent && _hasOwnRequest && earlier.TakeIfChanged(TypedRequest) is not null)
         {
+            // Any entry may depend on another one. Only a rejection shows that those of the other filters must be new.
             var outdated = origin.ListEntriesOfArguments();
-            var others = RequestMetadata.Where(entry => !outdated.Contains(entry)).ToList();
+            var entries = _setup.Credentials is { IsRenewal: true }
+                ? RequestMetadata.Where(entry => !outdated.Contains(entry)).Concat(sent.Entries)
+                : sent.Metadata;
             RequestMetadata = [];
-            RequestMetadata.AddAll([.. others, .. sent.Entries]);
+            RequestMetadata.AddAll([.. entries]);
         }
 
         return earlier;
