@@ -16,21 +16,25 @@ internal static class MemoryReport
         }
     };
 
-    public static string Create()
+    public static MemoryUse Create()
     {
-        long used = 0;
+        Dictionary<string, int> mebibytes = [];
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Name == "rpcnet.memory.usage")
+            if (instrument.Name.StartsWith("rpcnet.memory.", StringComparison.Ordinal))
             {
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        listener.SetMeasurementEventCallback<long>((_, value, _, _) => used = value);
+        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => mebibytes[instrument.Name] = (int)(value >> 20));
         listener.Start();
         listener.RecordObservableInstruments();
         using var process = Process.GetCurrentProcess();
-        return $"outOfMemory={s_outOfMemory} peakMiB={process.PeakWorkingSet64 >> 20} usedMiB={used >> 20}";
+        return new MemoryUse(
+            s_outOfMemory,
+            PeakMiB: (int)(process.PeakWorkingSet64 >> 20),
+            mebibytes.GetValueOrDefault("rpcnet.memory.usage"),
+            mebibytes.GetValueOrDefault("rpcnet.memory.limit"));
     }
 }

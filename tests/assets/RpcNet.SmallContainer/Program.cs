@@ -1,41 +1,29 @@
-// A server and its slow peers. Start either one with the memory limits of a small container.
-//   serve <port>
-//   call <address> <clients> <calls> <seconds to wait> <kind>...
+// Runs a server with the memory limits of a container, and its callers. Prints a WorkloadResult as JSON.
+//   <Workload as JSON> run <port> <web port>
 using System.Globalization;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using RpcNet;
-using RpcNet.Hosting;
+using System.Text.Json;
 using RpcNet.SmallContainer;
 
 MemoryReport.Start();
-if (args[0] == "serve")
+var workload = JsonSerializer.Deserialize<Workload>(args[0])!;
+Environment.SetEnvironmentVariable("DOTNET_ENVIRONMENT", "Development");
+Environment.SetEnvironmentVariable("RpcNet__Transport__Engine", workload.Engine);
+switch (args[1..])
 {
-    var builder = Host.CreateApplicationBuilder();
-    builder.Services.AddRpcNet(o => o.Listen.Address = $"127.0.0.1:{args[1]}").AddService<ITransfers, Transfers>();
-    return await RpcNetHost.RunAsync(builder.Build());
+    case ["serve", var port, var webPort]:
+        await Server.RunAsync(workload, port, webPort);
+        break;
+    case ["call", var address, var webPort, var index]:
+        var load = workload.Loads[int.Parse(index, CultureInfo.InvariantCulture)];
+        Console.WriteLine(JsonSerializer.Serialize(await Client.RunAsync(workload, load, address, webPort)));
+        break;
+    case ["run", var port, var webPort]:
+        await using (var runner = new Runner(workload, port, webPort))
+        {
+            Console.WriteLine(JsonSerializer.Serialize(await runner.RunAsync()));
+        }
+
+        break;
+    default:
+        throw new ArgumentException("Program.cs lists the arguments.");
 }
-
-var numbers = Array.ConvertAll(args[2..5], static a => int.Parse(a, CultureInfo.InvariantCulture));
-List<ITransfers> clients = [];
-while (clients.Count < numbers[0])
-{
-    clients.Add((await RpcClient.ConnectAsync(args[1])).CreateClient<ITransfers>());
-}
-
-var wait = TimeSpan.FromSeconds(numbers[2]);
-foreach (var kind in args[5..])
-{
-    var calls = Task.WhenAll(Enumerable.Range(0, numbers[1]).Select(i => Load.CallAsync(clients[i % clients.Count], kind, wait)));
-
-    // A small call of a heavy caller must work throughout.
-    while (await Task.WhenAny(calls, Task.Delay(200)) != calls)
-    {
-        await clients[0].ReportAsync();
-    }
-
-    var outcomes = string.Join(' ', (await calls).Order().CountBy(static o => o).Select(static o => $"{o.Key}={o.Value}"));
-    Console.WriteLine($"{kind} | {outcomes} | server {await clients[0].ReportAsync()} | client {MemoryReport.Create()}");
-}
-
-return 0;
