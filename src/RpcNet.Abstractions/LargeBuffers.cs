@@ -8,8 +8,8 @@ namespace RpcNet;
 /// </summary>
 internal sealed class LargeBuffers
 {
-    /// <summary>Sizes between two powers of two, so a new buffer wastes at most an eighth.</summary>
-    private const int Steps = 8;
+    /// <summary>Sizes between two powers of two, so a new buffer wastes at most 3 %.</summary>
+    private const int Steps = 32;
 
     /// <summary>Bounds the search for a buffer.</summary>
     private const int MaxIdleBuffers = 512;

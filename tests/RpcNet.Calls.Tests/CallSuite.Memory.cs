@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Memory;
 using RpcNet.Server;
@@ -8,6 +9,8 @@ public abstract partial class CallSuite
 {
     private const int Budget = 2 << 20;
 
+    private const long Everything = 1L << 40;
+
     /// <summary>What two idle connections count as, at most.</summary>
     private const int IdleMemory = 64 << 10;
 
@@ -17,21 +20,88 @@ public abstract partial class CallSuite
 
     [Theory(Timeout = Limit)]
     [MemberData(nameof(Transfers))]
-    public async Task Memory_FullOfStalledCalls_RefusesNewOnesAndLetsTheOthersFinish(Transfer kind)
+    public async Task Memory_FullOfStalledCalls_LetsANewOneWaitUntilTheyFinish(Transfer kind)
     {
         var budget = CreateBudget(isHeapFull: false);
-        await ServeAsync(new RpcServerOptions { Memory = budget });
-        var client = Connect().CreateClient<IDepot>();
+        var client = await StallHeavyCallerAsync(budget);
+        var waiting = Depot.TransferAsync(client, kind);
+        await Task.Delay(200);
 
-        var (running, refusal) = await FillAsync(client, kind, CancellationToken.None);
-
-        Assert.Equal((RpcStatusCode.ResourceExhausted, false), (refusal.Status, refusal.MayHaveExecuted));
-        Assert.Equal(running.Count, Depot.Started);
+        Assert.Equal((1, false), (Depot.Started, waiting.IsCompleted));
         Assert.Equal(1, await client.PingAsync());
+        budget.Add(-2 * Budget);
         Depot.Resume();
-        Assert.All(await Task.WhenAll(running), Assert.True);
+
+        Assert.True(await waiting);
+        Assert.Equal(2, Depot.Started);
         await Eventually.True(() => budget.Used <= IdleMemory && budget.Windows == 0);
-        Assert.True(await Depot.TransferAsync(client, kind));
+
+        async Task<IDepot> StallHeavyCallerAsync(MemoryBudget full)
+        {
+            await ServeAsync(new RpcServerOptions { Memory = full });
+            var heavy = Connect().CreateClient<IDepot>();
+            _ = Depot.TransferAsync(heavy, kind);
+            await Eventually.True(() => Depot.Stalled == 1 && full.Used > IdleMemory);
+            full.Add(2 * Budget);
+            return heavy;
+        }
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Memory_FullUntilTheDeadline_FailsAsNotRun()
+    {
+        var budget = CreateBudget(isHeapFull: false);
+        budget.Add(2 * Budget);
+        await ServeAsync(new RpcServerOptions { Memory = budget });
+        var client = Connect().CreateClient<IDepot>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(3) });
+
+        var fault = await FaultAsync(() => Depot.TransferAsync(client, Transfer.Request));
+
+        Assert.Equal((RpcStatusCode.ResourceExhausted, false, 0), (fault.Status, fault.MayHaveExecuted, Depot.Started));
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Memory_AboutToRunOut_ServesACallerThatHoldsLittleInEachKindOfCall()
+    {
+        var budget = CreateBudget(isHeapFull: true);
+        await ServeAsync(new RpcServerOptions { Memory = budget });
+        var heavy = Connect().CreateClient<IDepot>();
+        var stalled = Depot.TransferAsync(heavy, Transfer.Request);
+        await Eventually.True(() => Depot.Stalled == 1);
+        budget.Add(Everything);
+        var light = Connect().CreateClient<IDepot>();
+        var data = Depot.Data[..5000];
+
+        Assert.Equal(data, await light.EchoAsync(data));
+        Assert.Equal([data], await light.EchoItemsAsync(AsyncEnumerable.Repeat(data, 1)).ToListAsync());
+        var sameMethod = light.PutAsync(data, CancellationToken.None);
+        await Eventually.True(() => Depot.Stalled == 2);
+
+        Depot.Resume();
+        Assert.Equal((true, false), (await stalled, await sameMethod));
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData(12_000)]
+    [InlineData(40_000)]
+    [InlineData(200_000)]
+    public async Task Memory_OfAQuietConnectionAndStream_IsGivenBack(int bytes)
+    {
+        var budget = MemoryBudget.Create(1L << 30);
+        await ServeAsync(new RpcServerOptions { Memory = budget });
+        var client = Connect(memory: budget).CreateClient<IDepot>();
+        var data = Depot.Data[..bytes];
+        var input = Channel.CreateUnbounded<byte[]>();
+        input.Writer.TryWrite(data);
+
+        await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => client.EchoAsync(data).AsTask()));
+        await using var stream = client.EchoItemsAsync(input.Reader.ReadAllAsync()).GetAsyncEnumerator();
+        Assert.True(await stream.MoveNextAsync());
+        var next = stream.MoveNextAsync();
+
+        await Eventually.True(() => budget.Used <= 32 << 10);
+        input.Writer.Complete();
+        Assert.False(await next);
     }
 
     [Theory(Timeout = Limit)]
@@ -66,7 +136,7 @@ public abstract partial class CallSuite
         var call = Depot.TransferAsync(client, kind);
         await Eventually.True(() => Depot.Stalled == 1);
 
-        budget.Add(2 * Budget);
+        budget.Add(Everything);
         Depot.Resume();
 
         var fault = await FaultAsync(() => call);
@@ -75,44 +145,20 @@ public abstract partial class CallSuite
     }
 
     [Theory(Timeout = Limit)]
-    [InlineData(Transfer.Request)]
-    [InlineData(Transfer.OutputItems)]
-    public async Task Memory_OfTheClientFull_RefusesLargeCallsUntilOthersAreCancelled(Transfer kind)
+    [MemberData(nameof(Transfers))]
+    public async Task Memory_OfTheClientFull_DoesNotStopItsOwnCalls(Transfer kind)
     {
         var budget = CreateBudget(isHeapFull: false);
+        budget.Add(2 * Budget);
         await ServeAsync();
         var client = Connect(memory: budget).CreateClient<IDepot>();
-        using var cancellation = new CancellationTokenSource();
 
-        var (running, refusal) = await FillAsync(client, kind, cancellation.Token);
+        var calls = Enumerable.Range(0, 3).Select(_ => Depot.TransferAsync(client, kind)).ToList();
 
-        Assert.Equal((RpcStatusCode.ResourceExhausted, false), (refusal.Status, refusal.MayHaveExecuted));
-        Assert.Contains("client's memory budget", refusal.Message);
-        Assert.Equal(1, await client.PingAsync());
-        await cancellation.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
-        await Eventually.True(() => budget.Used <= IdleMemory);
+        await Eventually.True(() => Depot.Stalled == calls.Count);
+        Depot.Resume();
+        Assert.All(await Task.WhenAll(calls), Assert.True);
     }
 
-    private static MemoryBudget CreateBudget(bool isHeapFull) => new(Budget, heapLimit: 1L << 40, () => isHeapFull ? 1L << 40 : 0);
-
-    /// <summary>Starts one transfer after the other, until one fails. Each holds at least 64 KiB.</summary>
-    private async Task<(List<Task<bool>> Running, RpcFaultException Refusal)> FillAsync(
-        IDepot client, Transfer kind, CancellationToken token)
-    {
-        List<Task<bool>> running = [];
-        while (true)
-        {
-            Assert.InRange(running.Count, 0, Budget / (64 << 10));
-            var call = Depot.TransferAsync(client, kind, token);
-            await Eventually.True(() => call.IsCompleted || Depot.Stalled > running.Count);
-            if (call.IsCompleted)
-            {
-                Assert.NotEmpty(running);
-                return (running, await FaultAsync(() => call));
-            }
-
-            running.Add(call);
-        }
-    }
+    private static MemoryBudget CreateBudget(bool isHeapFull) => new(Budget, new HeapRoom(Everything, () => isHeapFull ? Everything / 2 : 0));
 }

@@ -104,7 +104,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact(Timeout = Limit)]
-    public async Task ForwardedDownloads_CountBeforeTheirFirstByte()
+    public async Task ForwardedDownloads_ThatHaveNotBegun_HoldLittle()
     {
         await using var rig = await Rig.StartAsync(Door.HttpForwarded);
         var release = new TaskCompletionSource();
@@ -112,9 +112,9 @@ public sealed class MemoryBudgetTests
 
         var opening = Enumerable.Range(0, 30).Select(_ => rig.TryOpenAsync("Open", length: 10)).ToList();
 
-        await Eventually.True(() => opening.Exists(static o => o is { IsCompletedSuccessfully: true, Result: null }));
+        await Eventually.True(() => rig.Script.Running == opening.Count);
         release.SetResult();
-        await Task.WhenAll(opening);
+        Assert.All(await Task.WhenAll(opening), Assert.NotNull);
         await rig.WaitUntilIdleAsync();
     }
 

@@ -20,39 +20,63 @@ public sealed class ReceiveBudgetTests
     };
 
     [Fact]
-    public void Windows_OfAllConnections_ShareAQuarterOfTheMemoryBudget()
+    public void Windows_OfIdleStreams_DoNotStopAStreamThatIsBeingRead()
     {
         var memory = Options.Memory = MemoryBudget.Create(48 << 20);
-        List<ReceiveBudget> connections = [];
+        var connections = Enumerable.Range(0, 100).Select(_ => CreateBudget()).ToList();
+        foreach (var connection in connections)
+        {
+            var idle = Share;
+            connection.Renew(ref idle, read: 16_000);
+        }
 
-        Grow(streams: 100, TimeSpan.FromSeconds(5));
-        Assert.Equal(StreamWindow, Grow(streams: 1, TimeSpan.Zero));
-        Assert.Equal(Share, Grow(streams: 100, TimeSpan.Zero));
-        Assert.InRange(memory.Windows, 11 << 20, 12 << 20);
+        Assert.InRange(memory.Windows, 12 << 20, 14 << 20);
+        var allowance = Share;
+        foreach (var expected in (int[])[2 * Share, 4 * Share, 8 * Share, StreamWindow, StreamWindow])
+        {
+            connections[0].Renew(ref allowance, read: allowance);
+            Assert.Equal(expected, allowance);
+        }
 
         connections.ForEach(static c => c.Close());
         Assert.Equal(0, memory.Windows);
-        memory.Add(24 << 20);
-        Assert.Equal(Share, Grow(streams: 1, TimeSpan.Zero));
+    }
 
-        int Grow(int streams, TimeSpan elapsed)
-        {
-            var allowance = 0;
-            for (var i = 0; i < streams; i++)
-            {
-                allowance = Share;
-                connections.Add(new ReceiveBudget(Options));
-                connections[^1].Renew(ref allowance, Share, elapsed: elapsed);
-            }
+    [Theory]
+    [InlineData(47, 47, StreamWindow)]
+    [InlineData(49, 49, Share)]
+    [InlineData(500, 0, StreamWindow)]
+    public void Window_StaysSmall_OnlyIfTheBudgetIsFullAndItsConnectionHeavy(int total, int own, int expected)
+    {
+        var memory = Options.Memory = MemoryBudget.Create(48 << 20);
+        using var connection = new MemoryAccount(memory);
+        connection.Add(own << 20);
+        memory.Add((total - own) << 20);
+        var allowance = Share;
 
-            return allowance;
-        }
+        new ReceiveBudget(Options, connection).Renew(ref allowance, Share);
+
+        Assert.Equal(expected, allowance);
+    }
+
+    [Theory]
+    [InlineData(23, 0, 512)]
+    [InlineData(24, 0, 64)]
+    [InlineData(50, 100, 264)]
+    [InlineData(50, 400, 512)]
+    [InlineData(101, 400, 16)]
+    public void SendBuffer_UntilTheLastLevel_HasRoomForTwiceWhatIsInFlight(int usedMiB, int inFlightKiB, int expectedKiB)
+    {
+        using var connection = new MemoryAccount(new MemoryBudget(48 << 20, new HeapRoom(192 << 20, static () => 100 << 20)));
+        connection.Add(usedMiB << 20);
+
+        Assert.Equal(expectedKiB << 10, StreamMemory.LimitSendBuffer(connection, 512 << 10, inFlightKiB << 10));
     }
 
     [Fact]
     public void Renew_FirstRead_GivesTheWholeStreamWindow()
     {
-        var budget = new ReceiveBudget(Options);
+        var budget = CreateBudget();
         var allowance = budget.Share;
         Assert.Equal(StreamWindow - Share + 1000, budget.Renew(ref allowance, 1000));
         Assert.Equal(StreamWindow, allowance);
@@ -61,7 +85,7 @@ public sealed class ReceiveBudgetTests
     [Fact]
     public void Renew_OthersHoldEverything_GivesTheShare()
     {
-        var budget = new ReceiveBudget(Options);
+        var budget = CreateBudget();
         var greedy = Enumerable.Repeat(budget.Share, 20).ToArray();
         for (var i = 0; i < greedy.Length; i++)
         {
@@ -79,7 +103,7 @@ public sealed class ReceiveBudgetTests
     [Fact]
     public void Renew_ForALongPath_GivesHalfOfWhatIsFree()
     {
-        var budget = new ReceiveBudget(Options);
+        var budget = CreateBudget();
         var first = budget.Share;
         budget.Renew(ref first, 0, ConnectionWindow);
         Assert.Equal(ConnectionWindow / 2, first);
@@ -97,7 +121,7 @@ public sealed class ReceiveBudgetTests
     public void Allowances_WhateverIsReadAndReturned_KeepToTheBound()
     {
         var random = new Random(5);
-        var budget = new ReceiveBudget(Options);
+        var budget = CreateBudget();
         var streams = Enumerable.Repeat(budget.Share, 200).ToArray();
         for (var i = 0; i < 200_000; i++)
         {
@@ -137,4 +161,6 @@ public sealed class ReceiveBudgetTests
 
         Assert.Equal(ConnectionWindow, fresh.Sum(static a => (long)(a - Share)));
     }
+
+    private ReceiveBudget CreateBudget() => new(Options, new MemoryAccount(Options.Memory));
 }

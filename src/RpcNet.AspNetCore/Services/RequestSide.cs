@@ -1,6 +1,9 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using RpcNet.Framing;
 
 namespace RpcNet.AspNetCore.Services;
@@ -102,7 +105,8 @@ internal sealed class RequestSide(HttpContext http, HttpMethodModel model, Reque
     public void BeginUpload()
     {
         var isLarge = http.Request.ContentLength is null or > OutsideMemory.SmallBytes;
-        _unread = memory.BeginUpload(http.Request.ContentLength, isLarge);
+        var sockets = HttpProtocol.IsHttp11(http.Request.Protocol) ? http.RequestServices.GetService<IOptions<SocketTransportOptions>>() : null;
+        _unread = memory.BeginUpload(http.Request.ContentLength, isLarge, sockets?.Value.MaxReadBufferSize ?? OutsideMemory.WaitingBytes);
         if (isLarge)
         {
             memory.ThrowIfNoRoom();

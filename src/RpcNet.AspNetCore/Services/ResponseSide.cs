@@ -15,9 +15,6 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
 {
     private const int FlushThreshold = 32 * 1024;
 
-    /// <summary>What a channel holds of a stalled download: a window, a buffer for two frames, and a chunk.</summary>
-    private const int ChannelBytes = 4 * ChunkSource.ChunkBytes;
-
     /// <summary>Proxies close quiet connections, and a caller that has gone is only noticed by writing.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(5);
 
@@ -75,15 +72,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         }
     }
 
-    /// <summary>A download can't report a lack of memory once it has begun, so its buffers count before they exist.</summary>
-    public void OnForwarding()
-    {
-        _isForwarded = true;
-        if (model.Response == ResponseKind.Bytes)
-        {
-            memory.HoldDownload(ChannelBytes);
-        }
-    }
+    public void OnForwarding() => _isForwarded = true;
 
     /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
     /// <exception cref="RpcFaultException">ResourceExhausted: there's no memory for it.</exception>
@@ -117,7 +106,6 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
                 var writing = item is RpcStreamChunk chunk
                     ? WriteChunkAsync(chunk.Bytes, cancellationToken)
                     : WriteEventAsync(item, marshaller, cancellationToken);
-                memory.Call.OnItem(item);
                 await writing.ConfigureAwait(false);
             }
         }
@@ -245,16 +233,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             Begin();
         }
 
-        if (!_isForwarded)
-        {
-            memory.HoldDownload(ChunkSource.ChunkBytes);
-        }
-        else if (!bytes.IsEmpty)
-        {
-            // The channel now counts its own buffers.
-            memory.HoldDownload(otherBytes: 0);
-        }
-
+        // A channel counts its own chunk.
+        memory.HoldDownload(_isForwarded ? 0 : ChunkSource.ChunkBytes);
         if (_unsent.Count + bytes.Length >= FlushThreshold)
         {
             return _unsent.FlushAsync(bytes, cancellationToken);

@@ -102,7 +102,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
     {
         await exchange.Request.ReceiveAsync(isForwarded: true, exchange.Aborted).ConfigureAwait(false);
-        if (await exchange.Memory.EnterAsync(model.Method.Kind, exchange.Aborted).ConfigureAwait(false) is { } refusal)
+        if (exchange.Memory.EnterForwarding(model.Method.Kind) is { } refusal)
         {
             throw refusal;
         }

@@ -7,6 +7,9 @@ namespace RpcNet.Framing;
 /// <summary>Creates the faults of calls, and reads and writes them.</summary>
 internal static class Faults
 {
+    /// <summary>Clients recognize this message, so it must not change.</summary>
+    public const string FullBudget = "The server's memory budget is full. Try again later.";
+
     public static RpcFaultException ToException(in FrameHeader header, in FrameExtension extension)
     {
         var status = header.Argument is > 0 and <= (uint)RpcStatusCode.Unauthenticated

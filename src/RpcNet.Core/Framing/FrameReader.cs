@@ -17,18 +17,11 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     // Larger buffers serve one message only.
     private const int KeptBufferSize = 4 * ReadAheadBufferSize;
 
-    // The buffer shrinks after this many consecutive reads that used at most a quarter of it.
-    private const int ShrinkAfter = 16;
-
     private byte[] _buffer = BufferPool.Rent(IdleBufferSize);
     private int _start;
     private int _end;
-    private int _smallReads;
     private bool _reading;
     private Arrival? _arrival;
-
-    // What an arriving item will soon take, as a frame and as an object. It counts early, so that new calls leave room for it.
-    private long _expected;
 
     /// <summary>The largest payload of the next frames.</summary>
     public int MaxPayloadBytes { get; set; } = maxPayloadBytes;
@@ -120,7 +113,6 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             if (Arrivals is not null && _arrival is not { Bytes: > 0 } && FrameBytes is > BufferSize and var bytes)
             {
                 _arrival ??= new Arrival(Arrivals, stream);
-                Memory?.Set(ref _expected, 2 * Math.Min(bytes, ReadAheadBufferSize));
                 await _arrival.BeginAsync(bytes, isRequest: false, cancellationToken).ConfigureAwait(false);
             }
 
@@ -137,7 +129,6 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             }
         }
 
-        Memory?.Set(ref _expected, 0);
         _arrival?.End();
         return frame;
     }
@@ -164,9 +155,9 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             return;
         }
 
-        if (_buffer.Length > KeptBufferSize || Memory is { Budget.IsTight: true })
+        if (_start == _end || _buffer.Length > KeptBufferSize || Memory is { Budget.IsTight: true })
         {
-            Resize(Math.Max(BufferSize, _end - _start));
+            Resize(Math.Max(IdleBufferSize, _end - _start));
         }
     }
 
@@ -261,11 +252,18 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     /// </summary>
     private void MakeRoom()
     {
+        // The next read may wait for hours.
+        if (_start == _end && _buffer.Length > BufferSize)
+        {
+            _start = _end = 0;
+            Resize(IdleBufferSize);
+            return;
+        }
+
         // If the last read filled the buffer, more data is probably waiting.
         var isSmall = _buffer.Length < ReadAheadBufferSize;
         var filled = isSmall && _end == _buffer.Length;
         var needed = FrameBytes;
-        _smallReads = _end <= _buffer.Length / 4 ? _smallReads + 1 : 0;
         if (_start == _end)
         {
             _start = _end = 0;
@@ -291,20 +289,15 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
         {
             Resize(Math.Max(BufferSize, _buffer.Length * 2));
         }
-        else if (_end == 0 && _smallReads >= ShrinkAfter && _buffer.Length > IdleBufferSize)
-        {
-            Resize(_buffer.Length / 2);
-        }
     }
 
     private void Resize(int size)
     {
         if (size > Math.Max(BufferSize, _buffer.Length))
         {
-            Memory?.ThrowIfExhausted();
+            Memory?.ThrowIfExhausted(size - _buffer.Length);
         }
 
-        _smallReads = 0;
         byte[] other;
         try
         {

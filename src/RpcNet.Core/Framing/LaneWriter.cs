@@ -41,7 +41,6 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
 
     private readonly ITransportStream _stream;
     private readonly int _maxQueuedBytes;
-    private readonly MemoryBudget _budget;
     private readonly Action<Exception> _onFailed;
     private readonly Lock _gate = new();
     private PooledBufferWriter _pending;
@@ -58,7 +57,6 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     public LaneWriter(ITransportStream stream, int maxQueuedBytes, MemoryAccount memory, Action<Exception> onFailed)
     {
         _stream = stream;
-        _budget = memory.Budget;
         _pending = new(InitialBytes) { Memory = memory };
         _sending = new(InitialBytes) { Memory = memory };
         _urgent = new(UrgentBytes) { Memory = memory };
@@ -72,7 +70,7 @@ internal sealed class LaneWriter : IThreadPoolWorkItem, IDisposable
     public int QueuedBytes => _queuedBytes;
 
     /// <summary>Whether the queue is below its limit. Also true after the lane has failed.</summary>
-    public bool HasRoom => _queuedBytes < MemoryBudget.TightBufferBytes || _queuedBytes < _budget.LimitBuffer(_maxQueuedBytes);
+    public bool HasRoom => _queuedBytes < _maxQueuedBytes;
 
     /// <summary>Whether frames are waiting for the next write.</summary>
     public bool HasBatch => _pending.Count > 0;

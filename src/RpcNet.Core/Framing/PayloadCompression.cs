@@ -86,6 +86,9 @@ internal sealed class PayloadCompression
         return Compress(buffer, start);
     }
 
+    /// <summary>Whether <see cref="Append"/> would only copy a payload with these flags.</summary>
+    public bool LeavesUnchanged(FrameFlags flags) => flags == FrameFlags.None ? !_sends : _omitsNames;
+
     /// <summary>Compresses a payload at the end of <paramref name="buffer"/> in place, if the peer accepts this and it reduces the size.</summary>
     /// <returns>The flags for the payload's frame.</returns>
     public FrameFlags Compress(PooledBufferWriter buffer, int start)

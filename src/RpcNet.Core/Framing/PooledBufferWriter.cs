@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using RpcNet.Memory;
 using RpcNet.Messages;
 
@@ -33,6 +34,11 @@ internal sealed class PooledBufferWriter(int initialCapacity = 1024) : IBufferWr
 
     /// <summary>The bytes written so far, to change them in place.</summary>
     public Span<byte> Written => _buffer.AsSpan(0, _count);
+
+    /// <summary>Returns a writer that shows the start of another owner's array. Disposing it leaves the array alone.</summary>
+    public static PooledBufferWriter Borrow(ReadOnlyMemory<byte> bytes) => MemoryMarshal.TryGetArray(bytes, out var segment) && segment.Offset == 0
+        ? new() { _buffer = segment.Array!, _count = segment.Count, MaxPooledBytes = 0 }
+        : throw new ArgumentException("The bytes don't begin an array.", nameof(bytes));
 
     public void Advance(int count)
     {

@@ -12,4 +12,12 @@ internal readonly record struct SerializedMessage(PooledBufferWriter Buffer, int
 
     /// <summary>Takes the buffer's memory without copying it. The caller disposes the result's buffer.</summary>
     public SerializedMessage Detach(MemoryCounter? memory = null) => this with { Buffer = Buffer.Detach(memory) };
+
+    /// <summary>As <see cref="Detach"/>, for a small message whose buffer may be much larger.</summary>
+    public SerializedMessage Copy(MemoryCounter memory)
+    {
+        var copy = new PooledBufferWriter { Memory = memory };
+        copy.Write(Payload.Span);
+        return new(copy, Start: 0, Flags);
+    }
 }

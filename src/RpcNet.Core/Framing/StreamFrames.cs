@@ -6,10 +6,10 @@ namespace RpcNet.Framing;
 /// <summary>Writes the frames of a call stream in batches. Not safe for concurrent use.</summary>
 /// <param name="stream">The call's stream.</param>
 /// <param name="compression">The connection's compression.</param>
-/// <param name="memory">Where unsent frames count.</param>
+/// <param name="memory">Where unsent frames count; null if they don't.</param>
 /// <param name="abortCode">The error code for resetting the stream after a cancelled flush; null for CANCELLED.</param>
 internal sealed class StreamFrameWriter(
-    ITransportStream stream, PayloadCompression compression, CallMemory memory, Func<long>? abortCode = null) : IDisposable
+    ITransportStream stream, PayloadCompression compression, CallMemory? memory, Func<long>? abortCode = null) : IDisposable
 {
     private const int FlushThreshold = 64 * 1024;
     private const int IdleBytes = 4096;
@@ -23,7 +23,9 @@ internal sealed class StreamFrameWriter(
     /// <summary>A large payload that follows the buffer.</summary>
     private SerializedMessage? _last;
 
-    public bool ShouldFlush => _buffer.Count >= IdleBytes && _buffer.Count >= memory.Budget.LimitBuffer(FlushThreshold);
+    private bool _hasItems;
+
+    public bool ShouldFlush => _buffer.Count >= FlushThreshold;
 
     /// <summary>Memory in use.</summary>
     public int BufferBytes => _buffer.Capacity;
@@ -48,7 +50,7 @@ internal sealed class StreamFrameWriter(
     {
         if (message.Payload.Length > IdleBytes)
         {
-            memory.ThrowIfExhausted();
+            memory?.ThrowIfExhausted(message.Payload.Length);
         }
 
         // A second write can cost a packet, which is more than a small copy.
@@ -88,7 +90,7 @@ internal sealed class StreamFrameWriter(
             limit.Check(written.Length);
             if (_buffer.Capacity > capacity)
             {
-                memory.ThrowIfExhausted();
+                memory?.ThrowIfExhausted();
             }
 
             flags |= written.Flags;
@@ -116,7 +118,7 @@ internal sealed class StreamFrameWriter(
     {
         cancellationToken.ThrowIfCancellationRequested();
         await WriteAsync(_buffer.WrittenMemory, endStream && _last is null, cancellationToken).ConfigureAwait(false);
-        _buffer.Reset(KeptBytes);
+        _buffer.Reset(_hasItems && !endStream ? KeptBytes : 0);
         if (_last is { } last)
         {
             await WriteAsync(last.Payload, endStream, cancellationToken).ConfigureAwait(false);
@@ -143,7 +145,6 @@ internal sealed class StreamFrameWriter(
     {
         var enumerator = items.GetAsyncEnumerator(cancellationToken);
         Task<bool>? moving = null;
-        var hasBegun = false;
         try
         {
             while (true)
@@ -163,7 +164,7 @@ internal sealed class StreamFrameWriter(
                     }
 
                     // Before the first item, the source may be sending its metadata from this buffer.
-                    if (hasBegun)
+                    if (_hasItems)
                     {
                         _buffer.Reset(keep: 0);
                     }
@@ -177,35 +178,33 @@ internal sealed class StreamFrameWriter(
                     return;
                 }
 
-                if (!hasBegun)
+                if (!_hasItems)
                 {
-                    hasBegun = true;
+                    _hasItems = true;
                     beforeFirstItem?.Invoke();
                 }
 
                 var before = _buffer.Count;
                 var isStream = typeof(T) == typeof(RpcStreamChunk);
-                var item = enumerator.Current;
-                AppendItem(marshaller, serializer, item, limit);
+                AppendItem(marshaller, serializer, enumerator.Current, limit);
                 if (isStream)
                 {
-                    memory.Set(ref _sourceBytes, ChunkSource.ChunkBytes);
+                    memory?.Set(ref _sourceBytes, ChunkSource.ChunkBytes);
                 }
 
-                memory.OnItem(item);
                 if (ShouldFlush)
                 {
                     // The source keeps the item alive until the next one is requested.
                     var itemBytes = isStream ? 0 : _buffer.Count - before;
-                    memory.Add(itemBytes);
+                    memory?.Add(itemBytes);
                     await FlushAsync(endStream: false, cancellationToken).ConfigureAwait(false);
-                    memory.Add(-itemBytes);
+                    memory?.Add(-itemBytes);
                 }
             }
         }
         finally
         {
-            memory.Set(ref _sourceBytes, 0);
+            memory?.Set(ref _sourceBytes, 0);
 
             // An enumerator must not be disposed while MoveNextAsync is running.
             if (moving is null || moving.IsCompleted)

@@ -10,6 +10,8 @@ internal sealed class MemoryAccount(MemoryBudget budget, bool isNative = false) 
 
     public override MemoryBudget Budget => budget;
 
+    public bool IsLight => budget.IsLight(Bytes);
+
     /// <summary>Allocates a buffer that never moves, for a pool of an engine. It doesn't count.</summary>
     public static byte[] AllocatePinned(int size)
     {

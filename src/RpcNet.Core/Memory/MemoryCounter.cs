@@ -51,8 +51,9 @@ internal abstract class MemoryCounter : IDisposable
     }
 
     /// <summary>Fails an owner that needs more memory as the last resort. It only applies to single calls.</summary>
+    /// <param name="neededBytes">What it's about to add.</param>
     /// <exception cref="MemoryExhaustedException">See <see cref="MemoryBudget.IsExhausted"/>.</exception>
-    public virtual void ThrowIfExhausted()
+    public virtual void ThrowIfExhausted(long neededBytes = 0)
     {
     }
 

@@ -41,7 +41,7 @@ internal sealed partial class OutsideMemory(
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Stalled bodies must not fill the budget, or the requests that they'd give way to would be refused first.</summary>
-    private readonly long _maxArriving = Math.Min(maxArrivingBytes, Math.Min(processBytes / 8, budget.Limit / 2));
+    private readonly long _maxArriving = Math.Min(maxArrivingBytes, Math.Min(processBytes / 8, budget.LargestLimit / 2));
     private readonly ConditionalWeakTable<RpcMethod, MethodMemory> _forwardedMethods = [];
     private readonly SemaphoreSlim _turns = new((int)Math.Clamp(processBytes / BytesPerTurn, 1, Environment.ProcessorCount));
     private readonly Lock _gate = new();
@@ -61,7 +61,7 @@ internal sealed partial class OutsideMemory(
     public SharedValues<string, StrongBox<int>> UploadsByConnection { get; } = new(static () => new());
 
     /// <summary>Returns what the forwarded calls of a method hold.</summary>
-    public MethodMemory GetForwarded(RpcMethod method) => _forwardedMethods.GetValue(method, static _ => new(connections: 2));
+    public MethodMemory GetForwarded(RpcMethod method) => _forwardedMethods.GetValue(method, static _ => new());
 
     /// <summary>Runs a conversion that may need much memory, once few enough others are running.</summary>
     /// <remarks>It gets its own thread. The array pool keeps a buffer of each size for as long as a thread lives.</remarks>

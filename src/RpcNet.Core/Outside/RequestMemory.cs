@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using RpcNet.Framing;
 using RpcNet.Memory;
@@ -19,10 +18,6 @@ internal sealed class RequestMemory : IDisposable
     private const int ForwardedStreamBytes = 12 << 10;
 
     private readonly IPAddress _address;
-
-    [SuppressMessage("Usage", "CA2213", Justification = "The other requests of the address share it.")]
-    private readonly MemoryAccount _caller;
-    private readonly MethodMemory _method;
     private UnreadUpload? _upload;
     private long _argumentBytes;
     private long _downloadBytes;
@@ -33,9 +28,7 @@ internal sealed class RequestMemory : IDisposable
         Shared = shared;
         Connection = connection;
         _address = address ?? IPAddress.None;
-        _method = method;
-        _caller = shared.Callers.Acquire(_address);
-        Call.Open(_caller).SetMethod(method);
+        Call.Open(shared.Callers.Acquire(_address)).SetMethod(method);
         Call.Add(CallMemory.StreamCallBytes);
     }
 
@@ -51,29 +44,19 @@ internal sealed class RequestMemory : IDisposable
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local } && fault.GetBaseException().IsOutOfMemory();
 
     /// <summary>Returns why a call can't be forwarded, or null. The dispatcher decides that for a local call.</summary>
-    public ValueTask<RpcFaultException?> EnterAsync(RpcMethodKind kind, CancellationToken cancellationToken)
+    public RpcFaultException? EnterForwarding(RpcMethodKind kind)
     {
-        Call.Add(kind switch
-        {
-            RpcMethodKind.Unary => 0,
-            RpcMethodKind.ServerStreaming => ForwardedStreamBytes,
-
-            // The web server buffers the input while the call waits to start.
-            _ => ForwardedStreamBytes + OutsideMemory.SmallBytes,
-        });
-        return Shared.Gate.EnterAsync(Call, isStream: kind != RpcMethodKind.Unary, cancellationToken);
+        Call.Add(kind == RpcMethodKind.Unary ? 0 : ForwardedStreamBytes);
+        return Shared.Gate.FindRefusal(Call);
     }
 
     /// <summary>Decides on a large request, each time that it's about to grow. Many are admitted before any of them has a body.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other calls have the memory.</exception>
     public void ThrowIfNoRoom()
     {
-        // Callers behind a proxy share an address. Large requests leave a quarter of the budget, so that their small calls still pass.
+        // Callers behind a proxy share an address. Large requests leave an eighth of the budget, so that their small calls still pass.
         var budget = Call.Budget;
-        var own = Call.Bytes;
-        var isLight = budget.IsLight(Math.Min(_caller.Bytes, _method.Bytes) - own);
-        var hasRoom = isLight ? Call.IsAdmissible : budget.Used - own < budget.Limit / 4 * 3;
-        if (!hasRoom)
+        if (budget.Used - Call.Bytes >= budget.Limit / 8 * 7 && !Call.IsLight())
         {
             throw Shared.Refuse("other calls hold most of the memory budget");
         }
@@ -93,8 +76,9 @@ internal sealed class RequestMemory : IDisposable
     public void ReleaseArguments() => Call.Set(ref _argumentBytes, 0);
 
     /// <summary>Counts a streamed body until the request ends. Called at most once.</summary>
-    /// <inheritdoc cref="UnreadUpload(RequestMemory, long?, bool)"/>
-    public UnreadUpload BeginUpload(long? length, bool isLarge) => _upload = new UnreadUpload(this, length, isLarge);
+    /// <inheritdoc cref="UnreadUpload(RequestMemory, long?, bool, long)"/>
+    public UnreadUpload BeginUpload(long? length, bool isLarge, long bufferBytes = OutsideMemory.WaitingBytes) =>
+        _upload = new UnreadUpload(this, length, isLarge, bufferBytes);
 
     /// <summary>Call it before a response or an item is held. A stream can always go on with items of a size that it has had.</summary>
     /// <inheritdoc cref="ThrowIfExhausted"/>
@@ -102,17 +86,17 @@ internal sealed class RequestMemory : IDisposable
     {
         if (bytes > _largestOutput)
         {
-            ThrowIfExhausted();
+            ThrowIfExhausted(bytes);
             _largestOutput = bytes;
         }
     }
 
     /// <exception cref="RpcFaultException">ResourceExhausted: the process would soon run out of memory.</exception>
-    public void ThrowIfExhausted()
+    public void ThrowIfExhausted(long neededBytes = 0)
     {
         try
         {
-            Call.ThrowIfExhausted();
+            Call.ThrowIfExhausted(neededBytes);
         }
         catch (MemoryExhaustedException e)
         {
@@ -121,7 +105,7 @@ internal sealed class RequestMemory : IDisposable
     }
 
     /// <summary>Counts the web server's buffer from now on. A download only blocks when the socket has taken megabytes.</summary>
-    /// <param name="otherBytes">What else the download holds, or will soon hold.</param>
+    /// <param name="otherBytes">What else the download holds.</param>
     public void HoldDownload(long otherBytes) => Call.Set(ref _downloadBytes, (2 * ResponseBufferBytes) + otherBytes);
 
     /// <summary>Waits for a write to the web server, and counts the web server's buffer while the write is blocked.</summary>

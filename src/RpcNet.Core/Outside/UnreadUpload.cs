@@ -13,14 +13,17 @@ internal sealed class UnreadUpload
     /// <summary>The number of uploads on the connection. In HTTP/2, they share one window.</summary>
     private readonly StrongBox<int> _uploads;
     private readonly long _length;
+    private readonly long _bufferBytes;
     private bool _isLarge;
     private long _read;
     private long _counted;
 
     /// <param name="length">The announced length of the body.</param>
     /// <param name="isLarge">Whether to expect much data. Otherwise the upload counts only when it has brought much data.</param>
-    public UnreadUpload(RequestMemory request, long? length, bool isLarge)
+    /// <param name="bufferBytes">What the web server reads ahead on the connection.</param>
+    public UnreadUpload(RequestMemory request, long? length, bool isLarge, long bufferBytes)
     {
+        _bufferBytes = bufferBytes;
         _request = request;
         _length = length ?? long.MaxValue;
         _isLarge = isLarge;
@@ -43,13 +46,8 @@ internal sealed class UnreadUpload
 
         if (_isLarge)
         {
-            var share = OutsideMemory.WaitingBytes / Math.Max(1, Volatile.Read(ref _uploads.Value));
+            var share = _bufferBytes / Math.Max(1, Volatile.Read(ref _uploads.Value));
             _request.Call.Set(ref _counted, Math.Clamp(_length - _read, 0, share));
-        }
-
-        if (bytes > 0)
-        {
-            _request.Call.OnItem(bytes);
         }
     }
 

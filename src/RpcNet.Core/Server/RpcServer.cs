@@ -49,7 +49,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         UnimplementedLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, options.Memory.Limit / 2), _time, _logger);
+        Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, options.Memory.LargestLimit / 2), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
         MemoryMetrics.Add(options.Memory);
         LoadMetrics.Add(Dispatcher.Admission, [.. services.Methods]);
@@ -101,6 +101,8 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     /// <summary>Memory in use by the queues of all lanes.</summary>
     internal long LaneBufferBytes => _connections.Values.Sum(static c => c.LaneBufferBytes);
+
+    internal IEnumerable<ServerConnection> OpenConnections => _connections.Values;
 
     internal Dispatcher Dispatcher { get; }
 

@@ -1,3 +1,5 @@
+using RpcNet.Memory;
+
 namespace RpcNet.Transports;
 
 /// <summary>
@@ -5,11 +7,8 @@ namespace RpcNet.Transports;
 /// still receive before the application reads them. It is at least <see cref="Share"/>, so that unread streams never block another one. What
 /// exceeds the share is borrowed from the connection's window, as far as the memory budget permits. The caller synchronizes.
 /// </summary>
-internal sealed class ReceiveBudget(TransportConnectionOptions options)
+internal sealed class ReceiveBudget(TransportConnectionOptions options, MemoryAccount connection)
 {
-    /// <summary>A stream that takes longer between two renewals isn't held up by its window, even on a long path.</summary>
-    private static readonly TimeSpan SlowRenewal = TimeSpan.FromMilliseconds(500);
-
     private readonly int _streamWindow = options.StreamReceiveWindow;
     private long _free = options.ConnectionReceiveWindow;
     private long _counted;
@@ -22,17 +21,16 @@ internal sealed class ReceiveBudget(TransportConnectionOptions options)
     /// <param name="allowance">The stream's allowance.</param>
     /// <param name="read">The number of bytes read.</param>
     /// <param name="window">The window that the stream could use. Beyond the configured one, streams get no more than half of what's free.</param>
-    /// <param name="elapsed">The time since the stream's last renewal, or since its start.</param>
     /// <param name="counts">False for a stream that RpcNet reads itself, whose window stays empty.</param>
     /// <returns>The number of bytes by which to extend the peer's limit.</returns>
-    public int Renew(ref int allowance, int read, int window = 0, TimeSpan elapsed = default, bool counts = true)
+    public int Renew(ref int allowance, int read, int window = 0, bool counts = true)
     {
         var left = allowance - read;
         var room = _free + Borrowed(allowance);
         var wanted = Math.Min(Math.Max(_streamWindow, Math.Min(window, room / 2)), Share + room);
-        if (counts || options.Memory.IsTight)
+        if (counts)
         {
-            wanted = Math.Min(wanted, Share + options.Memory.FindWindowRoom(Borrowed(allowance), isSlow: elapsed > SlowRenewal));
+            wanted = Math.Min(wanted, FindAffordable(allowance, read));
         }
 
         var renewed = Math.Max(left, (int)wanted);
@@ -55,6 +53,20 @@ internal sealed class ReceiveBudget(TransportConnectionOptions options)
         options.Memory.AddWindows(-_counted);
         _counted = 0;
         _isClosed = true;
+    }
+
+    /// <summary>Returns the largest allowance that the memory budget permits. An allowance can't be taken back.</summary>
+    private long FindAffordable(int allowance, int read)
+    {
+        var budget = options.Memory;
+        if (budget.IsFull() && !connection.IsLight)
+        {
+            return Share;
+        }
+
+        // Idle streams can use up what is given on trust. A stream that is being read still doubles in each round trip.
+        var onTrust = (budget.Limit / 4) - budget.Windows;
+        return Math.Max(Share, (long)allowance + Math.Max(read, onTrust / 2));
     }
 
     private void Change(ref int allowance, int changed, bool counts)

@@ -2,7 +2,7 @@ using RpcNet.Memory;
 
 namespace RpcNet.Transports;
 
-/// <summary>When and how an engine gives up one direction of a stream for lack of memory. The connection goes on.</summary>
+/// <summary>What an engine does with a stream when memory is short. The connection goes on.</summary>
 internal static class StreamMemory
 {
     /// <summary>LIMIT_EXCEEDED of rpcnet/1, which a client reports as ResourceExhausted.</summary>
@@ -14,6 +14,11 @@ internal static class StreamMemory
     /// <summary>A lane or a relay carries many calls. Its reader only falls this far behind if a peer has stopped reading.</summary>
     private const int SparedSharedBytes = 256 << 10;
 
+    /// <summary>The first window of a stream.</summary>
+    private const int FirstFlightBytes = 64 << 10;
+
+    private const int SmallestSendBuffer = 16 << 10;
+
     /// <inheritdoc cref="BufferPool.UsesSpares"/>
     public static bool UsesSpares => BufferPool.UsesSpares;
 
@@ -24,17 +29,26 @@ internal static class StreamMemory
     public static bool IsDroppedByPeer(TransportException e) =>
         e is { Error: TransportError.StreamAborted, ApplicationErrorCode: ErrorCode };
 
-    /// <summary>Whether a stream with this much unread data must fail. A window that was granted can't be taken back.</summary>
-    /// <param name="readsInline">See <see cref="ITransportStream.AllowInlineReads"/>.</param>
-    public static bool MustDrop(MemoryBudget budget, long unread, bool isBidirectional, bool readsInline)
+    /// <summary>Returns the size that a stream's send buffer may have now.</summary>
+    /// <param name="inFlight">What the buffer keeps for the peer's acknowledgement. It may double, so the speed doesn't suffer.</param>
+    public static long LimitSendBuffer(MemoryAccount connection, long size, long inFlight)
     {
-        if (readsInline)
+        if (!connection.Budget.IsTight)
         {
-            return unread > SparedSharedBytes && budget.IsExhausted(unread);
+            return size;
         }
 
+        var mustShrink = connection.Budget.IsExhausted() && !connection.IsLight;
+        return Math.Min(size, mustShrink ? SmallestSendBuffer : FirstFlightBytes + (2 * inFlight));
+    }
+
+    /// <summary>Whether a stream with this much unread data must fail. A window that was granted can't be taken back.</summary>
+    /// <param name="readsInline">See <see cref="ITransportStream.AllowInlineReads"/>.</param>
+    public static bool MustDrop(MemoryAccount connection, long unread, bool isBidirectional, bool readsInline)
+    {
         // RpcNet reads the other unidirectional streams at once.
-        return isBidirectional && unread > SparedCallBytes && budget.IsExhausted(unread);
+        var holdsMuch = readsInline ? unread > SparedSharedBytes : isBidirectional && unread > SparedCallBytes;
+        return holdsMuch && connection.Budget.IsExhausted(unread) && !connection.IsLight;
     }
 
     /// <param name="cause">Null after <see cref="MustDrop"/>.</param>

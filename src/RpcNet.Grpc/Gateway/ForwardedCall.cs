@@ -84,9 +84,7 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
                 memory.HoldDownload(message.Length);
             }
 
-            var writing = memory.WaitForWriteAsync(output.WriteAsync(ToArray(message)), message.Length);
-            memory.Call.OnItem(message);
-            await writing.ConfigureAwait(false);
+            await memory.WaitForWriteAsync(output.WriteAsync(ToArray(message)), message.Length).ConfigureAwait(false);
         }
     }
 

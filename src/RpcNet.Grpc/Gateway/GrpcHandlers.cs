@@ -123,14 +123,14 @@ internal sealed class GrpcHandlers
 
     private static ServerServiceDefinition DefineForwarding()
     {
-        UnaryServerMethod<byte[], byte[]> unary = static async (request, context) =>
-            await (await StartAsync(context, request).ConfigureAwait(false)).UnaryAsync(request).ConfigureAwait(false);
-        ServerStreamingServerMethod<byte[], byte[]> download = static async (request, output, context) =>
-            await (await StartAsync(context, request).ConfigureAwait(false)).ServerStreamingAsync(request, output).ConfigureAwait(false);
-        ClientStreamingServerMethod<byte[], byte[]> upload = static async (input, context) =>
-            await (await StartAsync(context, []).ConfigureAwait(false)).ClientStreamingAsync(input).ConfigureAwait(false);
-        DuplexStreamingServerMethod<byte[], byte[]> duplex = static async (input, output, context) =>
-            await (await StartAsync(context, []).ConfigureAwait(false)).DuplexAsync(input, output).ConfigureAwait(false);
+        UnaryServerMethod<byte[], byte[]> unary = static (request, context) =>
+            Start(context, request).UnaryAsync(request);
+        ServerStreamingServerMethod<byte[], byte[]> download = static (request, output, context) =>
+            Start(context, request).ServerStreamingAsync(request, output);
+        ClientStreamingServerMethod<byte[], byte[]> upload = static (input, context) =>
+            Start(context, []).ClientStreamingAsync(input);
+        DuplexStreamingServerMethod<byte[], byte[]> duplex = static (input, output, context) =>
+            Start(context, []).DuplexAsync(input, output);
         DuplexStreamingServerMethod<byte[], byte[]> refuse = static (_, _, context) => throw context.GetHttpContext().Features.Get<RpcException>()!;
         return ServerServiceDefinition.CreateBuilder()
             .AddMethod(Describe(MethodType.Unary, nameof(RpcMethodKind.Unary)), unary)
@@ -144,7 +144,7 @@ internal sealed class GrpcHandlers
     private static Method<byte[], byte[]> Describe(MethodType type, string name) => new(type, Own, name, Bytes, Bytes);
 
     /// <summary>Starts a call if the memory budget admits it.</summary>
-    private static async ValueTask<ForwardedCall> StartAsync(ServerCallContext context, byte[] request)
+    private static ForwardedCall Start(ServerCallContext context, byte[] request)
     {
         var features = context.GetHttpContext().Features;
         var (forwarder, method) = features.Get<Destination>()!;
@@ -158,7 +158,7 @@ internal sealed class GrpcHandlers
             throw GatewayBody.ToOutside(noRoom);
         }
 
-        if (await memory.EnterAsync(method.Kind, context.CancellationToken).ConfigureAwait(false) is { } refusal)
+        if (memory.EnterForwarding(method.Kind) is { } refusal)
         {
             throw GatewayBody.ToOutside(refusal);
         }

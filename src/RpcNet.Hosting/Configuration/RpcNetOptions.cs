@@ -37,10 +37,10 @@ public sealed class RpcNetOptions
     public RpcCompressionAlgorithm Compression { get; set; }
 
     /// <summary>
-    /// The memory that RpcNet can hold for calls, in all servers and clients of this host together. Near it, transfers slow down. At it,
-    /// large calls are refused with ResourceExhausted. Lower it if your own code needs more than a third of the memory.
+    /// The memory that RpcNet can hold for calls, in all servers and clients of this host together. At it, the new calls of callers that
+    /// hold much are refused, and their clients send them again later.
     /// </summary>
-    /// <value>4,194,304 … 1,099,511,627,776; default: a quarter of the memory that .NET allows the heap.</value>
+    /// <value>4,194,304 … 1,099,511,627,776; default: follows the memory that the application leaves free.</value>
     [AllowedRange(4L << 20, 1L << 40)]
     public long? MemoryBudgetBytes { get; set; }
 

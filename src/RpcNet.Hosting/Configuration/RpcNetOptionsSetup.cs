@@ -22,7 +22,7 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
     public SettingOrigins Origins { get; } = new(registration.Section as IConfigurationRoot ?? services.GetService<IConfiguration>());
 
     /// <summary>Logs the keys that have no effect, and the values that may not mean what was intended.</summary>
-    public void LogWarnings(ILogger logger)
+    public void LogWarnings(ILogger logger, RpcNetOptions options)
     {
         var all = InspectAll().ToList();
         if (all.SelectMany(static inspected => inspected.Former?.Ignored ?? []).ToList() is [_, ..] ignored)
@@ -37,6 +37,14 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
 
         foreach (var warning in all.SelectMany(static inspected => inspected.Warnings))
         {
+            HostingLog.SettingAmbiguous(logger, Origins.Explain(warning));
+        }
+
+        var available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        if (options.MemoryBudgetBytes > available)
+        {
+            var warning = $"{SectionPath}:MemoryBudgetBytes is {options.MemoryBudgetBytes}, but this process can use only {available} bytes, "
+                + "so the budget can't protect it. Lower the value, or remove it.";
             HostingLog.SettingAmbiguous(logger, Origins.Explain(warning));
         }
     }

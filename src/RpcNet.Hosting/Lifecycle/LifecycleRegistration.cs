@@ -73,7 +73,7 @@ internal static class LifecycleRegistration
             DisposeFirst = target => p.GetRequiredService<Disposer>().Target = target,
         };
 
-        p.GetRequiredService<RpcNetOptionsSetup>().LogWarnings(SafeLogger.Create(loggers, HostingLog.Category));
+        p.GetRequiredService<RpcNetOptionsSetup>().LogWarnings(SafeLogger.Create(loggers, HostingLog.Category), parts.Settings.Options);
 
         // The container disposes in the reverse order of creation, so the channels outlive every hosted service.
         _ = p.GetRequiredService<ClientChannels>();

@@ -7,7 +7,7 @@ namespace RpcNet.Testing.InMemory;
 internal sealed partial class InMemoryStream
 {
     /// <summary>The simulated network isn't part of any host's budget.</summary>
-    private static readonly MemoryAccount s_uncounted = new(MemoryBudget.Create(limit: null));
+    private static readonly MemoryAccount s_uncounted = new(MemoryBudget.Create(stated: null));
 
     private readonly ByteQueue _received = new(s_uncounted);
     private long _unreported;

@@ -195,6 +195,11 @@ internal sealed class Farm : IAsyncDisposable
         worker.Before = builder =>
         {
             builder.Configuration["RpcNet:Cluster:Tags:version"] = isCanary ? "2" : "1";
+            if (Options.HasOwnBudgets)
+            {
+                builder.Configuration["RpcNet:MemoryBudgetBytes"] = "64MB";
+            }
+
             builder.Logging.AddProvider(Warnings);
         };
         SlotTests.Limit(Options.Slots, Options.MaxWaiting)(worker);

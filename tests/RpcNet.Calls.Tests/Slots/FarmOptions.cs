@@ -20,6 +20,9 @@ internal sealed record FarmOptions(TargetKind Target, int Workers, int Slots, Ca
     /// <summary>From a caller to a worker and back, including an agent's hub.</summary>
     public int RoundTrip { get; init; } = 4;
 
+    /// <summary>Whether the workers don't share the memory budget of the test's process.</summary>
+    public bool HasOwnBudgets { get; init; }
+
     public int Seed { get; init; } = 1;
 
     public int TotalSlots => Workers * Slots;

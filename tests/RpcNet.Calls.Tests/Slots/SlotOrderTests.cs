@@ -1,5 +1,6 @@
 using RpcNet.Calls.Tests.Deployments;
 using RpcNet.Calls.Tests.Support;
+using RpcNet.Server;
 
 namespace RpcNet.Calls.Tests.Slots;
 
@@ -41,6 +42,42 @@ public sealed class SlotOrderTests
 
         static bool IsBehind(Arrival call, Arrival other) =>
             call.Process == other.Process && call.At - other.At > (call.Job.Kind == other.Job.Kind ? 0 : 300);
+    }
+
+    [Theory]
+    [InlineData(TargetKind.Cluster, null)]
+    [TierData(Tier.Sweep, TargetKind.Address, JobKind.Write)]
+    [TierData(Tier.Sweep, TargetKind.Address, JobKind.Upload)]
+    [TierData(Tier.Sweep, TargetKind.Agents, null)]
+    public async Task Calls_ThatAreRefusedForMemory_KeepTheirPlaces(TargetKind target, JobKind? kind)
+    {
+        await using var farm = await Farm.StartAsync(FarmOptions.For(target, 1, 1) with { HasOwnBudgets = true });
+        var calls = farm.PlanMany(20, 300, kind, interval: 10).ConvertAll(static c => c with { Patience = 60_000 });
+        var server = farm.Workers[0].Get<RpcServer>();
+        var running = farm.SendAsync(calls);
+        await farm.AdvanceToAsync(1000);
+
+        SetShortage(1L << 40);
+        await farm.AdvanceToAsync(6000);
+        SetShortage(-1L << 40);
+
+        Outcome.AssertAnswered(await farm.FinishAsync(running));
+        Assert.DoesNotContain(farm.Starts, static start => start.At is > 1100 and < 6000);
+        Assert.All(farm.Starts.GroupBy(static s => s.Job.Kind), line => Assert.Equal(line.OrderBy(static s => s.Job.Id), line));
+        await farm.AssertInvariantsAsync();
+
+        void SetShortage(long bytes)
+        {
+            foreach (var method in server.Services.Methods)
+            {
+                method.Memory.Add(bytes);
+            }
+
+            foreach (var connection in server.OpenConnections)
+            {
+                connection.Memory.Add(bytes);
+            }
+        }
     }
 
     [Theory]

@@ -7,6 +7,10 @@ public interface IDepot
 {
     ValueTask<int> PingAsync();
 
+    ValueTask<byte[]> EchoAsync(byte[] data);
+
+    IAsyncEnumerable<byte[]> EchoItemsAsync(IAsyncEnumerable<byte[]> items);
+
     ValueTask<bool> PutAsync(byte[] data, CancellationToken cancellationToken);
 
     ValueTask<bool> PutItemsAsync(IAsyncEnumerable<byte[]> items, CancellationToken cancellationToken);
@@ -47,6 +51,10 @@ public sealed class Depot : IDepot
     };
 
     public ValueTask<int> PingAsync() => new(1);
+
+    public ValueTask<byte[]> EchoAsync(byte[] data) => new(data);
+
+    public IAsyncEnumerable<byte[]> EchoItemsAsync(IAsyncEnumerable<byte[]> items) => items;
 
     public async ValueTask<bool> PutAsync(byte[] data, CancellationToken cancellationToken)
     {

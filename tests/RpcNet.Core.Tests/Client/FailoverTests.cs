@@ -11,6 +11,7 @@ public sealed class FailoverTests
 {
     private static readonly RpcFaultException Busy = Fault(ResourceExhausted);
     private static readonly RpcFaultException NoMemory = Fault(ResourceExhausted, origin: FaultOrigin.Backpressure);
+    private static readonly RpcFaultException FullBudget = NoMemory.Restate(Faults.FullBudget, mayHaveExecuted: false);
     private static readonly RpcFaultException NoSlot = new(ResourceExhausted, "Wait.") { MayHaveExecuted = false, SlotTicket = -1 };
     private static readonly RpcFaultException Lost = Faults.Unavailable("Lost.", mayHaveExecuted: true);
 
@@ -22,7 +23,7 @@ public sealed class FailoverTests
         ["The server doesn't know the method"] = [Failing(Fault(Unimplemented))],
         ["The server's [slots]"] = [Failing(NoSlot)],
         ["A limit refused"] = [Failing(Busy)],
-        ["The server has no memory"] = [Failing(NoMemory)],
+        ["The server has no memory"] = [Failing(NoMemory), Failing(FullBudget)],
         ["The service [refused"] = [Failing(Busy)],
         ["The connection was lost"] = [Failing(Lost)],
         ["The service answered with the status"] = [Failing(Fault(Unavailable, hasRun: true))],
@@ -65,10 +66,12 @@ public sealed class FailoverTests
             (new(Failing(Busy)) { IsIdempotent = true, Budget = 0 }, "ResourceExhausted", 1, 1),
             (new(Failing(Busy)), "ResourceExhausted", 1, 1),
         ],
-        ["is a large request"] =
+        ["found no memory"] =
         [
             (new(Failing(NoMemory, until: 20_000)), "a", 20_000, 21_201),
             (new(Failing(NoMemory)), "DeadlineExceeded", 30_000, 30_000),
+            (new(Failing(FullBudget, until: 20_000)) { Budget = 0 }, "a", 20_000, 21_201),
+            (new(Failing(FullBudget)), "ResourceExhausted", 27_600, 29_999),
         ],
         ["wasn't taken by any server"] =
         [

@@ -24,7 +24,7 @@ internal sealed class MirrorFixture : IAsyncDisposable
         Server = new(new RpcServiceMap().AddService<IMirror>(Service), new() { Memory = Budget, Compression = _compression }, Log);
     }
 
-    public MemoryBudget Budget { get; } = MemoryBudget.Create(limit: 1L << 30);
+    public MemoryBudget Budget { get; } = MemoryBudget.Create(stated: 1L << 30);
 
     public Mirror Service { get; } = new();
 

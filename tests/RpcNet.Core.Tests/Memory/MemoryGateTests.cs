@@ -17,7 +17,7 @@ public sealed class MemoryGateTests
 
     public MemoryGateTests()
     {
-        _budget = new MemoryBudget(48 * MiB, heapLimit: 192 * MiB, () => _heap);
+        _budget = new MemoryBudget(48 * MiB, new HeapRoom(192 * MiB, () => _heap));
         _caller = new MemoryAccount(_budget);
         _gate = new MemoryGate(_time, NullLogger.Instance);
     }
@@ -32,16 +32,30 @@ public sealed class MemoryGateTests
 
         Assert.False(_gate.FindRefusal(Open())!.MayHaveExecuted);
         Assert.Null(_gate.FindRefusal(Open(method: new())));
-        Assert.Null(_gate.FindRefusal(Open(4 * MiB, caller: new(_budget))));
+        Assert.Null(_gate.FindRefusal(Open(MiB / 2, caller: new(_budget))));
     }
 
     [Fact]
-    public void Calls_OfManyLightCallers_StopAtTheReserve()
+    public void LargeCalls_OfManyCallers_StopBeforeTheLastLevel()
     {
         var admitted = Enumerable.Range(0, 1000).TakeWhile(_ => _gate.FindRefusal(Open(MiB, caller: new(_budget))) is null).Count();
 
-        Assert.Equal(60, admitted);
-        Assert.Null(_gate.FindRefusal(Open(method: new())));
+        Assert.Equal(52, admitted);
+    }
+
+    [Theory]
+    [InlineData(49)]
+    [InlineData(61)]
+    [InlineData(500)]
+    public void Caller_ThatHoldsLittle_IsServedAtEveryLevel(int counted)
+    {
+        _heap = 190 * MiB;
+        Open(counted * MiB);
+        var call = Open(caller: new(_budget));
+
+        Assert.Null(_gate.FindRefusal(call, arrivingBytes: 50_000));
+        call.ThrowIfExhausted(neededBytes: 50_000);
+        Assert.NotNull(_gate.FindRefusal(call, arrivingBytes: 4 * MiB));
     }
 
     [Fact]
@@ -55,61 +69,65 @@ public sealed class MemoryGateTests
     }
 
     [Theory]
-    [InlineData(71, 190, false)]
-    [InlineData(500, 71, false)]
-    [InlineData(73, 72, true)]
+    [InlineData(100, 190, false)]
+    [InlineData(500, 95, false)]
+    [InlineData(101, 96, true)]
     public void RunningCall_FailsOnlyIfTheCountAndTheHeapAgree(int counted, int heap, bool fails)
     {
         Open(counted * MiB);
         _heap = heap * MiB;
 
-        Assert.Equal(fails, Record.Exception(Open().ThrowIfExhausted) is MemoryExhaustedException);
+        Assert.Equal(fails, Record.Exception(() => Open().ThrowIfExhausted()) is MemoryExhaustedException);
         Open(method: new()).ThrowIfExhausted();
     }
 
     [Fact]
-    public async Task Streams_ThatStayQuiet_StartInGroupsAndAreNeverRefused()
+    public async Task Calls_ThatCannotBeSentAgain_WaitForRoomInBoundedNumber()
     {
-        var entries = Enumerable.Range(0, 2000).Select(_ => EnterAsync(Open(), isStream: true)).ToList();
-        Assert.InRange(entries.Count(static e => e.IsCompleted), 150, 260);
+        var heavy = Open(60 * MiB);
+        var entries = Enumerable.Range(0, 100).Select(_ => _gate.WaitForRoomAsync(Open(), CancellationToken.None).AsTask()).ToList();
+        Assert.Equal(96, entries.Count(static entry => !entry.IsCompleted));
 
-        _time.Advance(TimeSpan.FromSeconds(3));
+        heavy.Dispose();
+        _time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.All(await Eventually.Soon(Task.WhenAll(entries)), Assert.Null);
-    }
-
-    [Fact]
-    public void Streams_WithSmallItems_DoNotWait()
-    {
-        for (var i = 0; i < 2000; i++)
-        {
-            var call = Open();
-            Assert.True(EnterAsync(call, isStream: true).IsCompleted);
-            call.OnItem("token");
-        }
+        Assert.Equal(4, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is not null));
     }
 
     [Theory]
-    [InlineData(true, 23)]
-    [InlineData(false, 100)]
-    public async Task UnaryCalls_AfterALargeResponse_StartInGroupsAndAreRefusedOnlyAfterAnother(bool isNextLarge, int admitted)
+    [InlineData(192, 0, 84)]
+    [InlineData(384, 0, 228)]
+    [InlineData(384, 200, 78)]
+    [InlineData(384, 320, 24)]
+    [InlineData(384, 900, 9)]
+    public void DefaultBudget_FollowsWhatTheApplicationLeaves(int heap, int cache, int limit)
     {
-        using (var first = Open())
+        var budget = new MemoryBudget(stated: null, new HeapRoom((long)heap * MiB, static () => 0));
+        var largest = budget.Limit;
+        budget.Add(5 * MiB);
+        budget.Add(7 * MiB, isNative: true);
+
+        budget.OnCollected((cache + 5L) * MiB);
+        Assert.Equal(largest, budget.Limit);
+        budget.OnCollected((cache + 5L) * MiB);
+        Assert.Equal(limit * MiB, budget.Limit);
+        budget.OnCollected(5 * MiB);
+        Assert.Equal(largest, budget.Limit);
+    }
+
+    [Fact]
+    public async Task DefaultBudget_AfterFullCollections_HasSeenTheLiveData()
+    {
+        var budget = MemoryBudget.Create(stated: null);
+        var cache = new byte[8 * MiB];
+
+        await Eventually.True(() =>
         {
-            await EnterAsync(first, isStream: false);
-            first.Add(4 * MiB);
-        }
+            GC.Collect();
+            return budget.Limit <= budget.LargestLimit - (3 * MiB);
+        });
 
-        var calls = Enumerable.Range(0, 100).Select(_ => Open()).ToList();
-        var entries = calls.ConvertAll(c => EnterAsync(c, isStream: false));
-        Assert.Equal(12, entries.Count(static e => e.IsCompleted));
-        calls[1].Add(isNextLarge ? 4 * MiB : 0);
-        _time.Advance(TimeSpan.FromSeconds(3));
-        Assert.Equal(admitted, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is null));
-
-        calls[0].Dispose();
-
-        Assert.All(Enumerable.Range(0, 1000), _ => Assert.True(EnterAsync(Open(), isStream: false).IsCompleted));
+        GC.KeepAlive(cache);
     }
 
     [Fact]
@@ -130,9 +148,6 @@ public sealed class MemoryGateTests
 
         Assert.Equal((0, 0, 0), (_budget.Used, _caller.Bytes, _method.Bytes));
     }
-
-    private Task<RpcFaultException?> EnterAsync(CallMemory call, bool isStream) =>
-        _gate.EnterAsync(call, isStream, CancellationToken.None).AsTask();
 
     private CallMemory Open(long bytes = CallMemory.LaneCallBytes, MemoryAccount? caller = null, MethodMemory? method = null)
     {

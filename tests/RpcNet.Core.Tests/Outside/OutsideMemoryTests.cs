@@ -81,17 +81,17 @@ public sealed class OutsideMemoryTests
     }
 
     [Fact]
-    public void LargeRequests_LeaveAQuarterOfTheBudget_ToSmallOnesAndOtherCallers()
+    public void LargeRequests_LeaveAnEighthOfTheBudget_ToSmallOnesAndOtherCallers()
     {
         using var huge = Open();
         using var large = Open();
         using var small = Open();
         using var ofAnother = Open(IPAddress.IPv6Loopback);
-        huge.HoldArguments(13 << 20);
+        huge.HoldArguments(14_800_000);
 
         Assert.Throws<RpcFaultException>(() => large.HoldArguments(1 << 20));
         small.HoldArguments(1000);
-        ofAnother.HoldArguments(1 << 20);
+        ofAnother.HoldArguments(1 << 19);
     }
 
     [Fact]

@@ -43,6 +43,19 @@ public sealed class TypedSettingsTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public async Task MemoryBudget_AboveTheMemoryOfTheProcess_GetsAWarning(int excess, bool warns)
+    {
+        var stated = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes + excess;
+
+        var host = await StartAsync($"MemoryBudgetBytes={stated}");
+
+        Assert.Equal(stated, host.Services.GetRequiredService<RpcNetSettings>().Memory.Limit);
+        Assert.Equal(warns, _log.Entries.Any(static e => e.Id.Id == 2034 && e.Text.Contains("RpcNet:MemoryBudgetBytes")));
+    }
+
+    [Theory]
     [InlineData("Seeds:0", "Seeds")]
     [InlineData("Seeds", "Seeds:0")]
     public void List_InBothForms_LaterSourceCounts(string earlier, string later)

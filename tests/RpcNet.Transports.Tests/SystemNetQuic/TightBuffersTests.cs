@@ -14,7 +14,7 @@ public sealed class TightBuffersTests : IAsyncDisposable
 {
     private const int Budget = 64 << 20;
     private const int Small = 100;
-    private const int Large = MemoryBudget.TightBufferBytes;
+    private const int Large = 32 << 10;
 
     // The first window of 64 KiB, and what .NET takes out of it before anybody reads.
     private const int MostUnreadInFirstWindow = 192 << 10;
@@ -33,13 +33,13 @@ public sealed class TightBuffersTests : IAsyncDisposable
     [InlineData(true, false, Large, false)]
     [InlineData(true, true, Small, false)]
     [InlineData(true, true, Large, true)]
-    public async Task Write_WaitsForThePeer_OnlyIfItIsLargeAndTheBudgetIsTight(bool isServer, bool isTight, int bytes, bool waits)
+    public async Task Write_WaitsForThePeer_OnlyIfItIsLargeAndTheBudgetIsFull(bool isServer, bool isFull, int bytes, bool waits)
     {
         var (sender, receiver) = await ConnectAsync(isServer);
         var stream = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
         var data = new byte[bytes];
         new Random(1).NextBytes(data);
-        _memory.Add(isTight ? Budget : 0);
+        _memory.Add(isFull ? Budget : 0);
         SetLossRate(1);
 
         var writing = stream.WriteAsync(data, endStream: false).AsTask();
@@ -54,7 +54,7 @@ public sealed class TightBuffersTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task SmallWrite_AfterTheLargeWriteOrTheTightBudgetHasEnded_DoesNotWait(bool staysTight)
+    public async Task SmallWrite_AfterTheLargeWriteOrTheFullBudgetHasEnded_DoesNotWait(bool staysFull)
     {
         var (sender, _) = await ConnectAsync(isServer: false);
         var large = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
@@ -64,7 +64,7 @@ public sealed class TightBuffersTests : IAsyncDisposable
         using var giveUp = new CancellationTokenSource();
         var writing = large.WriteAsync(new byte[Budget / 64], endStream: false, giveUp.Token).AsTask();
 
-        if (staysTight)
+        if (staysFull)
         {
             await giveUp.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.Soon(writing));
@@ -82,12 +82,12 @@ public sealed class TightBuffersTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Window_OfAStreamThatIsReadQuickly_GrowsOnlyWhileTheBudgetIsNotTight(bool isServer)
+    public async Task Window_OfAStreamThatIsReadQuickly_GrowsOnlyWhileTheBudgetIsNotFull(bool isServer)
     {
         var (sender, receiver) = await ConnectAsync(isServer);
         _proxy.SetFaults(new UdpFaults { Delay = TimeSpan.FromMilliseconds(10) });
 
-        // With its own budget tight, the sender counts only bytes that the receiver has acknowledged.
+        // With its own budget full, the sender counts only bytes that the receiver has acknowledged.
         _memory.Add(Budget);
         var sending = Own(await sender.OpenStreamAsync(TransportStreamDirection.Bidirectional));
         await sending.WriteAsync(new byte[1], endStream: false);

@@ -1,74 +1,66 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 
 namespace RpcNet.Memory;
 
-/// <summary>Applies the memory budget to the new calls of a server, a door or a client. Thread-safe.</summary>
+/// <summary>Applies the memory budget to the new calls of a server or a door. Thread-safe.</summary>
 internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
 {
-    /// <summary>A transfer shows its size within a few round trips.</summary>
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
+    /// <summary>A waiting call holds a window of 64 KiB. So all of them hold at most an eighth of the budget.</summary>
+    private const int BudgetPerWaitingCall = 8 * (64 << 10);
 
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>Bounds the harm to streams that stay quiet.</summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly LogLimiter _log = LogLimiter.ForCalls(time);
+    private int _waiting;
 
     /// <summary>Returns why a new call can't start, or null. It runs no user code.</summary>
-    public RpcFaultException? FindRefusal(CallMemory call) => call.IsAdmissible ? null : Refuse(call.Budget);
+    /// <inheritdoc cref="CallMemory.IsAdmissible"/>
+    public RpcFaultException? FindRefusal(CallMemory call, long arrivingBytes = 0) =>
+        call.IsAdmissible(arrivingBytes) ? null : Refuse(call.Budget);
 
-    /// <summary>
-    /// As <see cref="FindRefusal"/>, but a burst of calls that may be large starts in groups. A call holds almost nothing at
-    /// first, so thousands could otherwise be admitted before the first one fills its buffers.
-    /// </summary>
-    public ValueTask<RpcFaultException?> EnterAsync(CallMemory call, bool isStream, CancellationToken cancellationToken)
+    /// <summary>As <see cref="FindRefusal"/>, but it waits for room. That's for a call that its client can't send again.</summary>
+    public async ValueTask<RpcFaultException?> WaitForRoomAsync(CallMemory call, CancellationToken cancellationToken)
     {
-        if (isStream || call.IsOfLargeMethod)
+        if (call.IsAdmissible())
         {
-            return EnterInGroupsAsync(call, isStream, cancellationToken);
+            return null;
         }
 
-        call.Start();
-        return new(FindRefusal(call));
-    }
-
-    private async ValueTask<RpcFaultException?> EnterInGroupsAsync(CallMemory call, bool isStream, CancellationToken cancellationToken)
-    {
-        var arrived = time.GetTimestamp();
-        var largeCalls = call.LargeCallsOfMethod;
-        while (call.IsAdmissible)
+        var refusal = Refuse(call.Budget);
+        try
         {
-            var hasStarted = call.TryStart(round: 1 + (long)(time.GetElapsedTime(startingTimestamp: 0) / Round), isStream);
-            if (hasStarted)
+            if (Interlocked.Increment(ref _waiting) > call.Budget.Limit / BudgetPerWaitingCall)
             {
-                return null;
+                return refusal;
             }
 
-            if (time.GetElapsedTime(arrived) >= LongestWait)
+            while (!call.IsAdmissible())
             {
-                // An old size may delay a call. A refusal needs evidence from this burst.
-                var isStillLarge = call.IsOfLargeMethod && call.LargeCallsOfMethod > largeCalls;
-                return isStillLarge ? Refuse(call.Budget) : null;
+                await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
             }
 
-            await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+            return null;
         }
-
-        return Refuse(call.Budget);
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
     }
 
-    private RpcFaultException Refuse(MemoryBudget budget)
+    /// <summary>Returns the fault that tells a client to send its call later.</summary>
+    public RpcFaultException Refuse(MemoryBudget budget)
     {
         if (_log.ShouldLog(out var suppressed))
         {
             _ = LogAsync(budget.Used, budget.Limit, suppressed);
         }
 
-        return new RpcFaultException(RpcStatusCode.ResourceExhausted, "The server's memory budget is full. Try again later.")
+        return new RpcFaultException(RpcStatusCode.ResourceExhausted, Faults.FullBudget)
         {
             MayHaveExecuted = false,
+            Origin = FaultOrigin.Backpressure,
         };
     }
 

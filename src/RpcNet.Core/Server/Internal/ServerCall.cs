@@ -131,8 +131,11 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)
     {
         Connection.Server.Dispatcher.CountRefusal(method, this, refusal);
-        WriteFault(refusal, FrameFlags.NotExecuted | (refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.SendLater : FrameFlags.None));
+        WriteFault(refusal, FindFlagsOfRefusal(refusal));
     }
+
+    private static FrameFlags FindFlagsOfRefusal(RpcFaultException refusal) =>
+        refusal.Origin == FaultOrigin.Backpressure ? FrameFlags.NotExecuted | FrameFlags.SendLater : FrameFlags.NotExecuted;
 
     private RpcFaultException? GetRefusal(ServerMethod? method, string name, byte codec, out IRpcSerializer? serializer)
     {
@@ -199,7 +202,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             {
                 ReleaseResponse();
                 ReleaseLimits();
-                WriteFault(fault, Progress.IsRefusal(fault, Method.Descriptor) ? FrameFlags.NotExecuted : FrameFlags.None);
+                WriteFault(fault, Progress.IsRefusal(fault, Method.Descriptor) ? FindFlagsOfRefusal(fault) : FrameFlags.None);
             }
 
             await FlushAsync().ConfigureAwait(false);
@@ -391,7 +394,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     /// <summary>Frees the call's memory, or returns the call to its pool.</summary>
     public abstract void Free();
 
-    /// <summary>Returns why there's no memory for the request, or null. Requests can pile up before they reach the dispatcher.</summary>
+    /// <summary>Returns why there's no memory for the request, or null. A lane's requests can pile up before they reach the dispatcher.</summary>
     private RpcFaultException? TryKeepRequest(ServerMethod? method, ReadOnlyMemory<byte> payload)
     {
         if (method is null)
@@ -409,7 +412,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             return Faults.OutOfMemory(atServer: true, e);
         }
 
-        return method.IsBuiltIn ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
+        return method.IsBuiltIn || !isInLane ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
     }
 
     [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]

@@ -15,9 +15,6 @@ namespace RpcNet.Server.Internal;
 /// <summary>One connection of a server, from its control stream to its end.</summary>
 internal sealed partial class ServerConnection : IMeasuredConnection
 {
-    /// <summary>An idle connection takes about 48 KiB. Only a part counts, since the budget is only a part of the heap.</summary>
-    private const int IdleBytes = 16 << 10;
-
     // Small, since every idle connection has them.
     private readonly ConcurrentDictionary<long, ServerLane> _lanes = new(concurrencyLevel: 1, capacity: 3);
     private readonly BackgroundTasks _streams = new();
@@ -128,7 +125,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             PeerStatus.HopsOf(Transport), state => Server.SilentClients.Set(Transport, state == PeerState.Silent), closed.Token);
         try
         {
-            Memory.Add(IdleBytes);
             Track(OpenControlAsync());
             Track(IStreamLossReporter.WatchAsync(Transport, () => AskToReconnect(IStreamLossReporter.Reason)));
             while (true)
@@ -147,7 +143,6 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
-            Memory.Add(-IdleBytes);
             await closed.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
             Server.SilentClients.Set(Transport, isSilent: false);

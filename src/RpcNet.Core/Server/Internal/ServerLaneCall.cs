@@ -121,10 +121,10 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         var isSmall = messageBytes <= Connection.MaxInlineBytes;
         if (isSmall && !Connection.ResponseStreams.ShouldTakeSmallResponse())
         {
-            // A full lane isn't read, but the calls that it has started still answer.
-            if (messageBytes > KeptBytes && !_lane.Writer.HasRoom && Memory.Budget.IsExhausted())
+            // A client that doesn't read still gets the answers of the calls that it has started.
+            if (messageBytes > KeptBytes && _lane.Writer.QueuedBytes > BufferPool.MaxSmallBytes)
             {
-                throw new MemoryExhaustedException();
+                Memory.ThrowIfExhausted(_lane.Writer.QueuedBytes);
             }
 
             ReleaseLimits();
@@ -132,7 +132,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
             return ValueTask.CompletedTask;
         }
 
-        return SendOnStreamAsync(extension.ToArray(), message.Detach(Memory), isSmall);
+        return SendOnStreamAsync(extension.ToArray(), isSmall ? message.Copy(Memory) : message.Detach(Memory), isSmall);
     }
 
     /// <summary>Frees the call's id as well: a client that has received the last frame may use it again.</summary>

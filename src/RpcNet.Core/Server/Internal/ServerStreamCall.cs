@@ -8,6 +8,9 @@ namespace RpcNet.Server.Internal;
 /// <summary>A call with a stream of its own: it streams messages, or its request is large or has avoided the lanes.</summary>
 internal sealed class ServerStreamCall : ServerCall
 {
+    /// <summary>A smaller request fits into the stream's first window, so refusing it unread would save nothing.</summary>
+    private const int LargeRequestBytes = 64 << 10;
+
     private readonly ITransportStream _stream;
     private readonly FrameReader _reader;
     private readonly StreamFrameWriter _writer;
@@ -35,7 +38,9 @@ internal sealed class ServerStreamCall : ServerCall
     public override bool HasCallerLeft => _cancellation.IsCancellationRequested || _stream.WritesClosed.IsFaulted;
 
     /// <summary>An input can be sent only once.</summary>
-    public override bool CanWaitAtClient => base.CanWaitAtClient && (_hasAllItems || _awaitsAcceptance);
+    public override bool CanWaitAtClient => base.CanWaitAtClient && !HasSentInput;
+
+    public override bool HasSentInput => !_hasAllItems && !_awaitsAcceptance;
 
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
 
@@ -61,14 +66,8 @@ internal sealed class ServerStreamCall : ServerCall
         }
         catch (Exception e) when (e is RpcFaultException || e.IsOutOfMemory())
         {
-            if (e is not RpcFaultException refusal)
-            {
-                connection.Server.Dispatcher.LogOutOfMemory(e);
-                refusal = Faults.OutOfMemory(atServer: true, e);
-            }
-
             var refused = new ServerStreamCall(connection, stream, reader, memory);
-            refused.Refuse(refusal);
+            refused.Refuse(e as RpcFaultException ?? RefuseForMemory(connection, e));
             await refused.FlushAsync().ConfigureAwait(false);
             refused.Free();
             return;
@@ -153,9 +152,7 @@ internal sealed class ServerStreamCall : ServerCall
 
             if (frame.Header.Type == FrameType.Item)
             {
-                var item = ReadMessage(marshaller, frame.Payload, frame.Header.Flags, ref _itemBytes);
-                Memory.OnItem(item);
-                yield return item;
+                yield return ReadMessage(marshaller, frame.Payload, frame.Header.Flags, ref _itemBytes);
             }
             else if (frame.Header.Type == FrameType.End)
             {
@@ -307,10 +304,23 @@ internal sealed class ServerStreamCall : ServerCall
 
     private static void ThrowIfNoRoom(ServerConnection connection, FrameReader reader, CallMemory memory)
     {
-        if (reader.FrameBytes > MethodMemory.LargeBytes && connection.Server.Dispatcher.Memory.FindRefusal(memory) is { } refusal)
+        var bytes = reader.FrameBytes;
+        if (bytes > LargeRequestBytes && connection.Server.Dispatcher.Memory.FindRefusal(memory, bytes) is { } refusal)
         {
             throw refusal;
         }
+    }
+
+    /// <summary>A full budget passes, so the client should try again. A failed allocation may fail each time.</summary>
+    private static RpcFaultException RefuseForMemory(ServerConnection connection, Exception cause)
+    {
+        if (cause.GetBaseException() is MemoryExhaustedException)
+        {
+            return connection.Server.Dispatcher.Memory.Refuse(connection.Memory.Budget);
+        }
+
+        connection.Server.Dispatcher.LogOutOfMemory(cause);
+        return Faults.OutOfMemory(atServer: true, cause);
     }
 
     private static RpcFaultException ToInputFault(RpcProtocolException e) =>

@@ -117,18 +117,17 @@ internal sealed class SystemNetQuicStream : ITransportStream
         }
 
         // .NET copies each write to native memory.
-        var largest = (int)_connection.Memory.Budget.LimitBuffer(LargestWrite);
         var length = buffer.Length;
-        var copied = Math.Min(length, largest);
+        var copied = Math.Min(length, LargestWrite);
         _connection.Memory.Add(copied);
         _connection.Buffers?.BeginWrite(length);
         try
         {
-            while (buffer.Length > largest)
+            while (buffer.Length > LargestWrite)
             {
-                _connection.OnWriting(largest);
-                await _native.WriteAsync(buffer[..largest], completeWrites: false, cancellationToken).ConfigureAwait(false);
-                buffer = buffer[largest..];
+                _connection.OnWriting(LargestWrite);
+                await _native.WriteAsync(buffer[..LargestWrite], completeWrites: false, cancellationToken).ConfigureAwait(false);
+                buffer = buffer[LargestWrite..];
             }
 
             _finSent = endStream;
@@ -223,8 +222,10 @@ internal sealed class SystemNetQuicStream : ITransportStream
                 return;
             }
 
+            // Before the estimate counts, or no connection would ever be light.
+            var mustDrop = StreamMemory.MustDrop(_connection.Memory, UnreadBytes, isBidirectional: true, _readsInline);
             _connection.Memory.Set(ref _unread, UnreadBytes);
-            if (!_readsInline && _connection.Memory.Budget.IsExhausted(UnreadBytes))
+            if (mustDrop)
             {
                 _readFailure = StreamMemory.CreateFailure();
                 AbortRead(StreamMemory.ErrorCode);

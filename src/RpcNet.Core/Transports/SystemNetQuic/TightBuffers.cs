@@ -1,9 +1,8 @@
 using System.Runtime.Versioning;
-using RpcNet.Memory;
 
 namespace RpcNet.Transports.SystemNetQuic;
 
-/// <summary>Stops the growth of a connection's buffers in msquic while the budget is tight. The budget can't see them.</summary>
+/// <summary>Stops the growth of a connection's buffers in msquic while memory is short. The budget can't see them.</summary>
 /// <remarks>
 /// <para>
 /// msquic doubles a stream's receive window whenever data is read quickly, and never shrinks it. So windows get a limit.
@@ -20,16 +19,21 @@ namespace RpcNet.Transports.SystemNetQuic;
 internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnectionOptions options)
 {
     private const int TightWindow = 64 << 10;
+    private const int LargeWrite = 32 << 10;
+
+    /// <summary>So many streams keep a connection busy, although each waits for its acknowledgements.</summary>
+    private const int ManyWrites = 16;
 
     private readonly Lock _gate = new();
     private int _largeWrites;
-    private volatile Level _level;
+    private volatile Limits _limits;
 
-    private enum Level
+    [Flags]
+    private enum Limits
     {
-        Free,
-        SmallWindows,
-        SmallWindowsAndNoSendBuffer,
+        None = 0,
+        SmallWindows = 1,
+        NoSendBuffer = 2,
     }
 
     public void BeginWrite(int bytes) => Count(bytes, 1);
@@ -39,33 +43,34 @@ internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnect
     /// <summary>Call it before each read and write. A change waits for msquic's worker thread.</summary>
     public void Update()
     {
-        if (_level == ChooseLevel())
+        if (_limits == ChooseLimits())
         {
             return;
         }
 
         lock (_gate)
         {
-            _level = ChooseLevel();
+            _limits = ChooseLimits();
             parameters.SetBuffers(
-                windowLimit: _level == Level.Free ? NativeOptions.GetConnectionWindow(options) : TightWindow,
-                buffersWrites: _level != Level.SmallWindowsAndNoSendBuffer);
+                windowLimit: _limits.HasFlag(Limits.SmallWindows) ? TightWindow : NativeOptions.GetConnectionWindow(options),
+                buffersWrites: !_limits.HasFlag(Limits.NoSendBuffer));
         }
     }
 
-    private Level ChooseLevel()
+    private Limits ChooseLimits()
     {
-        if (!options.Memory.IsTight)
+        var writes = Volatile.Read(ref _largeWrites);
+        if (options.Memory.IsFull())
         {
-            return Level.Free;
+            return writes > 0 ? Limits.SmallWindows | Limits.NoSendBuffer : Limits.SmallWindows;
         }
 
-        return Volatile.Read(ref _largeWrites) > 0 ? Level.SmallWindowsAndNoSendBuffer : Level.SmallWindows;
+        return options.Memory.IsTight && writes >= ManyWrites ? Limits.NoSendBuffer : Limits.None;
     }
 
     private void Count(int bytes, int change)
     {
-        if (bytes >= MemoryBudget.TightBufferBytes)
+        if (bytes >= LargeWrite)
         {
             Interlocked.Add(ref _largeWrites, change);
         }

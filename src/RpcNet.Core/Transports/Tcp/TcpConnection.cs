@@ -14,9 +14,6 @@ namespace RpcNet.Transports.Tcp;
 /// </summary>
 internal sealed partial class TcpConnection : ITransportConnection
 {
-    /// <summary>What a connection counts as for its buffer of received records, which QUIC connections don't have.</summary>
-    private const int IdleBytes = ReceiveBytes;
-
     /// <summary>How long a connection waits after its end until the peer has received the reason.</summary>
     private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(1);
 
@@ -50,8 +47,8 @@ internal sealed partial class TcpConnection : ITransportConnection
         _isClient = !tls.IsServer;
         Options = options;
         PeerSettings = peerSettings;
-        Budget = new ReceiveBudget(options);
         Memory = new MemoryAccount(options.Memory);
+        Budget = new ReceiveBudget(options, Memory);
         ApplicationProtocol = tls.NegotiatedApplicationProtocol;
         RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
         _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
@@ -96,7 +93,6 @@ internal sealed partial class TcpConnection : ITransportConnection
         // The connection outlives the call that opened it, so it mustn't keep that call's ambient data.
         using (ExecutionContext.SuppressFlow())
         {
-            Memory.Add(IdleBytes);
             Carrier.AllowInlineReads();
             _sending = SendAsync();
             _receiving = Task.Run(ReceiveAsync);

@@ -12,7 +12,6 @@ internal sealed partial class TcpStream
     private int _allowance;
 
     private int _readSinceCredit;
-    private long _renewedAt;
     private long _receiveCredit;
     private long _creditToGrant;
 
@@ -152,7 +151,7 @@ internal sealed partial class TcpStream
     /// <summary>Returns why the stream must fail, or null.</summary>
     private TransportException? Keep(ReadOnlySpan<byte> bytes)
     {
-        if (StreamMemory.MustDrop(_connection.Memory.Budget, _received.Count + bytes.Length, IsBidirectional, _reading.AllowsInline))
+        if (StreamMemory.MustDrop(_connection.Memory, _received.Count + bytes.Length, IsBidirectional, _reading.AllowsInline))
         {
             return StreamMemory.CreateFailure();
         }
@@ -205,9 +204,7 @@ internal sealed partial class TcpStream
         _readSinceCredit += count;
         if (_readSinceCredit >= _allowance / 2)
         {
-            var elapsed = _connection.Time.GetElapsedTime(_renewedAt);
-            _renewedAt = _connection.Time.GetTimestamp();
-            var credit = _connection.Budget.Renew(ref _allowance, _readSinceCredit, elapsed: elapsed, counts: IsBidirectional);
+            var credit = _connection.Budget.Renew(ref _allowance, _readSinceCredit, counts: IsBidirectional);
             _readSinceCredit = 0;
             if (credit > 0)
             {

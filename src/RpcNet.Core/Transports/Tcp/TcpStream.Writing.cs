@@ -205,7 +205,7 @@ internal sealed partial class TcpStream
         }
 
         // With credit, the data leaves soon and needn't be copied twice.
-        var maxBacklog = _connection.Memory.Budget.LimitBuffer(MaxBacklog);
+        var maxBacklog = StreamMemory.LimitSendBuffer(_connection.Memory, MaxBacklog, inFlight: 0);
         ValueTask result;
         if ((_backlog.Count > 0 || buffer.Length > _sendCredit) && _backlog.Count + buffer.Length <= maxBacklog)
         {

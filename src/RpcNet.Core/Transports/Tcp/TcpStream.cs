@@ -17,7 +17,6 @@ internal sealed partial class TcpStream : ITransportStream
         _connection = connection;
         _received = new ByteQueue(connection.Memory);
         _backlog = new ByteQueue(connection.Memory);
-        _renewedAt = connection.Time.GetTimestamp();
         Id = id;
         Direction = StreamIds.DirectionOf(id);
         IsLocal = isLocal;

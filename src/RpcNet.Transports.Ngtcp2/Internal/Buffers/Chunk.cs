@@ -47,10 +47,10 @@ internal sealed class ChunkPool
     private Chunk? _free;
     private int _count;
 
-    /// <param name="sharers">The number of pools that together may keep a sixteenth of the memory budget.</param>
+    /// <param name="sharers">The number of pools that together may keep 1/32 of the memory budget.</param>
     public ChunkPool(int sharers = 1)
     {
-        _retained = Math.Min(2048, Spares + (MemoryBudget.Process.Limit / 16 / sharers / Chunk.Size));
+        _retained = Math.Min(2048, Spares + (MemoryBudget.Process.LargestLimit / 32 / sharers / Chunk.Size));
         try
         {
             for (var i = 0; i < Spares; i++)

@@ -7,20 +7,20 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Buffers;
 /// <param name="budget">The memory budget.</param>
 internal sealed class ChunkAccount(Func<ChunkPool> pool, MemoryBudget budget) : IDisposable
 {
-    private readonly MemoryAccount _memory = new(budget);
+    public MemoryAccount Memory { get; } = new(budget);
 
     public Chunk Rent()
     {
         var chunk = pool().Rent();
-        _memory.Add(Chunk.Size);
+        Memory.Add(Chunk.Size);
         return chunk;
     }
 
     public void Return(Chunk chunk)
     {
-        _memory.Add(-Chunk.Size);
+        Memory.Add(-Chunk.Size);
         pool().Return(chunk);
     }
 
-    public void Dispose() => _memory.Dispose();
+    public void Dispose() => Memory.Dispose();
 }

@@ -45,7 +45,7 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
         LocalIds = new LocalConnectionIds(this, owner);
         PeerIds = new PeerConnectionIds(Native);
         Chunks = new ChunkAccount(() => Loop.Chunks, options.Memory);
-        FlowControl = new FlowControl(shard, Native, options);
+        FlowControl = new FlowControl(shard, Native, options, Chunks.Memory);
         Scheduler = new SendScheduler(shard, Native);
         Streams = new ConnectionStreams(this);
         Sender = new PacketSender(this);

@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -7,7 +8,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// Tells the peer how much it may send: on each stream, on all streams together, and how many streams it may open. The connection's
 /// streams call it as the application reads. I/O thread only, except for <see cref="AddRead"/>.
 /// </summary>
-internal sealed class FlowControl(Shard shard, NativeConnection native, TransportConnectionOptions options)
+internal sealed class FlowControl(Shard shard, NativeConnection native, TransportConnectionOptions options, MemoryAccount memory)
 {
     // The peer learns of it in a few steps for each window, since each step costs a frame.
     private readonly int _step = options.ConnectionReceiveWindow / 8;
@@ -16,7 +17,7 @@ internal sealed class FlowControl(Shard shard, NativeConnection native, Transpor
     private long _read;
 
     /// <summary>The memory for unread data of the bidirectional streams.</summary>
-    public ReceiveBudget Budget { get; } = new(options);
+    public ReceiveBudget Budget { get; } = new(options, memory);
 
     /// <summary>Counts bytes that the application has read, for the next <see cref="ExtendByRead"/>. Any thread.</summary>
     /// <returns>Whether the peer should learn of it now.</returns>

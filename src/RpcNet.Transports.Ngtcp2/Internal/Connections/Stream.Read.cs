@@ -104,11 +104,6 @@ internal sealed partial class Stream
         var streamCredit = 0;
         int unread;
         TransportException? failure = null;
-        if (_firstDataAt == 0)
-        {
-            _firstDataAt = _connection.Loop.Now;
-        }
-
         lock (_gate)
         {
             if (_readEnd is not null)
@@ -217,7 +212,7 @@ internal sealed partial class Stream
     // Returns why the stream must fail, or null.
     private TransportException? Keep(ReadOnlySpan<byte> data)
     {
-        if (StreamMemory.MustDrop(_connection.Options.Memory, _received.Length + data.Length, IsBidirectional, _readsInline))
+        if (StreamMemory.MustDrop(_connection.Chunks.Memory, _received.Length + data.Length, IsBidirectional, _readsInline))
         {
             return StreamMemory.CreateFailure();
         }
@@ -248,10 +243,8 @@ internal sealed partial class Stream
         var credit = read;
         if (IsBidirectional)
         {
-            var nanoseconds = (long)(_connection.Loop.Now - Math.Max(_extendedAt, _firstDataAt));
-            var elapsed = TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
             GrowWindow(read);
-            credit = _connection.FlowControl.Budget.Renew(ref _allowance, read, _window, elapsed);
+            credit = _connection.FlowControl.Budget.Renew(ref _allowance, read, _window);
         }
 
         _creditStep = CreditStep(_allowance);

@@ -24,6 +24,9 @@ internal sealed partial class Stream
     // The part of this stream in SendScheduler's bytes in flight. I/O thread.
     private int _inFlight;
 
+    // The bytes that were unacknowledged before the last acknowledgement.
+    private int _lastFlight;
+
     // What the buffer may hold beyond its size. Changed by the I/O thread.
     private int _borrowed;
 
@@ -215,6 +218,7 @@ internal sealed partial class Stream
         _connection.Scheduler.AddInFlight(-counted);
         lock (_gate)
         {
+            _lastFlight = (int)(_send.Sent - _send.Acknowledged);
             _send.Acknowledge(bytes, _connection.Chunks);
             _finAcknowledged |= bytes == 0;
 
@@ -330,12 +334,14 @@ internal sealed partial class Stream
         }
     }
 
-    private long Space =>
-        _connection.Options.Memory.LimitBuffer(_connection.Loop.Options.StreamSendBufferSize + _borrowed) - _send.Buffered;
+    private long Space => FindSendBufferSize() - _send.Buffered;
 
     // An empty buffer gets no further acknowledgement, so it must be refilled even if the budget changes meanwhile.
     private bool HasRoomToRefill => _send.Buffered == 0
-        || Space >= Math.Min(_writeRest.Length, _connection.Options.Memory.LimitBuffer(_connection.Loop.Options.StreamSendBufferSize) / 4);
+        || Space >= Math.Min(_writeRest.Length, Math.Min(FindSendBufferSize(), _connection.Loop.Options.StreamSendBufferSize) / 4);
+
+    private long FindSendBufferSize() =>
+        StreamMemory.LimitSendBuffer(_connection.Chunks.Memory, _connection.Loop.Options.StreamSendBufferSize + _borrowed, _lastFlight);
 
     // Copies as much as fits. Returns whether the write is complete. After a failure, the caller aborts the write side.
     private bool TakeBytes(out TransportException? failure)

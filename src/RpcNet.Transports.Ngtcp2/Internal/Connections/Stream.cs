@@ -27,7 +27,6 @@ internal sealed partial class Stream : ITransportStream, ICompletion
     // How much the peer may send before it's read. It grows on long paths. I/O thread.
     private int _window;
     private ulong _extendedAt;
-    private ulong _firstDataAt;
 
     public Stream(Connection connection, long id, bool bidirectional, bool local)
     {

@@ -337,6 +337,12 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (With(Standing.Busy) is { Count: > 0 } busy)
         {
             var pause = busy.Min(s => _visits[s].Pause) + BackOff.Growing(ShortestPause, _returns, LongestPause, random);
+            if (_faults.MostTelling is { Fault.Message: Faults.FullBudget } refused && now.Remaining < 2 * pause)
+            {
+                // The refusal tells the caller that the call hasn't run. An attempt that ends at the deadline couldn't.
+                return Fail("its deadline is near", refused);
+            }
+
             _returns++;
             Reopen(busy);
             return new Step(StepKind.Pause, "all servers are busy", pause);

@@ -25,7 +25,6 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         call.Prepare(method.GetAffinityKey?.Invoke(request));
         call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
         var items = new CommittingInput(input, call);
-        var counted = call.Channel.Memory.Enter(call.Arguments);
         call.Open.Begin(call.Channel.Telemetry.FindOpenCalls(method));
         try
         {
@@ -36,7 +35,6 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         finally
         {
             call.Open.End();
-            call.Channel.Memory.Leave(counted);
         }
     }
 
@@ -133,7 +131,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         public async ValueTask<bool> OpenAsync(RpcFaultException? lost)
         {
             var outcome = lost is null
-                ? await StartAsync().ConfigureAwait(false)
+                ? await call.RunAsync(ReadFirstAsync).ConfigureAwait(false)
                 : await ResumeAsync(lost).ConfigureAwait(false);
             call.Received = outcome.Received;
             if (outcome.Fault is not null)
@@ -159,20 +157,6 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
 
         private ValueTask DisposeItemsAsync() => Items is null ? default : Items.DisposeAsync();
-
-        /// <summary>The arguments count only until the first item, because a caller can drop a stream without disposing it.</summary>
-        private async ValueTask<RunOutcome<bool>> StartAsync()
-        {
-            var counted = call.Channel.Memory.Enter(call.Arguments);
-            try
-            {
-                return await call.RunAsync(ReadFirstAsync).ConfigureAwait(false);
-            }
-            finally
-            {
-                call.Channel.Memory.Leave(counted);
-            }
-        }
 
         private ValueTask<RunOutcome<bool>> ResumeAsync(RpcFaultException lost)
         {

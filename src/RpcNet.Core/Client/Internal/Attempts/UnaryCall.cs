@@ -22,7 +22,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private ExecutionContext? _context;
     private Exception? _error;
     private Attempt _first;
-    private int _counted;
     private bool _isMeasured;
     private ConfiguredValueTaskAwaitable<TResponse>.ConfiguredValueTaskAwaiter _awaiter;
     private OnceAwaited<TResponse> _completion;
@@ -113,7 +112,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
             Prepare(_method.GetAffinityKey?.Invoke(_request));
             Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
-            _counted = Channel.Memory.Enter(invoker.SharedArguments is null ? Arguments : null);
             Open.Begin(Channel.Telemetry.FindOpenCalls(Method));
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
@@ -228,12 +226,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         Open.End();
         _snapshot.Clear();
         Arguments = null;
-        if (_counted > 0)
-        {
-            Channel.Memory.Leave(_counted);
-            _counted = 0;
-        }
-
         if (_isMeasured)
         {
             _error = error;

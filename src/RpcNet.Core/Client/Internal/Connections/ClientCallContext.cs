@@ -89,7 +89,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
             _turns?.OnArgumentsUsed();
             if (!_hasOwnRequest && Arguments is { HasFailed: false } arguments)
             {
-                TypedRequest = arguments.GetFiltersCopy();
+                TypedRequest = CopyArguments(arguments);
                 _hasOwnRequest = true;
             }
 
@@ -137,20 +137,34 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
         return new RpcFaultException(RpcStatusCode.Internal, error.Message, innerException: error);
     }
 
-    /// <summary>Runs the filters.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    /// <summary>Runs the filters of a call whose response is a stream.</summary>
     public async ValueTask RunAsync(RpcFilterDelegate pipeline)
     {
         try
         {
-            var running = pipeline(this);
-            _turns?.HasWaited = true;
-            await running.ConfigureAwait(false);
+            await Start(pipeline).ConfigureAwait(false);
         }
         finally
         {
             WriteBack(current: null);
         }
+    }
+
+    /// <summary>Runs the filters of a call that has one response, and returns it.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<TResponse> RunForResponseAsync(RpcFilterDelegate pipeline)
+    {
+        try
+        {
+            await Start(pipeline).ConfigureAwait(false);
+        }
+        finally
+        {
+            DeliverMetadata();
+            WriteBack(current: null);
+        }
+
+        return FinalResponse;
     }
 
     /// <summary>Starts an attempt and discards the metadata of earlier ones.</summary>
@@ -195,6 +209,25 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     {
         _sentArguments = TakeArguments();
         return Filters?.TakeOver() is { } resumed ? ResumeAfterAsync(resumed) : default;
+    }
+
+    private ValueTask Start(RpcFilterDelegate pipeline)
+    {
+        var running = pipeline(this);
+        _turns?.HasWaited = true;
+        return running;
+    }
+
+    private TRequest CopyArguments(MessageSnapshot<TRequest> arguments)
+    {
+        try
+        {
+            return arguments.GetFiltersCopy();
+        }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            throw Faults.RequestFailure(Method, e);
+        }
     }
 
     /// <summary>Returns the arguments to send; null for those in <see cref="TypedRequest"/>, as after a stream has resumed.</summary>
@@ -278,7 +311,7 @@ internal sealed class ClientCallContext<TRequest, TResponse> : ClientCallContext
     internal override void OnCallerNeeded(Type service, CallerSource source) => _turns?.OnCallerNeeded(service, source);
 
     /// <summary>Keeps the metadata for the caller as the filters have left it.</summary>
-    public void DeliverMetadata()
+    private void DeliverMetadata()
     {
         _setup.Received?.Metadata = ResponseMetadataOrNull is { Count: > 0 } metadata ? metadata : null;
         _setup.Received?.Trailers = TrailersOrNull is { Count: > 0 } trailers ? trailers : null;

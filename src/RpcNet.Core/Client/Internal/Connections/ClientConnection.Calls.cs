@@ -24,7 +24,7 @@ internal sealed partial class ClientConnection
     {
         response = default;
         tookSlot = false;
-        if (Parameters.NeedsProbe(method))
+        if (Parameters.NeedsProbe(method) || RequestWriter.IsLarge(this, setup))
         {
             response = StreamAttempt.UnaryAsync(this, method, request, serialized: null, setup, cancellationToken);
             return true;

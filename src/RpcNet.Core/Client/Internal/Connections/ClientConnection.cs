@@ -70,8 +70,6 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     public MemoryAccount Memory { get; }
 
-    public StreamAdmission Admission => field ??= new(_time, _logger);
-
     public RpcLimits Limits => _options.Limits;
 
     public PeerSettings Peer => _peer;

@@ -9,6 +9,9 @@ internal abstract class MessageSnapshot
 {
     /// <summary>The length of the serialized message; 0 until it's serialized.</summary>
     public abstract int Bytes { get; }
+
+    /// <summary>Keeps lent bytes out of the pool until a write has ended, which can be after the call.</summary>
+    public abstract void KeepUntil(Task write);
 }
 
 /// <summary>
@@ -21,7 +24,8 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
     /// <summary>The first size of a <see cref="PooledBufferWriter"/>, so that small calls don't visit the pool.</summary>
     private const int KeptBytes = 1024;
 
-    private readonly PooledBufferWriter? _pooled = isReused ? new() : null;
+    private PooledBufferWriter? _pooled = isReused ? new() : null;
+    private Task _writes = Task.CompletedTask;
     private RpcMarshaller<T> _marshaller = null!;
     private T _original = default!;
     private volatile IRpcSerializer? _serializer;
@@ -117,9 +121,41 @@ internal sealed class MessageSnapshot<T>(bool isReused = false) : MessageSnapsho
         return true;
     }
 
+    /// <summary>Returns the bytes without a copy; null if the connection needs another form. <see cref="KeepUntil"/> must follow.</summary>
+    public SerializedMessage? TryLend(RpcMarshaller<T> marshaller, IRpcSerializer serializer, PayloadCompression compression, int maxBytes)
+    {
+        var hasForm = serializer == _serializer && marshaller == _marshaller && compression.LeavesUnchanged(_flags);
+        if (!hasForm || _payload.IsEmpty || _length > maxBytes)
+        {
+            return null;
+        }
+
+        return new SerializedMessage(PooledBufferWriter.Borrow(_payload), Start: 0, _flags);
+    }
+
+    public override void KeepUntil(Task write)
+    {
+        lock (this)
+        {
+            _writes = _writes.IsCompleted ? write : WaitForBothAsync(_writes, write);
+        }
+
+        // Each attempt reports the failure of its own write.
+        static async Task WaitForBothAsync(Task first, Task second)
+        {
+            await Task.WhenAll(first, second).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Lets go of the message, so that the object can take another one.</summary>
     public void Clear()
     {
+        if (_pooled is not null && !_writes.IsCompleted)
+        {
+            _pooled = new();
+        }
+
+        _writes = Task.CompletedTask;
         _pooled?.Reset(KeptBytes);
         _marshaller = null!;
         _original = default!;

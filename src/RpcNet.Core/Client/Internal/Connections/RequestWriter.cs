@@ -32,6 +32,22 @@ internal static class RequestWriter
             : connection.Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
     }
 
+    /// <summary>Whether the request is sure to need a stream.</summary>
+    public static bool IsLarge(ClientConnection connection, in CallSetup setup) =>
+        setup.Arguments?.Bytes > connection.MaxInlineBytes && setup.Slot is not { Mode: SlotMode.Ask };
+
+    /// <summary>Returns the bytes that a large call already has, so that it doesn't hold them twice; null if they don't fit.</summary>
+    public static SerializedMessage? TryBorrow<T>(ClientConnection connection, RpcMethod method, RpcMarshaller<T> marshaller, in CallSetup setup)
+    {
+        if (!IsLarge(connection, setup) || setup.Arguments is not MessageSnapshot<T> snapshot)
+        {
+            return null;
+        }
+
+        var fitted = connection.Parameters.Fit(method, marshaller);
+        return snapshot.TryLend(fitted, connection.SerializerOf(method), connection.Compression, connection.MessageLimit.Bytes);
+    }
+
     /// <exception cref="RpcFaultException">The call must ask for a slot before it sends this many bytes.</exception>
     public static void ThrowIfUninvited(ClientConnection connection, RpcMethod method, in CallSetup setup, int bytes)
     {

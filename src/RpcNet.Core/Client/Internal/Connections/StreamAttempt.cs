@@ -29,15 +29,17 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private bool _disposed;
 
     private StreamAttempt(
-        ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime, CallMemory memory)
+        ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime)
     {
         _connection = connection;
         _stream = stream;
         _method = method;
         _setup = setup;
         _lifetime = lifetime;
-        _memory = memory;
-        _writer = new StreamFrameWriter(stream, connection.Compression, _memory);
+        _memory = new CallMemory().Open(connection.Memory);
+
+        // What the application sends is its own affair.
+        _writer = new StreamFrameWriter(stream, connection.Compression, setup.IsForwarded ? _memory : null);
         _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes) { Memory = _memory };
         _onConnectionEnded = lifetime.EndWith(connection.Ended);
         connection.Streams.Add(this);
@@ -95,23 +97,20 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
 
         var lifetime = new DeadlineScope(method, setup.Deadline, cancellationToken);
-        var memory = new CallMemory().Open(connection.Memory);
         Task<ITransportStream>? opening = null;
         try
         {
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
-            await connection.Admission.EnterAsync(memory, method, setup, either.Token).ConfigureAwait(false);
             opening = connection.Transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
             using var warning = opening.IsCompleted ? null : setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
-            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime, memory);
+            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime);
         }
         catch (Exception e)
         {
             _ = opening?.ContinueWith(
                 static late => late.Exception is null ? late.Result.DisposeAsync().AsTask() : Task.CompletedTask,
                 CancellationToken.None, TaskContinuationOptions.NotOnCanceled, TaskScheduler.Default);
-            memory.Dispose();
             lifetime.Dispose();
             connection.ExitStreamCall();
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
@@ -196,9 +195,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
                 if (frame.Header.Type == FrameType.Item)
                 {
-                    var item = ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
-                    call._memory.OnItem(item);
-                    yield return item;
+                    yield return ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
                 }
                 else if (call.HandleControlFrame(frame))
                 {
@@ -283,6 +280,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private ValueTask SendRequestAsync<TRequest>(
         RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
     {
+        serialized ??= RequestWriter.TryBorrow(_connection, _method, marshaller, _setup);
         using var buffer = serialized is null ? new PooledBufferWriter() : null;
         return WriteRequestAsync(
             serialized ?? Serialize(marshaller, request, buffer!),
@@ -324,6 +322,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         try
         {
             _pending = _writer.FlushAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput), _lifetime.Token).AsTask();
+            _setup.Arguments?.KeepUntil(_pending);
             await _lifetime.Limit(_pending).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or TransportException { Error: not TransportError.StreamAborted })

@@ -10,9 +10,8 @@ internal sealed class FilteredSender(RpcChannelOptions options, Subchannel? serv
 
     public bool IsEmpty => _pipelines.IsEmpty;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public async ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+    public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         CallSetup setup,
@@ -20,17 +19,7 @@ internal sealed class FilteredSender(RpcChannelOptions options, Subchannel? serv
         CancellationToken cancellationToken)
     {
         var context = new ClientCallContext<TRequest, TResponse>(method, request, setup, options.Services, cancellationToken);
-        var pipeline = _pipelines.Get(method, this, static sender => sender.SendFilteredAsync<TRequest, TResponse>);
-        try
-        {
-            await context.RunAsync(pipeline).ConfigureAwait(false);
-        }
-        finally
-        {
-            context.DeliverMetadata();
-        }
-
-        return context.FinalResponse;
+        return context.RunForResponseAsync(_pipelines.Get(method, this, static sender => sender.SendFilteredAsync<TRequest, TResponse>));
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
@@ -81,16 +70,7 @@ internal sealed class FilteredSender(RpcChannelOptions options, Subchannel? serv
                 }
             }
         };
-        try
-        {
-            await context.RunAsync(_pipelines.Compose(terminal)).ConfigureAwait(false);
-        }
-        finally
-        {
-            context.DeliverMetadata();
-        }
-
-        return context.FinalResponse;
+        return await context.RunForResponseAsync(_pipelines.Compose(terminal)).ConfigureAwait(false);
     }
 
     public async IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(

@@ -278,7 +278,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             return default;
         }
 
-        return Memory.EnterAsync(call.Memory, isStream: call.Method.Descriptor.Kind != RpcMethodKind.Unary, call.CancellationToken);
+        return call.HasSentInput ? Memory.WaitForRoomAsync(call.Memory, call.CancellationToken) : new(Memory.FindRefusal(call.Memory));
     }
 
     /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>

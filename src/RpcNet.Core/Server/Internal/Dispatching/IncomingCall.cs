@@ -77,6 +77,9 @@ internal abstract class IncomingCall
     /// <summary>Whether the call can be answered with a ticket.</summary>
     public virtual bool CanWaitAtClient => TakesTicket || SlotMode is not null;
 
+    /// <summary>Whether an RpcNet client has begun to send the call's input, so that it can't send the call again.</summary>
+    public virtual bool HasSentInput => false;
+
     /// <summary>How long the call had waited or run elsewhere before it came here.</summary>
     public TimeSpan AgeAtArrival { get; protected set; }
 
