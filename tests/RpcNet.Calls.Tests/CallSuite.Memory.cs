@@ -48,6 +48,36 @@ public abstract partial class CallSuite
     }
 
     [Fact(Timeout = Limit)]
+    public async Task Memory_Full_LetsAnUploadWithALargeRequestWait()
+    {
+        var budget = CreateBudget(isHeapFull: false);
+        budget.Add(2 * Budget);
+        await ServeAsync(new RpcServerOptions { Memory = budget });
+        var call = Connect().CreateClient<IDepot>().CountAsync(Depot.Data[..200_000], new MemoryStream(new byte[7])).AsTask();
+        await Task.Delay(200);
+
+        Assert.False(call.IsCompleted);
+        budget.Add(-2 * Budget);
+
+        Assert.Equal(200_007, await call);
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task Memory_FullOfHandlersThatCallTheirOwnServer_DoesNotHang()
+    {
+        var budget = CreateBudget(isHeapFull: false);
+        await ServeAsync(new RpcServerOptions { Memory = budget });
+        Depot.Self = Connect(memory: budget).CreateClient<IDepot>();
+        var call = Connect().CreateClient<IDepot>().PassOnAsync(Depot.Data[..200_000]).AsTask();
+        await Eventually.True(() => Depot.Stalled == 1);
+
+        budget.Add(2 * Budget);
+        Depot.Resume();
+
+        Assert.Equal(RpcStatusCode.ResourceExhausted, await call);
+    }
+
+    [Fact(Timeout = Limit)]
     public async Task Memory_FullUntilTheDeadline_FailsAsNotRun()
     {
         var budget = CreateBudget(isHeapFull: false);
@@ -160,5 +190,5 @@ public abstract partial class CallSuite
         Assert.All(await Task.WhenAll(calls), Assert.True);
     }
 
-    private static MemoryBudget CreateBudget(bool isHeapFull) => new(Budget, new HeapRoom(Everything, () => isHeapFull ? Everything / 2 : 0));
+    private static MemoryBudget CreateBudget(bool isHeapFull) => new(Budget, new HeapRoom(Everything, () => isHeapFull ? Everything / 4 * 3 : 0));
 }

@@ -67,7 +67,7 @@ public sealed class ReceiveBudgetTests
     [InlineData(101, 400, 16)]
     public void SendBuffer_UntilTheLastLevel_HasRoomForTwiceWhatIsInFlight(int usedMiB, int inFlightKiB, int expectedKiB)
     {
-        using var connection = new MemoryAccount(new MemoryBudget(48 << 20, new HeapRoom(192 << 20, static () => 100 << 20)));
+        using var connection = new MemoryAccount(new MemoryBudget(48 << 20, new HeapRoom(192 << 20, static () => 120 << 20)));
         connection.Add(usedMiB << 20);
 
         Assert.Equal(expectedKiB << 10, StreamMemory.LimitSendBuffer(connection, 512 << 10, inFlightKiB << 10));

@@ -22,7 +22,8 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
 
     /// <summary>The source of a stream keeps its last item alive. A channel counts that itself.</summary>
     private long _itemBytes;
-    private bool _isForwarded;
+
+    public bool IsForwarded { get; set; }
 
     /// <summary>Called before a stream begins, to add the metadata that the handler has set so far.</summary>
     public Action? OnBeginning { get; set; }
@@ -71,8 +72,6 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
             KeepOutOfCache();
         }
     }
-
-    public void OnForwarding() => _isForwarded = true;
 
     /// <exception cref="RpcSerializationException">The result has no JSON.</exception>
     /// <exception cref="RpcFaultException">ResourceExhausted: there's no memory for it.</exception>
@@ -234,7 +233,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         }
 
         // A channel counts its own chunk.
-        memory.HoldDownload(_isForwarded ? 0 : ChunkSource.ChunkBytes);
+        memory.HoldDownload(IsForwarded ? 0 : ChunkSource.ChunkBytes);
         if (_unsent.Count + bytes.Length >= FlushThreshold)
         {
             return _unsent.FlushAsync(bytes, cancellationToken);
@@ -252,7 +251,7 @@ internal sealed class ResponseSide(HttpContext http, HttpMethodModel model, Requ
         {
             marshaller.Write(MessagePackRpcSerializer.Default, payload, item);
             memory.CheckOutput(payload.Count);
-            memory.Call.Set(ref _itemBytes, _isForwarded ? 0 : payload.Count);
+            memory.Call.Set(ref _itemBytes, IsForwarded ? 0 : payload.Count);
             _unsent.Write("data: "u8);
             model.Forms.Result!.Write(payload.WrittenMemory, _unsent, JsonDialect.Http);
             _unsent.Write("\n\n"u8);

@@ -102,12 +102,12 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
     private async ValueTask ForwardAsync(HttpExchange exchange, HttpMethodModel model, RpcMetadata metadata)
     {
         await exchange.Request.ReceiveAsync(isForwarded: true, exchange.Aborted).ConfigureAwait(false);
-        if (exchange.Memory.EnterForwarding(model.Method.Kind) is { } refusal)
+        if (exchange.Memory.FindRefusal() is { } refusal)
         {
             throw refusal;
         }
 
-        exchange.Response.OnForwarding();
+        exchange.Response.IsForwarded = true;
         Action<RpcMetadata> addHeaders = exchange.Response.AddHeaders;
         var options = new RpcCallOptions
         {

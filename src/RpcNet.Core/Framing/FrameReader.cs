@@ -137,7 +137,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     /// <exception cref="RpcFaultException">ResourceExhausted: too many messages are arriving.</exception>
     public ValueTask WaitForRequestTurnAsync(CancellationToken cancellationToken)
     {
-        Validate(FrameHeader.Read(_buffer.AsSpan(_start)));
+        Validate(NextHeader);
         if (Arrivals is null || FrameBytes <= Math.Max(BufferSize, _end - _start))
         {
             return default;
@@ -242,9 +242,10 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     }
 
     /// <summary>The length of the next frame with its header; 0 until the header has arrived. <see cref="TryRead"/> checks it.</summary>
-    public int FrameBytes => _end - _start < FrameHeader.Size
-        ? 0
-        : FrameHeader.LengthFieldSize + (int)FrameHeader.Read(_buffer.AsSpan(_start)).Length;
+    public int FrameBytes => _end - _start < FrameHeader.Size ? 0 : FrameHeader.LengthFieldSize + (int)NextHeader.Length;
+
+    /// <summary>Valid once the header has arrived.</summary>
+    public FrameHeader NextHeader => FrameHeader.Read(_buffer.AsSpan(_start));
 
     /// <summary>
     /// Makes room for a read. The buffer only grows as bytes arrive, so the length in a header can't make it allocate memory. When 32 KiB of a

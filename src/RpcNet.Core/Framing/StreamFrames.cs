@@ -25,12 +25,8 @@ internal sealed class StreamFrameWriter(
 
     private bool _hasItems;
 
-    public bool ShouldFlush => _buffer.Count >= FlushThreshold;
-
     /// <summary>Memory in use.</summary>
     public int BufferBytes => _buffer.Capacity;
-
-    public bool HasUnsent => _buffer.Count > 0;
 
     public void AppendVarInt(long value) => _buffer.Advance(VarInt.Write(_buffer.GetSpan(VarInt.MaxLength), value));
 
@@ -158,7 +154,7 @@ internal sealed class StreamFrameWriter(
                 else
                 {
                     moving = next.AsTask();
-                    if (HasUnsent)
+                    if (_buffer.Count > 0)
                     {
                         await FlushAsync(endStream: false, cancellationToken).ConfigureAwait(false);
                     }
@@ -192,7 +188,7 @@ internal sealed class StreamFrameWriter(
                     memory?.Set(ref _sourceBytes, ChunkSource.ChunkBytes);
                 }
 
-                if (ShouldFlush)
+                if (_buffer.Count >= FlushThreshold)
                 {
                     // The source keeps the item alive until the next one is requested.
                     var itemBytes = isStream ? 0 : _buffer.Count - before;

@@ -47,7 +47,7 @@ internal sealed class CollectionWatch
             _lastIndex = collection.Index;
 
             // The pool's buffers serve the next calls.
-            budget.OnCollected(collection.PromotedBytes - LargeBuffers.Shared.IdleBytes);
+            budget.OnCollected(collection.PromotedBytes - LargeBuffers.Shared.IdleBytes, isExact: !collection.Concurrent);
         }
     }
 }

@@ -5,43 +5,59 @@ namespace RpcNet.Memory;
 /// <param name="measure">Returns the size of the heap, with its garbage.</param>
 internal sealed class HeapRoom(long limit, Func<long> measure)
 {
-    /// <summary>Code, threads and native libraries take about this much, and a small container has no other room for them.</summary>
-    private const int ReserveBytes = 80 << 20;
+    /// <summary>Code, threads, native libraries and fresh garbage take about this much of a container.</summary>
+    private const int RuntimeBytes = 148 << 20;
+
+    private const int SmallestReserve = 48 << 20;
 
     private long _otherBytes;
     private long _measuredBytes;
-    private long _collectAgainAt;
+    private long _usedAtCollection;
+    private long _sizeAfterCollection;
+    private bool _isCollecting;
 
     public long Bytes => FindRoom(Volatile.Read(ref _otherBytes));
 
     /// <summary>The room in a process that has no data of its own.</summary>
     public long LargestBytes => FindRoom(otherBytes: 0);
 
+    /// <summary>.NET leaves a quarter of a container outside of the heap. A small one needs this much more.</summary>
+    private long MissingBytes => RuntimeBytes - (limit / 3);
+
     /// <summary>Notes how much of the heap is live data that RpcNet doesn't count.</summary>
-    /// <remarks>One measurement can include the messages of the moment, so a rise counts when the next confirms it.</remarks>
-    public void SetOtherBytes(long bytes)
+    /// <param name="usedBytes">What RpcNet counts in the heap.</param>
+    /// <param name="isExact">False for a background collection, which includes passing messages. The next must confirm a rise.</param>
+    public void OnCollected(long liveBytes, long usedBytes, bool isExact)
     {
-        var before = Interlocked.Exchange(ref _measuredBytes, bytes);
-        Volatile.Write(ref _otherBytes, Math.Clamp(Math.Min(before, bytes), 0, limit / 16 * 15));
+        Volatile.Write(ref _usedAtCollection, usedBytes);
+        var other = liveBytes - usedBytes;
+        var before = Interlocked.Exchange(ref _measuredBytes, other);
+        Volatile.Write(ref _otherBytes, Math.Clamp(isExact ? other : Math.Min(before, other), 0, limit / 16 * 15));
     }
 
-    public bool IsHalfFull(long nativeBytes) => measure() + nativeBytes >= limit / 2;
+    public bool IsMostlyFull(long nativeBytes) => measure() + nativeBytes >= limit / 8 * 5;
 
-    /// <summary>Collects garbage that has grown into the reserve. The runtime would wait until the heap is full.</summary>
-    public void CollectIfFull()
+    /// <summary>Asks for a full collection if the heap has grown beyond its room. The runtime would wait until it's full.</summary>
+    /// <param name="usedBytes">What RpcNet counts in the heap.</param>
+    public void CollectIfFull(long usedBytes, bool isTight)
     {
-        var againAt = Volatile.Read(ref _collectAgainAt);
-        var isFull = measure() >= Math.Max(againAt, Volatile.Read(ref _otherBytes) + Bytes);
-        if (isFull && Interlocked.CompareExchange(ref _collectAgainAt, long.MaxValue, againAt) == againAt)
+        var size = measure();
+        var needsMeasuring = usedBytes >= Volatile.Read(ref _usedAtCollection) + (limit / 32);
+        var fillsContainer = isTight && MissingBytes > SmallestReserve && size >= Volatile.Read(ref _sizeAfterCollection) + (limit / 32);
+        var isFull = size >= Volatile.Read(ref _otherBytes) + Bytes;
+        if (isFull && (needsMeasuring || fillsContainer) && !Interlocked.Exchange(ref _isCollecting, true))
         {
+            LargeBuffers.Shared.Clear();
             GC.Collect();
-            Volatile.Write(ref _collectAgainAt, measure() + (limit / 16));
+            Volatile.Write(ref _usedAtCollection, usedBytes);
+            Volatile.Write(ref _sizeAfterCollection, measure());
+            Volatile.Write(ref _isCollecting, false);
         }
     }
 
     private long FindRoom(long otherBytes)
     {
         var free = limit - otherBytes;
-        return free - Math.Min(ReserveBytes, free / 2);
+        return free - Math.Clamp(Math.Max(SmallestReserve, MissingBytes), free / 8, free / 2);
     }
 }

@@ -1,8 +1,8 @@
 namespace RpcNet.Memory;
 
 /// <summary>
-/// The total of what RpcNet holds for calls, and the three levels that depend on it. No running call waits for the
-/// budget, so the budget can't cause a deadlock. docs/internals/memory.md explains the levels. Thread-safe.
+/// The total of what RpcNet holds for calls, and the three levels that depend on it. docs/internals/memory.md explains
+/// them. Thread-safe.
 /// </summary>
 /// <param name="stated">The application's own budget; null for three quarters of the heap's room.</param>
 internal sealed class MemoryBudget(long? stated, HeapRoom heap)
@@ -34,6 +34,8 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <summary>The first level: whether buffers should take no more than they need for their speed.</summary>
     public bool IsTight => Used >= Limit / 2;
 
+    private long ManagedBytes => Used - Volatile.Read(ref _native);
+
     public static MemoryBudget Create(long? stated)
     {
         var heap = new HeapRoom(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, static () => GC.GetTotalMemory(forceFullCollection: false));
@@ -50,9 +52,9 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
             Interlocked.Add(ref _native, bytes);
         }
 
-        if (bytes > 0 && IsTight && Interlocked.Increment(ref _additions) % AdditionsPerCheck == 0)
+        if (bytes > 0 && Interlocked.Increment(ref _additions) % AdditionsPerCheck == 0)
         {
-            heap.CollectIfFull();
+            heap.CollectIfFull(ManagedBytes, IsTight);
         }
     }
 
@@ -60,7 +62,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
 
     /// <summary>Fits the budget into what the rest of the process leaves of the heap.</summary>
     /// <param name="liveBytes">What has survived a full collection just now.</param>
-    public void OnCollected(long liveBytes) => heap.SetOtherBytes(liveBytes - (Used - Volatile.Read(ref _native)));
+    public void OnCollected(long liveBytes, bool isExact) => heap.OnCollected(liveBytes, ManagedBytes, isExact);
 
     /// <summary>The second level: whether owners that aren't light must take no more.</summary>
     /// <param name="own">What one call holds. It doesn't count, so that a message of any size can pass alone.</param>
@@ -70,7 +72,7 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <inheritdoc cref="IsFull"/>
     /// <remarks>Some counts are estimates, and a failure can't be taken back. So the heap itself must confirm them.</remarks>
     public bool IsExhausted(long own = 0) =>
-        Used - own >= Math.Max(Limit, Fit(heap.Bytes)) / 5 * 6 && heap.IsHalfFull(Volatile.Read(ref _native));
+        Used - own >= Math.Max(Limit, Fit(heap.Bytes)) / 5 * 6 && heap.IsMostlyFull(Volatile.Read(ref _native));
 
     /// <summary>Whether an owner holds so little that no level applies to it.</summary>
     /// <remarks>

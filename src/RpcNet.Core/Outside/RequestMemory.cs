@@ -14,9 +14,6 @@ internal sealed class RequestMemory : IDisposable
     /// <summary>The arguments of a small request. Texts take twice their length, and reading them takes some more.</summary>
     private const int SmallArgumentBytes = 4 * OutsideMemory.SmallBytes;
 
-    /// <summary>About what the objects of a web server's stream and of a client's call take.</summary>
-    private const int ForwardedStreamBytes = 12 << 10;
-
     private readonly IPAddress _address;
     private UnreadUpload? _upload;
     private long _argumentBytes;
@@ -44,11 +41,7 @@ internal sealed class RequestMemory : IDisposable
         fault is { Status: RpcStatusCode.ResourceExhausted, Origin: FaultOrigin.Local } && fault.GetBaseException().IsOutOfMemory();
 
     /// <summary>Returns why a call can't be forwarded, or null. The dispatcher decides that for a local call.</summary>
-    public RpcFaultException? EnterForwarding(RpcMethodKind kind)
-    {
-        Call.Add(kind == RpcMethodKind.Unary ? 0 : ForwardedStreamBytes);
-        return Shared.Gate.FindRefusal(Call);
-    }
+    public RpcFaultException? FindRefusal() => Shared.Gate.FindRefusal(Call);
 
     /// <summary>Decides on a large request, each time that it's about to grow. Many are admitted before any of them has a body.</summary>
     /// <exception cref="RpcFaultException">Unavailable: other calls have the memory.</exception>

@@ -99,9 +99,6 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// <summary>The number of open connections.</summary>
     public int Connections => _connections.Count;
 
-    /// <summary>Memory in use by the queues of all lanes.</summary>
-    internal long LaneBufferBytes => _connections.Values.Sum(static c => c.LaneBufferBytes);
-
     internal IEnumerable<ServerConnection> OpenConnections => _connections.Values;
 
     internal Dispatcher Dispatcher { get; }

@@ -158,7 +158,7 @@ internal sealed class GrpcHandlers
             throw GatewayBody.ToOutside(noRoom);
         }
 
-        if (memory.EnterForwarding(method.Kind) is { } refusal)
+        if (memory.FindRefusal() is { } refusal)
         {
             throw GatewayBody.ToOutside(refusal);
         }

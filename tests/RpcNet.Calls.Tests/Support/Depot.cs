@@ -9,6 +9,10 @@ public interface IDepot
 
     ValueTask<byte[]> EchoAsync(byte[] data);
 
+    ValueTask<RpcStatusCode> PassOnAsync(byte[] data);
+
+    ValueTask<long> CountAsync(byte[] header, Stream body);
+
     IAsyncEnumerable<byte[]> EchoItemsAsync(IAsyncEnumerable<byte[]> items);
 
     ValueTask<bool> PutAsync(byte[] data, CancellationToken cancellationToken);
@@ -34,6 +38,8 @@ public sealed class Depot : IDepot
     private int _started;
     private int _stalled;
 
+    public IDepot? Self { get; set; }
+
     public int Started => _started;
 
     public int Stalled => _stalled;
@@ -53,6 +59,16 @@ public sealed class Depot : IDepot
     public ValueTask<int> PingAsync() => new(1);
 
     public ValueTask<byte[]> EchoAsync(byte[] data) => new(data);
+
+    public async ValueTask<RpcStatusCode> PassOnAsync(byte[] data)
+    {
+        await StallAsync(CancellationToken.None);
+        var failure = await Record.ExceptionAsync(() => Self!.EchoAsync(data).AsTask());
+        return ((RpcFaultException?)failure)?.Status ?? RpcStatusCode.Ok;
+    }
+
+    public async ValueTask<long> CountAsync(byte[] header, Stream body) =>
+        header.Length + await body.ReadAtLeastAsync(new byte[100], 100, throwOnEndOfStream: false);
 
     public IAsyncEnumerable<byte[]> EchoItemsAsync(IAsyncEnumerable<byte[]> items) => items;
 

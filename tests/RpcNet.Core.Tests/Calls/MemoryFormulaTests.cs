@@ -93,7 +93,7 @@ public sealed class MemoryFormulaTests
         await using var channel = fixture.CreateChannel();
         Assert.Equal("a", await Eventually.Soon(channel.CreateClient<IProbe>().EchoAsync("a")));
 
-        await Eventually.True(() => fixture.Server.LaneBufferBytes == 0 && channel.LaneBufferBytes == 0);
+        await Eventually.True(() => LaneBufferBytes(fixture.Server) == 0 && channel.LaneBufferBytes == 0);
     }
 
     /// <summary>Requests in lanes: at most CallsPerConnection are handled at the same time, and further ones are refused.</summary>
@@ -142,12 +142,12 @@ public sealed class MemoryFormulaTests
         long most = 0;
         await Eventually.True(() =>
         {
-            most = Math.Max(most, fixture.Server.LaneBufferBytes);
+            most = Math.Max(most, LaneBufferBytes(fixture.Server));
             var stalls = Interlocked.Exchange(ref before, Interlocked.Read(ref sent)) == Interlocked.Read(ref sent);
             return stalls && sent > 300 && most >= Small.LaneQueueBytes / 2;
         });
         await fixture.Network.WaitForIdleAsync();
-        most = Math.Max(most, fixture.Server.LaneBufferBytes);
+        most = Math.Max(most, LaneBufferBytes(fixture.Server));
         Assert.InRange(most, 1, 2 * ((Small.Lanes * Small.LaneQueueBytes) + (Small.CallsPerConnection * Frame)));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
@@ -221,6 +221,8 @@ public sealed class MemoryFormulaTests
             }
         }
     }
+
+    private static long LaneBufferBytes(RpcServer server) => server.OpenConnections.Sum(static c => c.LaneBufferBytes);
 
     private static byte[] Encode<T>(T value)
     {

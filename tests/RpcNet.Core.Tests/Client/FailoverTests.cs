@@ -1,6 +1,7 @@
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Transports;
 using static RpcNet.RpcStatusCode;
 
@@ -70,8 +71,10 @@ public sealed class FailoverTests
         [
             (new(Failing(NoMemory, until: 20_000)), "a", 20_000, 21_201),
             (new(Failing(NoMemory)), "DeadlineExceeded", 30_000, 30_000),
-            (new(Failing(FullBudget, until: 20_000)) { Budget = 0 }, "a", 20_000, 21_201),
+            (new(Failing(FullBudget, until: 20_000)) { Budget = 0 }, "a", 20_000, 24_001),
             (new(Failing(FullBudget)), "ResourceExhausted", 27_600, 29_999),
+            (new(Failing(FullBudget)) { BudgetOfHandler = MemoryBudget.Create(1 << 20) }, "ResourceExhausted", 27_600, 29_999),
+            (new(Failing(FullBudget)) { BudgetOfHandler = MemoryBudget.Create(0) }, "ResourceExhausted", 2000, 3201),
         ],
         ["wasn't taken by any server"] =
         [
@@ -147,6 +150,19 @@ public sealed class FailoverTests
         var call = new ScriptedCall(Until(250, Link.Connecting), new("b")) { Timeout = TimeSpan.FromMilliseconds(timeout) }.Run();
 
         Assert.Equal((result, time), (call.Result, call.Time));
+    }
+
+    [Fact]
+    public void Call_WithoutADeadline_WaitsForMemoryAHundredSeconds()
+    {
+        var wait = new MemoryWait(default);
+        var time = TimeSpan.Zero;
+        for (var i = 0; i < 30 && wait.FindPause(TimeSpan.FromSeconds(1), new CallTime(time, Remaining: null)) is { } pause; i++)
+        {
+            time += pause;
+        }
+
+        Assert.InRange(time.TotalSeconds, 98, 100);
     }
 
     /// <summary>Watchers of the cluster see this message, and a service's text can hold its users' data.</summary>

@@ -3,6 +3,7 @@ using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
 using RpcNet.Input;
+using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Resolvers;
 
@@ -26,6 +27,8 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
 
     /// <summary>Whether the target had a working server when the call began.</summary>
     public bool HasJustWorked { get; init; }
+
+    public MemoryBudget? BudgetOfHandler { get; init; }
 
     /// <summary>When another call gets an answer, which ends the outage.</summary>
     public double? OtherAnswerAt { get; init; }
@@ -64,6 +67,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady)
         {
             Route = Route,
+            BudgetOfHandler = BudgetOfHandler,
             WaitsAnywhere = true,
             RestartTimeout = TimeSpan.FromSeconds(10),
         };

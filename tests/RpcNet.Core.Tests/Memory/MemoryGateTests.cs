@@ -69,9 +69,9 @@ public sealed class MemoryGateTests
     }
 
     [Theory]
-    [InlineData(100, 190, false)]
-    [InlineData(500, 95, false)]
-    [InlineData(101, 96, true)]
+    [InlineData(97, 190, false)]
+    [InlineData(500, 119, false)]
+    [InlineData(98, 120, true)]
     public void RunningCall_FailsOnlyIfTheCountAndTheHeapAgree(int counted, int heap, bool fails)
     {
         Open(counted * MiB);
@@ -81,24 +81,28 @@ public sealed class MemoryGateTests
         Open(method: new()).ThrowIfExhausted();
     }
 
-    [Fact]
-    public async Task Calls_ThatCannotBeSentAgain_WaitForRoomInBoundedNumber()
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 100)]
+    public async Task Calls_ThatCannotBeSentAgain_WaitInBoundedNumberAndTime(bool hasRoomLater, int refused)
     {
         var heavy = Open(60 * MiB);
-        var entries = Enumerable.Range(0, 100).Select(_ => _gate.WaitForRoomAsync(Open(), CancellationToken.None).AsTask()).ToList();
+        var entries = Enumerable.Range(0, 100).Select(_ => _gate.WaitForRoomAsync(Open(), 0, CancellationToken.None).AsTask()).ToList();
         Assert.Equal(96, entries.Count(static entry => !entry.IsCompleted));
 
-        heavy.Dispose();
-        _time.Advance(TimeSpan.FromSeconds(1));
+        heavy.Add(hasRoomLater ? -60 * MiB : 0);
+        _time.Advance(TimeSpan.FromSeconds(30));
 
-        Assert.Equal(4, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is not null));
+        Assert.Equal(refused, (await Eventually.Soon(Task.WhenAll(entries))).Count(static refusal => refusal is not null));
     }
 
     [Theory]
-    [InlineData(192, 0, 84)]
-    [InlineData(384, 0, 228)]
-    [InlineData(384, 200, 78)]
+    [InlineData(192, 0, 81)]
+    [InlineData(192, 96, 36)]
+    [InlineData(384, 0, 252)]
+    [InlineData(384, 200, 102)]
     [InlineData(384, 320, 24)]
+    [InlineData(768, 0, 504)]
     [InlineData(384, 900, 9)]
     public void DefaultBudget_FollowsWhatTheApplicationLeaves(int heap, int cache, int limit)
     {
@@ -107,12 +111,14 @@ public sealed class MemoryGateTests
         budget.Add(5 * MiB);
         budget.Add(7 * MiB, isNative: true);
 
-        budget.OnCollected((cache + 5L) * MiB);
+        budget.OnCollected((cache + 5L) * MiB, isExact: false);
         Assert.Equal(largest, budget.Limit);
-        budget.OnCollected((cache + 5L) * MiB);
+        budget.OnCollected((cache + 5L) * MiB, isExact: false);
         Assert.Equal(limit * MiB, budget.Limit);
-        budget.OnCollected(5 * MiB);
+        budget.OnCollected(5 * MiB, isExact: false);
         Assert.Equal(largest, budget.Limit);
+        budget.OnCollected((cache + 5L) * MiB, isExact: true);
+        Assert.Equal(limit * MiB, budget.Limit);
     }
 
     [Fact]

@@ -23,13 +23,14 @@ internal static class Container
 
     public static void AssertAlive(WorkloadResult result)
     {
-        Assert.Equal(0, result.Server?.OutOfMemory);
+        Assert.NotNull(result.Server);
         Assert.Equal(["ok"], result.Light.Keys);
     }
 
     public static void AssertOutcomes(WorkloadResult result, params string[] allowed)
     {
         AssertAlive(result);
+        Assert.Equal(0, result.Server!.OutOfMemory);
         Assert.Empty(result.Loads.SelectMany(static load => load.Outcomes).ExceptBy(allowed, static outcome => outcome.Key));
     }
 }

@@ -29,6 +29,11 @@ public sealed class FittingWorkTests
         ["burst of requests"] = new(512, new Load("put", 3000, 50 << 10) { WaitSeconds = 0.5, IsInContainer = true }),
         ["burst of large requests"] = new(512, new Load("put", 120, 2 * MiB) { WaitSeconds = 1, IsInContainer = true }),
         ["burst of answers"] = new(512, new Load("get", 100, 2 * MiB) { Megabits = 100, IsInContainer = true }) { Engine = "Ngtcp2" },
+        ["burst of answers in a small container"] = new(256, new Load("get", 900, 100_000) { RoundTripMilliseconds = 40 })
+        {
+            Engine = "Ngtcp2",
+            StallSeconds = 2,
+        },
         ["filter reads the request"] = new(512, new Load("put", 900, 100_000) { WaitSeconds = 2, HasFilter = true, IsInContainer = true }),
         ["web uploads"] = new(512, new Load("web-put-stream", 150, 2 * MiB) { WaitSeconds = 2 }),
         ["web uploads in a small container"] = new(256, new Load("web-put-stream", 300, 2 * MiB) { WaitSeconds = 2 }),

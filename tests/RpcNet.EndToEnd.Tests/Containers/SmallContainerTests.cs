@@ -32,6 +32,18 @@ public sealed class SmallContainerTests
 
     [Theory]
     [Tier(Tier.Sweep)]
+    [InlineData(256, 100)]
+    [InlineData(512, 260)]
+    [InlineData(1024, 600)]
+    public async Task Server_WithALargeCacheAndABurstOfDownloads_Survives(int container, int cache)
+    {
+        var load = new Load("get-items", Calls: 1500, MiB / 2) { Clients = 10 };
+
+        AssertAlive(await RunAsync(new Workload(container, load) { CacheMiB = cache, StallSeconds = 3 }));
+    }
+
+    [Theory]
+    [Tier(Tier.Sweep)]
     [InlineData("web-put", 300)]
     [InlineData("web-put-stream", 1000)]
     [InlineData("web-get-stream", 1000)]
@@ -50,7 +62,7 @@ public sealed class SmallContainerTests
 
         AssertOutcomes(result, "ok", "refused", "ended");
 
-        // msquic's windows grow uncounted until the budget is full: docs/reference/limits.md.
+        // msquic's windows grow uncounted until memory is short: docs/reference/limits.md.
         if (engine != "SystemNetQuic" || calls <= 300)
         {
             Assert.InRange(result.Server!.PeakMiB, 0, 255);

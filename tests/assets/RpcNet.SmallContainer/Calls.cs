@@ -24,7 +24,7 @@ internal sealed class Calls(Load load, Pause pause, HttpClient web)
         }
         catch (RpcFaultException e)
         {
-            return e.Status.ToString();
+            return $"{e.Status}: {e.Message}";
         }
         catch (HttpRequestException e)
         {

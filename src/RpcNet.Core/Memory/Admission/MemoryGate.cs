@@ -12,6 +12,9 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The calls that hold the memory may be waiting for this one.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+
     private readonly LogLimiter _log = LogLimiter.ForCalls(time);
     private int _waiting;
 
@@ -21,27 +24,27 @@ internal sealed partial class MemoryGate(TimeProvider time, ILogger logger)
         call.IsAdmissible(arrivingBytes) ? null : Refuse(call.Budget);
 
     /// <summary>As <see cref="FindRefusal"/>, but it waits for room. That's for a call that its client can't send again.</summary>
-    public async ValueTask<RpcFaultException?> WaitForRoomAsync(CallMemory call, CancellationToken cancellationToken)
+    public async ValueTask<RpcFaultException?> WaitForRoomAsync(CallMemory call, long arrivingBytes, CancellationToken cancellationToken)
     {
-        if (call.IsAdmissible())
+        if (FindRefusal(call, arrivingBytes) is not { } refusal)
         {
             return null;
         }
 
-        var refusal = Refuse(call.Budget);
+        var began = time.GetTimestamp();
+        var mayWait = Interlocked.Increment(ref _waiting) <= call.Budget.Limit / BudgetPerWaitingCall;
         try
         {
-            if (Interlocked.Increment(ref _waiting) > call.Budget.Limit / BudgetPerWaitingCall)
-            {
-                return refusal;
-            }
-
-            while (!call.IsAdmissible())
+            while (mayWait && time.GetElapsedTime(began) < LongestWait)
             {
                 await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
+                if (call.IsAdmissible(arrivingBytes))
+                {
+                    return null;
+                }
             }
 
-            return null;
+            return refusal;
         }
         finally
         {

@@ -57,9 +57,9 @@ internal sealed class ServerStreamCall : ServerCall
         {
             // A large request is refused before its bytes are read. The budget can fill while it waits for its turn.
             await reader.WaitForHeaderAsync(connection.CallsEnded).ConfigureAwait(false);
-            ThrowIfNoRoom(connection, reader, memory);
+            await EnterBudgetAsync(connection, reader, memory, mayWait: true).ConfigureAwait(false);
             await reader.WaitForRequestTurnAsync(connection.CallsEnded).ConfigureAwait(false);
-            ThrowIfNoRoom(connection, reader, memory);
+            await EnterBudgetAsync(connection, reader, memory, mayWait: false).ConfigureAwait(false);
 
             frame = await reader.ReadAsync(connection.CallsEnded).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A call's stream ended before its request.");
@@ -302,10 +302,19 @@ internal sealed class ServerStreamCall : ServerCall
         }
     }
 
-    private static void ThrowIfNoRoom(ServerConnection connection, FrameReader reader, CallMemory memory)
+    private static async ValueTask EnterBudgetAsync(ServerConnection connection, FrameReader reader, CallMemory memory, bool mayWait)
     {
-        var bytes = reader.FrameBytes;
-        if (bytes > LargeRequestBytes && connection.Server.Dispatcher.Memory.FindRefusal(memory, bytes) is { } refusal)
+        if (reader.FrameBytes <= LargeRequestBytes)
+        {
+            return;
+        }
+
+        var gate = connection.Server.Dispatcher.Memory;
+        var hasSentInput = (reader.NextHeader.Flags & (FrameFlags.EndOfInput | FrameFlags.AwaitsAcceptance)) == 0;
+        var refusal = hasSentInput && mayWait
+            ? await gate.WaitForRoomAsync(memory, reader.FrameBytes, connection.CallsEnded).ConfigureAwait(false)
+            : gate.FindRefusal(memory, reader.FrameBytes);
+        if (refusal is not null)
         {
             throw refusal;
         }

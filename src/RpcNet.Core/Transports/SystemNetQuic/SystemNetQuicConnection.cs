@@ -65,7 +65,7 @@ internal sealed class SystemNetQuicConnection : ITransportConnection, IWatchedCo
         {
             _path = new PathMonitor(native, options is TransportListenerOptions, () => Watch?.IdleTimeout ?? options.IdleTimeout, OnUndelivered);
             _silence = SilenceMonitor.IsUsedFor(options, support) ? new SilenceMonitor(native, _path, options, EndAsIdle) : null;
-            Buffers = new TightBuffers(new MsQuicParameters(native), options);
+            Buffers = new TightBuffers(new MsQuicParameters(native), options, Memory);
         }
 
         _pump = PumpAsync();

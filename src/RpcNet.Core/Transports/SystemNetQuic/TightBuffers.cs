@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using RpcNet.Memory;
 
 namespace RpcNet.Transports.SystemNetQuic;
 
@@ -16,24 +17,23 @@ namespace RpcNet.Transports.SystemNetQuic;
 [SupportedOSPlatform("linux")]
 [SupportedOSPlatform("macos")]
 [SupportedOSPlatform("windows")]
-internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnectionOptions options)
+internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnectionOptions options, MemoryAccount connection)
 {
     private const int TightWindow = 64 << 10;
     private const int LargeWrite = 32 << 10;
 
-    /// <summary>So many streams keep a connection busy, although each waits for its acknowledgements.</summary>
-    private const int ManyWrites = 16;
+    /// <summary>A connection with this much counted data has many busy streams, so it's fast with small buffers too.</summary>
+    private const int BusyBytes = 1 << 20;
 
     private readonly Lock _gate = new();
     private int _largeWrites;
-    private volatile Limits _limits;
+    private volatile Level _level;
 
-    [Flags]
-    private enum Limits
+    private enum Level
     {
-        None = 0,
-        SmallWindows = 1,
-        NoSendBuffer = 2,
+        Free,
+        SmallWindows,
+        SmallWindowsAndNoSendBuffer,
     }
 
     public void BeginWrite(int bytes) => Count(bytes, 1);
@@ -43,29 +43,31 @@ internal sealed class TightBuffers(MsQuicParameters parameters, TransportConnect
     /// <summary>Call it before each read and write. A change waits for msquic's worker thread.</summary>
     public void Update()
     {
-        if (_limits == ChooseLimits())
+        if (_level == ChooseLevel())
         {
             return;
         }
 
         lock (_gate)
         {
-            _limits = ChooseLimits();
+            _level = ChooseLevel();
             parameters.SetBuffers(
-                windowLimit: _limits.HasFlag(Limits.SmallWindows) ? TightWindow : NativeOptions.GetConnectionWindow(options),
-                buffersWrites: !_limits.HasFlag(Limits.NoSendBuffer));
+                windowLimit: _level == Level.Free ? NativeOptions.GetConnectionWindow(options) : TightWindow,
+                buffersWrites: _level != Level.SmallWindowsAndNoSendBuffer);
         }
     }
 
-    private Limits ChooseLimits()
+    private Level ChooseLevel()
     {
-        var writes = Volatile.Read(ref _largeWrites);
-        if (options.Memory.IsFull())
+        // The uncounted buffers can be several times the counted ones.
+        var budget = connection.Budget;
+        var isShort = budget.IsFull() || (budget.Used >= budget.Limit / 4 && connection.Bytes >= BusyBytes);
+        if (!isShort)
         {
-            return writes > 0 ? Limits.SmallWindows | Limits.NoSendBuffer : Limits.SmallWindows;
+            return Level.Free;
         }
 
-        return options.Memory.IsTight && writes >= ManyWrites ? Limits.NoSendBuffer : Limits.None;
+        return Volatile.Read(ref _largeWrites) > 0 ? Level.SmallWindowsAndNoSendBuffer : Level.SmallWindows;
     }
 
     private void Count(int bytes, int change)

@@ -42,6 +42,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     private readonly Dictionary<RpcEndpoint, Visit> _visits = [];
     private readonly FaultSummary _faults = new(call.Method);
+    private readonly MemoryWait _memory = new(call);
 
     /// <summary>The servers that don't work for this call. Only they let it leave its <see cref="CallRoute"/>.</summary>
     private readonly HashSet<RpcEndpoint> _unfit = [];
@@ -337,10 +338,14 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (With(Standing.Busy) is { Count: > 0 } busy)
         {
             var pause = busy.Min(s => _visits[s].Pause) + BackOff.Growing(ShortestPause, _returns, LongestPause, random);
-            if (_faults.MostTelling is { Fault.Message: Faults.FullBudget } refused && now.Remaining < 2 * pause)
+            if (_faults.MostTelling is { Fault.Message: Faults.FullBudget } refused)
             {
-                // The refusal tells the caller that the call hasn't run. An attempt that ends at the deadline couldn't.
-                return Fail("its deadline is near", refused);
+                if (_memory.FindPause(pause, now) is not { } longer)
+                {
+                    return Fail("it has waited long enough for memory", refused);
+                }
+
+                pause = longer;
             }
 
             _returns++;

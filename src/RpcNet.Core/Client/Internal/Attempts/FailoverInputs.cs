@@ -1,4 +1,5 @@
 using RpcNet.Balancing;
+using RpcNet.Memory;
 
 namespace RpcNet.Client.Internal;
 
@@ -20,6 +21,9 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
     public TimeSpan RestartTimeout { get; init; }
 
     public IReadOnlyCollection<RpcStatusCode>? RepeatedStatuses { get; init; }
+
+    /// <summary>The budget of this process; null unless a handler makes the call.</summary>
+    public MemoryBudget? BudgetOfHandler { get; init; }
 
     public CallRoute Route { get; init; }
 

@@ -100,7 +100,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
     }
 
-    public void LogOutOfMemory(Exception cause) => _memoryLog.Log(count => LogOutOfMemory(logger, count, cause));
+    /// <remarks>The stack trace of the budget's decision says nothing, and printing the first one takes megabytes.</remarks>
+    public void LogOutOfMemory(Exception cause) => _memoryLog.Log(
+        count => LogOutOfMemory(logger, count, cause.GetBaseException() is MemoryExhaustedException ? new MemoryExhaustedException() : cause));
 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
@@ -278,7 +280,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
             return default;
         }
 
-        return call.HasSentInput ? Memory.WaitForRoomAsync(call.Memory, call.CancellationToken) : new(Memory.FindRefusal(call.Memory));
+        return call.HasSentInput
+            ? Memory.WaitForRoomAsync(call.Memory, arrivingBytes: 0, call.CancellationToken)
+            : new(Memory.FindRefusal(call.Memory));
     }
 
     /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>
