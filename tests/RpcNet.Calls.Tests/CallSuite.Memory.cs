@@ -67,7 +67,7 @@ public abstract partial class CallSuite
     {
         var budget = CreateBudget(isHeapFull: false);
         await ServeAsync(new RpcServerOptions { Memory = budget });
-        Depot.Self = Connect(memory: budget).CreateClient<IDepot>();
+        Depot.Self = Connect().CreateClient<IDepot>();
         var call = Connect().CreateClient<IDepot>().PassOnAsync(Depot.Data[..200_000]).AsTask();
         await Eventually.True(() => Depot.Stalled == 1);
 

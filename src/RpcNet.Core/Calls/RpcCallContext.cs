@@ -108,6 +108,9 @@ public abstract class RpcCallContext
     /// <summary>Whether the caller is outside, and reaches the server through a gateway or a web server.</summary>
     internal virtual bool IsForwarded => false;
 
+    /// <summary>Whether the call is running at a server whose memory budget is full.</summary>
+    internal virtual bool IsServerFull => false;
+
     /// <summary>Whether the call is over, so that only code that outlives it can have this context.</summary>
     internal virtual bool HasEnded => false;
 

@@ -1,7 +1,6 @@
 using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
-using RpcNet.Memory;
 using RpcNet.Transports;
 using static RpcNet.RpcStatusCode;
 
@@ -73,8 +72,7 @@ public sealed class FailoverTests
             (new(Failing(NoMemory)), "DeadlineExceeded", 30_000, 30_000),
             (new(Failing(FullBudget, until: 20_000)) { Budget = 0 }, "a", 20_000, 24_001),
             (new(Failing(FullBudget)), "ResourceExhausted", 27_600, 29_999),
-            (new(Failing(FullBudget)) { BudgetOfHandler = MemoryBudget.Create(1 << 20) }, "ResourceExhausted", 27_600, 29_999),
-            (new(Failing(FullBudget)) { BudgetOfHandler = MemoryBudget.Create(0) }, "ResourceExhausted", 2000, 3201),
+            (new(Failing(FullBudget)) { IsOwnServerFull = true }, "ResourceExhausted", 2000, 3201),
         ],
         ["wasn't taken by any server"] =
         [

@@ -3,7 +3,6 @@ using RpcNet.Balancing;
 using RpcNet.Client.Internal;
 using RpcNet.Framing;
 using RpcNet.Input;
-using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Resolvers;
 
@@ -28,7 +27,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     /// <summary>Whether the target had a working server when the call began.</summary>
     public bool HasJustWorked { get; init; }
 
-    public MemoryBudget? BudgetOfHandler { get; init; }
+    public bool IsOwnServerFull { get; init; }
 
     /// <summary>When another call gets an answer, which ends the outage.</summary>
     public double? OtherAnswerAt { get; init; }
@@ -67,7 +66,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
         var traits = new CallTraits(method, Timeout, MaxAttempts: 4, WaitsForReady)
         {
             Route = Route,
-            BudgetOfHandler = BudgetOfHandler,
+            IsOwnServerFull = () => IsOwnServerFull,
             WaitsAnywhere = true,
             RestartTimeout = TimeSpan.FromSeconds(10),
         };

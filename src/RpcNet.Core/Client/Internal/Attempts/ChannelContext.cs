@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
-using RpcNet.Memory;
 using RpcNet.Queues;
 using RpcNet.Threading;
 using RpcNet.Transports.Liveness;
@@ -27,7 +26,6 @@ internal sealed class ChannelContext
         MayHaveFilters = Connections is not { Filters.Count: 0 };
         Filters = Connections is { Filters.Count: > 0 } ? new FilteredSender(Connections, server: null) : null;
         MemoryMetrics.Add(options.Memory);
-        Memory = options.Memory;
         Budget = new RetryBudget(Retries.Budget);
         Recorder = new AttemptRecorder(selector, Retries, logger);
 
@@ -69,8 +67,6 @@ internal sealed class ChannelContext
 
     /// <summary>Starts the filters of a call that has no server yet; null unless all servers have the same filters.</summary>
     public FilteredSender? Filters { get; }
-
-    public MemoryBudget Memory { get; }
 
     public RetryBudget Budget { get; }
 

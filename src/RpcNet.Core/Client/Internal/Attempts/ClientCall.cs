@@ -82,7 +82,7 @@ internal class ClientCall : ICallOwner
         HasChosenServer = _invoker!.OnlyServer is not null,
         RestartTimeout = Channel.RestartTimeout,
         RepeatedStatuses = Channel.Retries.RepeatedStatuses,
-        BudgetOfHandler = _isNested ? Channel.Memory : null,
+        IsOwnServerFull = _isNested ? static () => RpcContextAccessor.Current is { IsServerFull: true } : null,
         Route = _route,
         Advisor = Advisor,
     };

@@ -1,5 +1,4 @@
 using RpcNet.Balancing;
-using RpcNet.Memory;
 
 namespace RpcNet.Client.Internal;
 
@@ -22,8 +21,8 @@ internal readonly record struct CallTraits(RpcMethod Method, TimeSpan? Timeout, 
 
     public IReadOnlyCollection<RpcStatusCode>? RepeatedStatuses { get; init; }
 
-    /// <summary>The budget of this process; null unless a handler makes the call.</summary>
-    public MemoryBudget? BudgetOfHandler { get; init; }
+    /// <summary>Tells whether the memory budget of the handler's own server is full; null unless a handler makes the call.</summary>
+    public Func<bool>? IsOwnServerFull { get; init; }
 
     public CallRoute Route { get; init; }
 

@@ -20,7 +20,7 @@ internal sealed class MemoryWait(CallTraits call)
     {
         _since ??= now.Time;
         var waited = now.Time - _since.Value;
-        if (waited >= LongestInFullServer && call.BudgetOfHandler?.IsFull() == true)
+        if (waited >= LongestInFullServer && call.IsOwnServerFull?.Invoke() == true)
         {
             return null;
         }

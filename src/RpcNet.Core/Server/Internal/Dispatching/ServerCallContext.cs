@@ -25,6 +25,8 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     public override string? CallingMember => Call.CallingMember;
 
+    internal override bool IsServerFull => RunningCall?.Memory.Budget.IsFull() == true;
+
     public override RpcCallSide Side => RpcCallSide.Server;
 
     public override RpcMethod Method => Call.Method.Descriptor;
