@@ -23,14 +23,16 @@ internal sealed class CallMemory : MemoryCounter
         return this;
     }
 
-    /// <summary>Called at most once, while nothing else uses this object.</summary>
+    /// <summary>Called only while nothing else uses this object.</summary>
     public void SetMethod(MethodMemory method)
     {
-        _method = method;
         if (Bytes > 0)
         {
+            _method?.Add(-Bytes);
             method.Add(Bytes);
         }
+
+        _method = method;
     }
 
     /// <summary>Whether the budget lets the call start.</summary>

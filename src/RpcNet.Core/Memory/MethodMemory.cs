@@ -7,5 +7,8 @@ internal sealed class MethodMemory
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>Where the method's large web requests count instead, so that its small calls aren't refused for them.</summary>
+    public MethodMemory OfLargeRequests => LazyInitializer.EnsureInitialized(ref field, static () => new());
+
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 }

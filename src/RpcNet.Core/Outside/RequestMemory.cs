@@ -15,6 +15,7 @@ internal sealed class RequestMemory : IDisposable
     private const int SmallArgumentBytes = 4 * OutsideMemory.SmallBytes;
 
     private readonly IPAddress _address;
+    private readonly MethodMemory _method;
     private UnreadUpload? _upload;
     private long _argumentBytes;
     private long _downloadBytes;
@@ -25,6 +26,7 @@ internal sealed class RequestMemory : IDisposable
         Shared = shared;
         Connection = connection;
         _address = address ?? IPAddress.None;
+        _method = method;
         Call.Open(shared.Callers.Acquire(_address)).SetMethod(method);
         Call.Add(CallMemory.StreamCallBytes);
     }
@@ -49,6 +51,7 @@ internal sealed class RequestMemory : IDisposable
     {
         // Callers behind a proxy share an address. Large requests leave an eighth of the budget, so that their small calls still pass.
         var budget = Call.Budget;
+        Call.SetMethod(_method.OfLargeRequests);
         if (budget.Used - Call.Bytes >= budget.Limit / 8 * 7 && !Call.IsLight())
         {
             throw Shared.Refuse("other calls hold most of the memory budget");

@@ -95,6 +95,17 @@ public sealed class OutsideMemoryTests
     }
 
     [Fact]
+    public void SmallRequest_WhenLargeOnesOfItsAddressExceedTheBudget_IsServed()
+    {
+        using var huge = Open();
+        using var small = Open();
+
+        huge.HoldArguments(40 << 20);
+
+        Assert.Null(small.FindRefusal());
+    }
+
+    [Fact]
     public void Uploads_OnOneConnection_ShareItsWindow()
     {
         using var first = Open();
