@@ -62,9 +62,8 @@ public sealed class SmallContainerTests
 
         AssertOutcomes(result, "ok", "refused", "ended");
 
-        // docs/reference/limits.md names these two exceptions.
-        var mayExceed = calls > 300 && (engine == "SystemNetQuic" || (engine, kind) == ("Ngtcp2", "get-items"));
-        if (!mayExceed)
+        // msquic's windows grow uncounted until memory is short: docs/reference/limits.md.
+        if (engine != "SystemNetQuic" || calls <= 300)
         {
             Assert.InRange(result.Server!.PeakMiB, 0, 255);
         }
