@@ -10,6 +10,7 @@ using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Health;
 using RpcNet.Hosting.Lifecycle;
 using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Transports;
@@ -154,6 +155,7 @@ public static partial class RpcNetServiceCollectionExtensions
         services.AddSingleton(CreateCarriedListener);
         services.AddSingleton<CanarySetting>();
         services.AddSingleton<ConcurrencyLimits>();
+        services.AddSingleton<FollowedHealth>();
         services.AddSingleton<AgentTargets>();
         services.AddSingleton<AmbientWork>();
         services.AddSingleton<BlazorPages>();
@@ -227,6 +229,12 @@ public static partial class RpcNetServiceCollectionExtensions
             add(map, provider);
         }
 
+        var health = options.Server.FollowHealthChecks ? provider.GetRequiredService<FollowedHealth>() : null;
+        if (health is not null)
+        {
+            map.AddFailingChecks(() => health.Failing);
+        }
+
         map.AddDescriptions();
         provider.GetRequiredService<ConcurrencyLimits>().Add(registration, map, options.Server);
         var server = new RpcServer(
@@ -259,6 +267,7 @@ public static partial class RpcNetServiceCollectionExtensions
         {
             Host = provider.GetRequiredService<LocalHost>(),
         };
+        health?.Add(server);
         foreach (var tell in registration.Served)
         {
             tell(server, provider);

@@ -14,7 +14,7 @@ internal static class Words
     {
         MemberCondition.Failed => 0,
         MemberCondition.Suspect => 1,
-        MemberCondition.Ejected => 2,
+        MemberCondition.Unhealthy or MemberCondition.Ejected => 2,
         MemberCondition.Alive => 4,
         _ => 3,
     };

@@ -33,7 +33,7 @@ internal sealed class Examination(string target, EndPoint endPoint, ConnectionSe
             await foreach (var finding in RunAsync(hosts, cancellationToken).ConfigureAwait(false))
             {
                 yield return finding;
-                if (finding.Severity == Severity.Problem)
+                if (finding is { Severity: Severity.Problem, Check: not ServerHealth.Check })
                 {
                     yield break;
                 }
@@ -109,6 +109,35 @@ internal sealed class Examination(string target, EndPoint endPoint, ConnectionSe
         }
 
         yield return await CallAsync(cancellationToken).ConfigureAwait(false);
+
+        // A call to a name would avoid its unhealthy servers, so each address is asked.
+        var reachable = addresses.Zip(results).Where(static a => a.Second.TrueForAll(static f => f.Severity != Severity.Problem));
+        var health = await Task.WhenAll(reachable.Select(a => AskForHealthAsync(a.First, cancellationToken))).ConfigureAwait(false);
+        foreach (var finding in health.OfType<Finding>())
+        {
+            yield return finding;
+        }
+    }
+
+    private async Task<Finding?> AskForHealthAsync(IPAddress address, CancellationToken cancellationToken)
+    {
+        var name = new IPEndPoint(address, _port).ToString();
+        var own = endPoint is DnsEndPoint ? settings with { ServerName = _host } : settings;
+        try
+        {
+            var server = await ServerConnection.OpenAsync(name, own, new ToolConsole { Error = TextWriter.Null }, cancellationToken)
+                .ConfigureAwait(false);
+            await using var closing = server.ConfigureAwait(false);
+            return await ServerHealth.ExamineAsync(server.Channel, name, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcFaultException e) when (e.Status == RpcStatusCode.Unimplemented)
+        {
+            return null;
+        }
+        catch (RpcFaultException e)
+        {
+            return new Finding(Severity.Note, ServerHealth.Check, $"{name} doesn't tell its health: {e.Status}: {e.Message}");
+        }
     }
 
     /// <summary>Makes a real call, which shows what the server thinks of the caller.</summary>

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using RpcNet.Balancing;
 using RpcNet.Cluster.Membership;
 using RpcNet.Cluster.Swim;
 using RpcNet.Diagnostics;
@@ -47,6 +48,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     private Task? _disposal;
     private volatile bool _hasQuorum;
     private volatile bool _isStarting;
+    private volatile string[] _failingChecks = [];
     private long _lastInput;
     private long _lastInputTimeOfDay;
 
@@ -200,8 +202,10 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     /// <summary>What dials members and what reads their connections, for the streams of topics and leases.</summary>
     internal (GossipConnections Dialer, GossipReceiver Receiver) Connections => (_connections, _receiver);
 
-    private FrozenDictionary<string, string> PublishedTags =>
-        SingletonTag.AddTo(_isStarting ? StartingTag.AddTo(_tags, _settings.MaxTagBytes) : _tags, _singletons, _settings.MaxTagBytes);
+    private FrozenDictionary<string, string> PublishedTags => UnhealthyTag.AddTo(
+        SingletonTag.AddTo(_isStarting ? StartingTag.AddTo(_tags, _settings.MaxTagBytes) : _tags, _singletons, _settings.MaxTagBytes),
+        _failingChecks,
+        _settings.MaxTagBytes);
 
     /// <summary>Starts the node. Returns at once; the node tries its seeds in the background until one answers.</summary>
     /// <param name="listening">
@@ -449,6 +453,13 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
     internal ValueTask SetStartingAsync(bool isStarting) =>
         Interlocked.Exchange(ref _isStarting, isStarting) == isStarting ? default : ChangeTags(static tags => tags, CancellationToken.None);
 
+    /// <summary>Tells the members which health checks of this node's host fail.</summary>
+    internal ValueTask SetFailingChecksAsync(string[] names)
+    {
+        _failingChecks = names;
+        return ChangeTags(static tags => tags, CancellationToken.None);
+    }
+
     /// <inheritdoc cref="MembershipView.CountLeaves"/>
     internal int CountLeaves(TimeSpan within) => _view.CountLeaves(within);
 
@@ -471,7 +482,7 @@ public sealed class ClusterNode : IClusterMembership, IAsyncDisposable
         lock (_lifeLock)
         {
             ObjectDisposedException.ThrowIf(_disposal is not null, this);
-            var tags = TagText.Freeze(change(_tags).Where(static t => !StartingTag.Matches(t)));
+            var tags = TagText.Freeze(change(_tags).Where(static t => !StartingTag.Matches(t) && t.Key != StateTags.Unhealthy));
             var size = SwimCodec.MeasureTags(tags);
             if (size > _settings.MaxTagBytes)
             {

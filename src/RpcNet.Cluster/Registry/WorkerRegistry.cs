@@ -152,6 +152,9 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
 
     internal ILogger Logger => _logger;
 
+    /// <summary>The tag expressions that this process has selected members with. An empty text stands for the workers.</summary>
+    internal ICollection<string> CalledTags => _called.Keys;
+
     /// <summary>The engine of the connections to workers; null if there are none.</summary>
     internal ITransport? Transport { get; }
 
@@ -270,9 +273,10 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>Notes that this process, or a client of its director, calls the members with certain tags.</summary>
     internal void RememberCalled(string? expression)
     {
-        if (!string.IsNullOrEmpty(expression) && !_called.ContainsKey(expression) && _called.Count < MaxSelectors)
+        expression ??= "";
+        if (!_called.ContainsKey(expression) && _called.Count < MaxSelectors)
         {
-            _called[expression] = TagExpression.Parse(expression);
+            _called[expression] = expression.Length == 0 ? _workerTags : TagExpression.Parse(expression);
         }
     }
 

@@ -84,6 +84,12 @@ public class RpcEndpoint
     /// <summary>Of the ejections that are in force in any target, the one that ends last; usually null.</summary>
     internal EndpointEjection? Ejection { get; private set; }
 
+    /// <summary>Whether a health check of the server fails. A member says so with a tag, even before it's called.</summary>
+    internal bool IsUnhealthy => HasUnhealthyConnection || Tags.ContainsKey(StateTags.Unhealthy);
+
+    /// <summary>Whether a server has said on its open connections that it's unhealthy. Set under the pool's lock.</summary>
+    internal bool HasUnhealthyConnection { get; set; }
+
     /// <summary>Whether the server has ever answered a call of this process.</summary>
     internal bool HasAnswered { get; private set; }
 

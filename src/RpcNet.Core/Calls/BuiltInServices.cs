@@ -21,6 +21,12 @@ public static class BuiltInServices
     /// </summary>
     public const string DescribeMessages = "rpcnet.Describe/Messages";
 
+    /// <summary>
+    /// Takes "", and returns the names of the failing health checks. Only a server that follows its checks has it. It isn't
+    /// part of rpcnet.Health, which anonymous callers may use.
+    /// </summary>
+    internal const string FailingChecks = "rpcnet.Describe/FailingChecks";
+
     /// <summary>Whether the method belongs to RpcNet itself.</summary>
     internal static bool Contains(RpcMethod method) => method.ServiceName.StartsWith("rpcnet.", StringComparison.Ordinal);
 }

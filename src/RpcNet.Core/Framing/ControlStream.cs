@@ -28,11 +28,26 @@ internal sealed class ControlStream(ITransportStream stream) : IAsyncDisposable
         SendAsync(FrameType.GoAway, Encoding.UTF8.GetBytes(reason), cancellationToken);
 
     /// <summary>Tells the client which methods have concurrency limits now.</summary>
-    public async Task SendLimitsAsync(SlotSettings slots)
+    public Task SendLimitsAsync(SlotSettings slots) => SendSettingsAsync(FrameType.Limits, PeerSettings.Default with { Slots = slots });
+
+    /// <summary>Tells the client whether a health check of the server fails now.</summary>
+    public async Task SendHealthAsync(Func<bool> readIsUnhealthy)
+    {
+        // Another sender may have passed this one with newer news. The last frame must be true.
+        bool sent;
+        do
+        {
+            sent = readIsUnhealthy();
+            await SendSettingsAsync(FrameType.Health, PeerSettings.Default with { IsUnhealthy = sent }).ConfigureAwait(false);
+        }
+        while (sent != readIsUnhealthy());
+    }
+
+    private async Task SendSettingsAsync(FrameType type, PeerSettings settings)
     {
         using var payload = new PooledBufferWriter();
-        (PeerSettings.Default with { Slots = slots }).Write(payload);
-        await SendAsync(FrameType.Limits, payload.WrittenMemory, CancellationToken.None).ConfigureAwait(false);
+        settings.Write(payload);
+        await SendAsync(type, payload.WrittenMemory, CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)

@@ -20,6 +20,7 @@ internal enum FrameType : byte
     Settings = 0x20,
     GoAway = 0x21,
     Limits = 0x22,
+    Health = 0x23,
 }
 
 /// <summary>Flags of a frame. Unknown ones are ignored.</summary>

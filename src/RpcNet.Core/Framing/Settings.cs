@@ -22,7 +22,8 @@ internal readonly record struct PeerSettings(
     uint? Clock = null,
     bool AcceptsUsers = false,
     string? MemberId = null,
-    SlotSettings? Slots = null)
+    SlotSettings? Slots = null,
+    bool IsUnhealthy = false)
 {
     public const int MaxBytes = 4096;
 
@@ -59,6 +60,7 @@ internal readonly record struct PeerSettings(
             (SettingKey.NodeHash, Member.Node, Member != default),
             (SettingKey.Clock, Clock ?? 0, Clock is not null),
             (SettingKey.AcceptsUsers, 1, AcceptsUsers),
+            (SettingKey.Unhealthy, 1, IsUnhealthy),
             .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
             (SettingKey.SlotServer, Slots?.ServerId ?? 0, Slots is not null),
             .. (Slots?.Methods ?? []).Select(static (hash, i) => (SettingKey.LimitedMethod + i, (long)hash, true)),
@@ -115,6 +117,7 @@ internal readonly record struct PeerSettings(
         SettingKey.NodeHash => this with { Member = Member with { Node = reader.ReadInt64() } },
         SettingKey.Clock => this with { Clock = reader.ReadUInt32() },
         SettingKey.AcceptsUsers => this with { AcceptsUsers = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.Unhealthy => this with { IsUnhealthy = ReadLimit(ref reader, 0) != 0 },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
         >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>

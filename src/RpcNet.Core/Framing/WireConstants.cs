@@ -74,6 +74,7 @@ internal static class SettingKey
     public const int Clock = 16;
     public const int AcceptsUsers = 17;
     public const int SlotServer = 18;
+    public const int Unhealthy = 19;
     public const int MemberId = 32;
     public const int LastOfMemberId = 39;
     public const int LimitedMethod = 1024;

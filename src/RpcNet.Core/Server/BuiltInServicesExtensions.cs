@@ -54,6 +54,10 @@ public static class BuiltInServicesExtensions
             });
     }
 
+    /// <summary>Adds <see cref="BuiltInServices.FailingChecks"/>.</summary>
+    internal static void AddFailingChecks(this RpcServiceMap services, Func<IEnumerable<string>> listFailing) =>
+        services.MapUnary<string, List<string>>(BuiltInServices.FailingChecks, (_, _, _) => new([.. listFailing()]));
+
     private static IEnumerable<ServerMethod> Find(RpcServiceMap services, string prefix) => services.Methods
         .Where(m => m.Descriptor.FullName.StartsWith(prefix, StringComparison.Ordinal))
         .Where(m => m.Descriptor.ServiceName != SlotTickets.Service || services.Methods.Any(static o => o.Load.Slots is not null))

@@ -28,6 +28,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _drainStarted = new();
     private volatile RpcLimits _limits;
+    private volatile bool _isUnhealthy;
 
     /// <summary>Creates the server.</summary>
     public RpcServer(
@@ -113,6 +114,8 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     internal RpcServiceMap Services { get; }
 
+    internal bool IsUnhealthy => _isUnhealthy;
+
     internal RpcServerOptions Options { get; }
 
     internal string? DrainReason => Dispatcher.Admission.DrainReason;
@@ -193,6 +196,18 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             foreach (var connection in _connections.Values)
             {
                 connection.AnnounceLimits(Dispatcher.Slots.Settings);
+            }
+        }
+    }
+
+    /// <summary>Tells the clients whether to prefer other servers. The server still runs every call that it gets.</summary>
+    internal void SetUnhealthy(bool isUnhealthy)
+    {
+        if (Interlocked.Exchange(ref _isUnhealthy, isUnhealthy) != isUnhealthy)
+        {
+            foreach (var connection in _connections.Values)
+            {
+                connection.AnnounceHealth();
             }
         }
     }

@@ -9,7 +9,15 @@ internal sealed record ClusterRole(string? Name, IReadOnlyList<MemberInfo> Membe
     /// <summary>The role that directors and the registry call by default. Members before 0.4 report no missed roles.</summary>
     private const string Worker = "worker";
 
-    public int TakingCalls => Members.Count(static m => m.TakesCalls());
+    /// <summary>Unhealthy members count only if no healthy member takes calls.</summary>
+    public int TakingCalls
+    {
+        get
+        {
+            var healthy = Members.Count(static m => m.TakesCalls() && MemberConditions.FailingChecksOf(m.Tags) is null);
+            return healthy > 0 ? healthy : Members.Count(static m => m.TakesCalls());
+        }
+    }
 
     /// <summary>Whether the role's calls fail until somebody acts.</summary>
     public bool NeedsAction => TakingCalls == 0

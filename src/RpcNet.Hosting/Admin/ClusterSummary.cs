@@ -21,6 +21,9 @@ internal sealed class ClusterSummary(ClusterView view)
         .. view.Members.Values.Where(static m => m.Memory?.UsedMiB >= m.Memory?.BudgetMiB)
             .Select(static m => $"{m.Name} refuses large calls, because its memory budget is full")
             .Order(StringComparer.Ordinal).Take(MaxProblemsOfAKind),
+        .. view.Members.Values.Where(static m => m.GetCondition() == MemberCondition.Unhealthy)
+            .Select(static m => $"{m.Name} {MemberConditions.DescribeFailing(MemberConditions.FailingChecksOf(m.Tags)!)}")
+            .Order(StringComparer.Ordinal).Take(MaxProblemsOfAKind),
         .. Roles.Where(static r => r.NeedsAction).Select(static r => r.DescribeShortage()),
         .. view.Last.HasQuorum ? [] : (string[])["This side of the cluster has no quorum"],
         .. AgentProblems.Describe(view),

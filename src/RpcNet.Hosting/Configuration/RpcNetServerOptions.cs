@@ -89,6 +89,14 @@ public sealed class RpcNetServerOptions
     /// <value>Default false.</value>
     public bool ServeWhileStarting { get; set; }
 
+    /// <summary>
+    /// Whether clients prefer other servers while one of the application's health checks is unhealthy. If no server is
+    /// healthy, all get calls. HealthCheckPublisherOptions says which checks run, and how often. Turn it on if one replica
+    /// can lose a dependency that the others still have.
+    /// </summary>
+    /// <value>Default false.</value>
+    public bool FollowHealthChecks { get; set; }
+
     /// <summary>The most calls in flight on one connection.</summary>
     internal int MaxCallsPerConnection { get; set; } = new RpcLimits().CallsPerConnection;
 

@@ -17,7 +17,7 @@ public static class RpcNetHealthChecksBuilderExtensions
     /// <summary>
     /// Adds what is worth checking in this process: "rpcnet-listener" (the server takes calls), for each further server
     /// "rpcnet-listener-&lt;name&gt;", and in a member "rpcnet-cluster" (a seed
-    /// has answered; degraded without a quorum) and "rpcnet-workers" (the registry has a worker that takes calls). With
+    /// has answered; degraded without a quorum) and "rpcnet-workers" (a worker takes calls, or none is needed). With
     /// singletons, "rpcnet-singletons" is degraded while a job or the store of its lease fails. An agent has "rpcnet-agent"
     /// (it's connected to a member) instead of "rpcnet-listener".
     /// </summary>
@@ -43,6 +43,10 @@ public static class RpcNetHealthChecksBuilderExtensions
         });
         return builder;
     }
+
+    /// <summary>The tag alone doesn't tell, because applications give it to their own checks for the readiness probe.</summary>
+    internal static bool IsOwn(HealthCheckRegistration check) =>
+        check.Tags.Contains(Tag) && check.Name.StartsWith($"{Tag}-", StringComparison.Ordinal);
 
     private static void AddChecks(ICollection<HealthCheckRegistration> checks, RpcNetRegistration registration, bool requireWorkers)
     {

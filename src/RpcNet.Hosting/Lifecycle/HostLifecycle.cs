@@ -135,6 +135,10 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
 
         // An event can't be awaited, and the tags should be final when IHost.StartAsync returns. This doesn't wait for the network.
         parts.Member?.AnnounceReadyAsync().GetAwaiter().GetResult();
+        if (parts.Servers.Any(static server => server.Serves))
+        {
+            parts.Health.Start();
+        }
     }
 
     private static TimeSpan Shorten(TimeSpan timeout, HostedServer server) => server.DrainTimeout < timeout ? server.DrainTimeout : timeout;
@@ -203,6 +207,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         async Task RunAsync()
         {
             await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            await parts.Health.StopAsync().ConfigureAwait(false);
             await step().ConfigureAwait(false);
         }
     }

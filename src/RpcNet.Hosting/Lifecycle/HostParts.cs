@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using RpcNet.Hosting.Agents;
 using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Health;
 using RpcNet.Hosting.Reload;
 using RpcNet.Hosting.Server;
 using RpcNet.Transports;
@@ -29,6 +30,8 @@ internal sealed class HostParts
     public required HostedAgent? Agent { get; init; }
 
     public required ReloadService Reload { get; init; }
+
+    public required FollowedHealth Health { get; init; }
 
     public required ShutdownBudget Budget { get; init; }
 

@@ -13,6 +13,7 @@ using RpcNet.Hosting.Authorization;
 using RpcNet.Hosting.Clients;
 using RpcNet.Hosting.Cluster;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Hosting.Health;
 using RpcNet.Hosting.Reload;
 using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Singletons;
@@ -68,6 +69,7 @@ internal static class LifecycleRegistration
             Agent = p.GetService<HostedAgent>(),
             Reload = new ReloadService(registration.ResolveSection(p), registration, new ReloadTargets(p), loggers),
             Budget = budget,
+            Health = p.GetRequiredService<FollowedHealth>(),
             HasApplicationServices = hosted.Count > 1,
             ListServices = () => mayBeTransient ? [] : p.GetServices<IHostedService>(),
             DisposeFirst = target => p.GetRequiredService<Disposer>().Target = target,

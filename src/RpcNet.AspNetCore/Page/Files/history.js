@@ -38,6 +38,10 @@ function memberAt(id, current, events, time) {
     // An event has the tags until then.
     const changed = past.findLast(e => e.kind === "tagschanged" && e.time >= (since ?? 0) && isDraining(e.tags ?? {}) !== isDraining(tags));
     stateSince = state === "ejected" ? ejections[0].time : changed?.time ?? (state === "alive" ? since : undefined);
+    if (state !== "draining" && "rpcnet.unhealthy" in tags) {
+      state = "unhealthy";
+      stateSince = undefined;
+    }
   }
   return { id, name: tags.label ?? current?.name ?? id, state, stateSince, tags, isDraining: isDraining(tags), address: current?.address, ejected: ejections[0]?.text };
 }

@@ -4,7 +4,7 @@ import { Sparkline } from "./charts.js";
 import { $, arrange, el, icon, setAttribute, setText } from "./dom.js";
 import { byName, count, millis, rate, span } from "./format.js";
 
-const ranks = { failed: 0, suspect: 1, ejected: 2, draining: 3, starting: 3, alive: 4 };
+const ranks = { failed: 0, suspect: 1, unhealthy: 2, ejected: 2, draining: 3, starting: 3, alive: 4 };
 
 // What needs attention comes first, unless the user sorts by something else.
 const columns = [

@@ -285,6 +285,14 @@ internal sealed class EndpointPool : IAsyncDisposable
         }
     });
 
+    /// <summary>Applies what a server says about its health. It's read under the lock, so older news can't win.</summary>
+    public void ApplyHealth(RpcEndpoint endpoint, Func<bool> readIsUnhealthy) => Change(notices =>
+    {
+        var isUnhealthy = readIsUnhealthy();
+        notices.Any = isUnhealthy != endpoint.HasUnhealthyConnection;
+        endpoint.HasUnhealthyConnection = isUnhealthy;
+    });
+
     /// <summary>
     /// Assumes the average load of the other servers for those that don't report theirs. Otherwise they'd look idle and get nearly all
     /// calls.

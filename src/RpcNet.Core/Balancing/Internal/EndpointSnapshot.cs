@@ -8,13 +8,26 @@ internal sealed class EndpointSnapshot
     /// <summary>When less than this share of the endpoints is free of suspicion, suspects get calls again.</summary>
     private const double PanicShare = 0.5;
 
+    /// <summary>The same endpoints as if all were healthy; null unless some are avoided.</summary>
+    private readonly EndpointSnapshot? _ignoringHealth;
     private volatile Sides? _sides;
 
     /// <param name="all">The endpoints.</param>
     /// <param name="stateOf">Returns an endpoint's state in this target.</param>
     /// <param name="warmingSince">Returns the timestamp at which an endpoint's slow start began; null if it's over.</param>
     public EndpointSnapshot(RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf, Func<RpcEndpoint, long?> warmingSince)
+        : this(all, stateOf, warmingSince, FindAvoided(all, stateOf))
     {
+        if (Avoided.Length > 0)
+        {
+            _ignoringHealth = new EndpointSnapshot(all, stateOf, warmingSince, avoided: []);
+        }
+    }
+
+    private EndpointSnapshot(
+        RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf, Func<RpcEndpoint, long?> warmingSince, RpcEndpoint[] avoided)
+    {
+        Avoided = avoided;
         Array.Sort(all, static (a, b) => string.CompareOrdinal(a.EndpointId, b.EndpointId));
         All = [.. all];
         var ready = Array.FindAll(all, e => stateOf(e) == RpcEndpointState.Ready);
@@ -24,8 +37,8 @@ internal sealed class EndpointSnapshot
         RpcEndpoint[] usable = ready.Length == 0 || ready.Length < PanicShare * (ready.Length + suspect.Length)
             ? [.. ready, .. suspect]
             : ready;
-        Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected.Length > 0 ? ejected : standby);
-        Serving = new EndpointSet([.. ready, .. suspect, .. ejected]);
+        Candidates = new EndpointSet(usable.Length > 0 ? usable : ejected.Length > 0 ? ejected : standby).Without(avoided);
+        Serving = new EndpointSet([.. ready, .. suspect, .. ejected]).Without(avoided);
         LastResort = new EndpointSet([.. ready, .. suspect, .. ejected, .. standby]);
         foreach (var endpoint in usable)
         {
@@ -44,6 +57,7 @@ internal sealed class EndpointSnapshot
         Candidates = whole.Candidates.Without(omitted);
         Serving = whole.Serving.Without(omitted);
         LastResort = whole.LastResort.Without(omitted);
+        Avoided = whole.Avoided;
         WarmingSince = whole.WarmingSince;
         Established = FindEstablished();
     }
@@ -54,11 +68,14 @@ internal sealed class EndpointSnapshot
     /// <summary>The endpoints that calls are sent to.</summary>
     public EndpointSet Candidates { get; }
 
-    /// <summary>The endpoints that neither start nor drain. Unlike the candidates, they're the same for all callers.</summary>
+    /// <summary>The endpoints that don't start, drain or fail their checks. Unlike the candidates, they're the same for all callers.</summary>
     public EndpointSet Serving { get; }
 
     /// <summary>The endpoints to use after a call has tried all candidates.</summary>
     public EndpointSet LastResort { get; }
+
+    /// <summary>The unhealthy endpoints, which are only a last resort. Empty unless a healthy endpoint is ready.</summary>
+    public RpcEndpoint[] Avoided { get; }
 
     /// <summary>The candidates that aren't warming up; null if that's all or none of them.</summary>
     public EndpointSet? Established { get; }
@@ -74,7 +91,21 @@ internal sealed class EndpointSnapshot
     public EndpointSnapshot GetSide(CanaryRule rule, bool isCanary)
     {
         var sides = _sides is { } known && known.Tags == rule.Tags ? known : Split(rule);
+
+        // Failing checks must not undo a rollback, just as errors don't.
+        var needsUnhealthy = !isCanary && rule.Percent == 0 && sides.Stable.Candidates.Count == 0;
+        if (needsUnhealthy && _ignoringHealth is not null)
+        {
+            return _ignoringHealth.GetSide(rule, isCanary);
+        }
+
         return isCanary ? sides.Canary : sides.Stable;
+    }
+
+    private static RpcEndpoint[] FindAvoided(RpcEndpoint[] all, Func<RpcEndpoint, RpcEndpointState> stateOf)
+    {
+        var hasHealthy = Array.Exists(all, e => !e.IsUnhealthy && stateOf(e) == RpcEndpointState.Ready);
+        return hasHealthy ? Array.FindAll(all, static e => e.IsUnhealthy) : [];
     }
 
     private Sides Split(CanaryRule rule)

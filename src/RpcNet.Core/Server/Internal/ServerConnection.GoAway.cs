@@ -50,6 +50,8 @@ internal sealed partial class ServerConnection
 
     public void AnnounceLimits(SlotSettings slots) => Track(SendControlAsync(control => control.SendLimitsAsync(slots)));
 
+    public void AnnounceHealth() => Track(SendControlAsync(control => control.SendHealthAsync(() => Server.IsUnhealthy)));
+
     /// <param name="givesUpOnSilence">
     /// True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.
     /// </param>

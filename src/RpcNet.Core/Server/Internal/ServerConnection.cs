@@ -226,11 +226,17 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 Member = Member,
                 AcceptsUsers = Server.Options.AcceptsUsers,
                 Slots = Server.Dispatcher.Slots?.Settings ?? SlotSettings.None,
+                IsUnhealthy = Server.IsUnhealthy,
             };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
             if (Server.Dispatcher.Slots?.Settings is { } slots && slots != settings.Slots)
             {
                 AnnounceLimits(slots);
+            }
+
+            if (Server.IsUnhealthy != settings.IsUnhealthy)
+            {
+                AnnounceHealth();
             }
 
             if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))

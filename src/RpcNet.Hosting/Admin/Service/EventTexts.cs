@@ -58,15 +58,27 @@ internal static class EventTexts
         var isReady = before.ContainsKey(StateTags.Starting) && !now.ContainsKey(StateTags.Starting);
         var keys = before.Keys.Union(now.Keys).Where(k => before.GetValueOrDefault(k) != now.GetValueOrDefault(k))
             .Where(k => !(k == StateTags.Draining && wasDraining != isDraining) && !(k == StateTags.Starting && isReady))
+            .Where(static k => k != StateTags.Unhealthy)
             .Order(StringComparer.Ordinal).ToLookup(now.ContainsKey);
         string?[] parts =
         [
             isReady ? "is ready" : null,
             wasDraining == isDraining ? null : isDraining ? "gets no new calls" : "gets calls again",
+            DescribeHealth(MemberConditions.FailingChecksOf(before), MemberConditions.FailingChecksOf(now)),
             keys[true].Any() ? $"now has {NameTags(keys[true].Select(k => $"{k}={now[k]}"))}" : null,
             keys[false].Any() ? $"no longer has {NameTags(keys[false])}" : null,
         ];
         return string.Join(" and ", parts.OfType<string>().DefaultIfEmpty("published its tags again"));
+    }
+
+    private static string? DescribeHealth(string? failedBefore, string? failing)
+    {
+        if (failing == failedBefore)
+        {
+            return null;
+        }
+
+        return failing is null ? "is healthy again" : MemberConditions.DescribeFailing(failing);
     }
 
     private static string NameTags(IEnumerable<string> tags) => tags.ToList() is var all && all.Count == 1 ? $"the tag {all[0]}" : $"the tags {string.Join(", ", all)}";

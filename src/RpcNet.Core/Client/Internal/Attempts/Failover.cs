@@ -46,6 +46,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that don't work for this call. Only they let it leave its <see cref="CallRoute"/>.</summary>
     private readonly HashSet<RpcEndpoint> _unfit = [];
+    private readonly List<RpcEndpoint> _knownUnhealthy = [];
 
     /// <summary>The attempts that count against MaxAttempts, without the current one.</summary>
     private int _attempts;
@@ -77,7 +78,12 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     /// <summary>The servers that the picker must not offer.</summary>
     public RpcEndpoint[] Excluded =>
-        [.. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key), .. Slots.Shunned, .. Foreign];
+    [
+        .. _visits.Where(static v => v.Value.Standing != Standing.Open).Select(static v => v.Key),
+        .. Slots.Shunned,
+        .. Foreign,
+        .. UnfitForHedge,
+    ];
 
     public SlotTurns Slots { get; } = new(call, servers, random);
 
@@ -91,6 +97,9 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
 
     private IEnumerable<RpcEndpoint> Foreign =>
         call.Route.FindForeign(servers.Snapshot, s => _unfit.Contains(s) || servers.Lacks(s, call.Method) || Slots.Shunned.Contains(s));
+
+    /// <summary>An unhealthy server's quick error would end a call that a healthy server is about to answer.</summary>
+    private RpcEndpoint[] UnfitForHedge => servers.Snapshot.Avoided is [_, ..] avoided && IsRunning ? avoided : [];
 
     private bool IsRunning => With(Standing.Running).Count > 0;
 
@@ -258,6 +267,13 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         if (call.HasChosenServer)
         {
             return new Step(StepKind.Send, "the caller has chosen the server") { Slot = Slots.CreateRequest(candidate.Server) };
+        }
+
+        if (servers.Snapshot.Avoided.Contains(candidate.Server) && !_knownUnhealthy.Contains(candidate.Server))
+        {
+            // The picker may have chosen before the connection brought that news. If it offers the server again, it has no better.
+            _knownUnhealthy.Add(candidate.Server);
+            return new Step(StepKind.Pick, "it's unhealthy");
         }
 
         _faults.ConnectFailure = candidate.LastFailure ?? _faults.ConnectFailure;

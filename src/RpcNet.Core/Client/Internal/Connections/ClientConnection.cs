@@ -38,6 +38,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private Task _following = Task.CompletedTask;
     private volatile string? _goAway;
     private volatile bool _lost;
+    private volatile bool _isServerUnhealthy;
     private bool _mayHaveYieldingCalls;
     private RpcFaultException? _failure;
     private bool _hasTimedOut;
@@ -129,6 +130,12 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     /// <summary>Called once when the connection accepts no more calls: it has ended, or the server sent GOAWAY.</summary>
     public Action<ClientConnection>? Retired { get; set; }
+
+    /// <summary>Whether the server has last said that one of its health checks fails.</summary>
+    public bool IsServerUnhealthy => _isServerUnhealthy;
+
+    /// <summary>Called when <see cref="IsServerUnhealthy"/> may have changed.</summary>
+    public Action? HealthChanged { get; set; }
 
     /// <summary>Starts to use a new transport connection. Completes when the server's SETTINGS have arrived.</summary>
     /// <exception cref="TransportException">The connection ended in the meantime.</exception>
@@ -445,7 +452,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             switch (frame.Header.Type)
             {
                 case FrameType.Settings:
-                    if (!_peerSettings.TrySetResult(PeerSettings.Read(frame.Payload)) && _failure is null)
+                    var settings = PeerSettings.Read(frame.Payload);
+                    _isServerUnhealthy = settings.IsUnhealthy;
+                    if (!_peerSettings.TrySetResult(settings) && _failure is null)
                     {
                         throw new RpcProtocolException("The server sent SETTINGS twice.");
                     }
@@ -453,6 +462,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                     break;
                 case FrameType.Limits when _peerSettings.Task is { IsCompletedSuccessfully: true, Result.Slots: { } slots }:
                     slots.Extend(PeerSettings.Read(frame.Payload).Slots);
+                    break;
+                case FrameType.Health:
+                    _isServerUnhealthy = PeerSettings.Read(frame.Payload).IsUnhealthy;
+                    HealthChanged?.Invoke();
                     break;
                 case FrameType.GoAway when _goAway is null:
                     _goAway = Encoding.UTF8.GetString(frame.Payload.Span);

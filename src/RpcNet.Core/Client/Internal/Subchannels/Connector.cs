@@ -62,6 +62,9 @@ internal sealed partial class Connector(
     public bool IsBackingOff =>
         _lastFailure is not null && time.GetTimestamp() < _retryAt && time.GetElapsedTime(_attemptedAt) < UrgentBackOff;
 
+    /// <inheritdoc cref="ISubchannel.WatchHealth"/>
+    public Action? HealthChanged { get; set; }
+
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
     /// <summary>Returns the connection, and connects first if necessary.</summary>
@@ -315,6 +318,8 @@ internal sealed partial class Connector(
 
     private void Maintain(ClientConnection connection)
     {
+        connection.HealthChanged = HealthChanged;
+        HealthChanged?.Invoke();
         if (!connection.IsUsable)
         {
             OnRetired(connection);
@@ -436,6 +441,7 @@ internal sealed partial class Connector(
             }
         }
 
+        HealthChanged?.Invoke();
         changes.Raise();
     }
 

@@ -35,6 +35,14 @@ internal interface ISubchannel : IAttemptTarget
     /// <summary>The connections that take new calls, now or when their silent server answers again.</summary>
     IEnumerable<ClientConnection> Connections { get; }
 
+    /// <summary>Whether the server has said that it's unhealthy, on each open connection. False without a connection.</summary>
+    bool IsUnhealthy => false;
+
+    /// <summary>Sets what to call when <see cref="IsUnhealthy"/> may have changed, before the first connection.</summary>
+    void WatchHealth(Action changed)
+    {
+    }
+
     /// <summary>Starts to connect, unless there's a connection or the last attempt has only just failed.</summary>
     /// <param name="isUrgent">Whether to shorten the backoff, because the target has no other server left.</param>
     /// <returns>What to wait for; null if a call can be sent now, or would fail immediately and say why.</returns>

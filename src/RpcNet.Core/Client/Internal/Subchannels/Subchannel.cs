@@ -84,7 +84,13 @@ internal sealed partial class Subchannel : ISubchannel
 
     public SlotSettings? Slots => FindOpenConnector()?.Usable?.Peer.Slots;
 
+    public bool IsUnhealthy =>
+        Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: true })
+        && !Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: false });
+
     private bool IsAdditional => _main != this;
+
+    public void WatchHealth(Action changed) => Array.ForEach(_connectors, c => c.HealthChanged = changed);
 
     public PendingConnection? StartConnecting(bool isUrgent)
     {

@@ -112,7 +112,7 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
                 return null;
             }
 
-            var lease = _leases.GetOrAdd(endpoint, e => new SubchannelLease(create(e, change => StateChanged?.Invoke(e, change))));
+            var lease = _leases.GetOrAdd(endpoint, CreateLease);
             if (_leases.Count > 1)
             {
                 // The caller's context may refer to the channel, which the timer must not keep alive.
@@ -122,6 +122,19 @@ internal sealed class SubchannelPool(Func<RpcEndpoint, Action<RpcChannelStateCha
 
             return lease.TryEnter() ? lease : null;
         }
+    }
+
+    private SubchannelLease CreateLease(RpcEndpoint endpoint)
+    {
+        var subchannel = create(endpoint, change => StateChanged?.Invoke(endpoint, change));
+
+        // A member's health is in its tags. Several pools can connect to a member, and would contradict each other.
+        if (endpoint.Resolved.Expected is null)
+        {
+            subchannel.WatchHealth(() => _followed?.ApplyHealth(endpoint, () => Find(endpoint) is { IsUnhealthy: true }));
+        }
+
+        return new SubchannelLease(subchannel);
     }
 
     private void OnRemoved(RpcEndpointChange change, bool failed)
