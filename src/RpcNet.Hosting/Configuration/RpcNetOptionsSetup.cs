@@ -141,5 +141,5 @@ internal sealed class RpcNetOptionsSetup(RpcNetRegistration registration, IServi
         server.Section!, OptionsModel.Root.Find(nameof(RpcNetOptions.Servers))!.Element!, $"{nameof(RpcNetOptions.Servers)}:{server.Name}:");
 
     private static ValidateOptionsResult Result(IReadOnlyCollection<string> complaints) =>
-        complaints.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(complaints);
+        complaints.Count == 0 || InspectedHost.IsCurrent ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(complaints);
 }

@@ -36,7 +36,11 @@ internal sealed class RpcNetSettings
             }
         }
 
-        problems.AddRange(RpcNetOptionsRules.CheckCertificates(Clients, Options.Certificates, section));
+        if (!InspectedHost.IsCurrent)
+        {
+            problems.AddRange(RpcNetOptionsRules.CheckCertificates(Clients, Options.Certificates, section));
+        }
+
         if (problems.Count > 0)
         {
             throw new RpcNetStartupException([.. problems.Distinct().Select(Origins.Explain)]);

@@ -43,6 +43,12 @@ internal static class LifecycleRegistration
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
             provider.GetClock(),
             SafeLogger.Create<RpcNet.Server.RpcServer>(provider.GetRequiredService<ILoggerFactory>())));
+        if (InspectedHost.IsCurrent)
+        {
+            InspectedHost.Add(services);
+            return;
+        }
+
         services.AddTransient<Disposer>();
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
             p => Create(p, budget, [.. services.Where(static d => d.ServiceType == typeof(IHostedService))])));

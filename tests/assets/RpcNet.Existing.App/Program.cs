@@ -1,0 +1,23 @@
+namespace ExistingApp;
+
+/// <summary>A web application that gets its addresses, targets and certificates only from its deployment.</summary>
+public sealed class Program
+{
+    public static void Main(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddOpenApi().AddHttpContextAccessor().AddHostedService<Announcer>();
+        builder.Services.AddRpcNet().AddService<IBasket, Basket>().AddCluster(static o => o.Tags["role"] = "basket")
+            .AddClusterTopic<string>("news");
+        builder.Services.AddRpcClient<IBasket>("cluster:role=basket");
+        builder.Services.AddRpcClient<ICatalog>();
+
+        var app = builder.Build();
+        app.MapGet("/basket", static async (IBasket basket) => await basket.DescribeAsync());
+        app.MapGroup("/api/basket").MapRpcService<IBasket>();
+        app.MapGroup("/api/catalog").MapRpcService<ICatalog>();
+        app.MapRpcNetDashboard("/dashboard");
+        app.MapRpcNetWebSocket("/rpc");
+        app.Run();
+    }
+}
