@@ -127,6 +127,7 @@ public static partial class RpcNetServiceCollectionExtensions
 
         var registration = new RpcNetRegistration { Services = services };
         services.AddSingleton(registration);
+        services.AddSingleton<ServedContracts>(registration.ListContracts);
         services.AddOptions();
         services.AddSingleton<IConfigureOptions<RpcNetOptions>, TokenDefaults>();
         services.AddSingleton<RpcNetOptionsSetup>();

@@ -11,6 +11,12 @@ internal sealed class TestHostMarker(int port)
     /// <summary>The host's channels. The start of another test host waits until they know that host.</summary>
     public IEnumerable<RpcInvoker> Channels => _channels.Select(static entry => entry.Key);
 
+    /// <summary>
+    /// Returns the target to call instead of a channel's own. It also gets the client's contract or gRPC class, if the channel
+    /// belongs to a client. Null leaves all targets as they are.
+    /// </summary>
+    public Func<string, Type?, string>? Redirect { get; init; }
+
     /// <summary>Notes a channel without keeping it alive.</summary>
     public void AddChannel(RpcInvoker channel) => _channels.Add(channel, null);
 

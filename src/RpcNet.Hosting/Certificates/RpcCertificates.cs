@@ -296,7 +296,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
                     ? $"or remove {Key}:TrustedCaPath, and development certificates are created."
                     : "or create one in the folder 'certs' with `rpcnet certs issue` (--agent for an agent). "
                         + $"In the Development environment (this is '{_environment.EnvironmentName}'), "
-                        + "certificates are created automatically."));
+                        + $"certificates are created automatically. {StartupAdvice.ForTests}"));
         }
 
         if (_member && !AllowAnonymousCluster && options.TrustedCaPath is not { Length: > 0 } && options.Cluster.TrustedCaPath is not { Length: > 0 })

@@ -150,7 +150,9 @@ internal sealed class ClientChannels(
         var hasOwnWatch = client.Credentials.Count > 0
             && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
         var hasOwnIdentity = client.HasCertificate || !client.Upgrade.IsEmpty;
-        var key = client.Filters.Count > 0 || hasOwnIdentity || client.ForwardsContext || hasOwnWatch ? null : ChannelKey.Of(client);
+        var key = client.Filters.Count > 0 || hasOwnIdentity || client.ForwardsContext || hasOwnWatch
+            ? null
+            : ChannelKey.Of(FindTarget(name, client), client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
@@ -168,7 +170,7 @@ internal sealed class ClientChannels(
 
     private RpcChannel Create(string? name, RpcClientOptions client)
     {
-        _ = TargetRules.TryParse(client.Target!, Schemes(), out var text, out _);
+        _ = TargetRules.TryParse(FindTarget(name, client), Schemes(), out var text, out _);
         var isMember = text.Scheme is TargetText.Cluster or TargetText.Director;
         var target = text.Scheme switch
         {
@@ -189,6 +191,17 @@ internal sealed class ClientChannels(
         var channel = new RpcChannel(transport, options, loggers, time);
         _test?.AddChannel(channel);
         return channel;
+    }
+
+    private string FindTarget(string? name, RpcClientOptions client)
+    {
+        if (_test?.Redirect is not { } redirect)
+        {
+            return client.Target!;
+        }
+
+        var contract = registration.Clients.Find(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.ServiceType;
+        return redirect(client.Target!, contract);
     }
 
     /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>
@@ -286,8 +299,8 @@ internal sealed class ClientChannels(
         RpcBalancingOptions? Balancing,
         (int Attempts, double Budget, TimeSpan? Delay, double? Percentile, object? Statuses) Retries)
     {
-        public static ChannelKey Of(RpcClientOptions o) => new(
-            o.Target!,
+        public static ChannelKey Of(string target, RpcClientOptions o) => new(
+            target,
             o.Parts.IsAmongWorkers,
             o.TargetHost,
             o.Connections,

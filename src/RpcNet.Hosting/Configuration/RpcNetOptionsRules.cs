@@ -221,7 +221,7 @@ internal sealed class RpcNetOptionsRules
         }
         else if (need is not null)
         {
-            _complaints.Add($"{_section}:{key} = '': must be set, such as to \"127.0.0.1:16000\", because {need}.");
+            _complaints.Add($"{_section}:{key} = '': must be set, such as to \"127.0.0.1:16000\", because {need}. {StartupAdvice.ForTests}");
         }
     }
 

@@ -46,6 +46,10 @@ internal sealed class RpcNetRegistration
 
     public ServerRegistration? FindServer(string? name) => name is null ? Server : Servers.GetValueOrDefault(name);
 
+    /// <inheritdoc cref="ServedContracts"/>
+    public IEnumerable<(Type Contract, string? Server)> ListContracts() => Servers.Values.Prepend(Server)
+        .SelectMany(static server => server.Members.Values.OfType<ServedObject>().Select(code => (code.Contract, server.Name)));
+
     public IConfiguration? ResolveSection(IServiceProvider services)
     {
         if (Section is null)

@@ -74,7 +74,7 @@ internal sealed class HostedServer(
         if (Serves && Address.Length == 0 && !registration.HasCarriers)
         {
             throw new RpcNetStartupException($"{Setting}: must be set, such as to \"127.0.0.1:16000\", because this process serves calls "
-                + "(AddService or Map). To serve them without a port, call app.MapRpcNetWebSocket(\"/rpc\").");
+                + $"(AddService or Map). To serve them without a port, call app.MapRpcNetWebSocket(\"/rpc\"). {StartupAdvice.ForTests}");
         }
     }
 
@@ -155,7 +155,8 @@ internal sealed class HostedServer(
 
     private static string Remedy(TransportException e) => e.Error switch
     {
-        TransportError.AddressInUse => "the port is in use; stop the process that uses it, or choose another port.",
+        TransportError.AddressInUse =>
+            $"the port is in use; stop the process that uses it, or choose another port. {StartupAdvice.ForTests}",
         TransportError.AddressUnavailable when BindErrors.IsDenial(e) => e.Message,
         TransportError.AddressUnavailable =>
             $"the address does not belong to this machine or may not be bound ({e.Message.TrimEnd('.')}); use one of its own, or 0.0.0.0 for all.",

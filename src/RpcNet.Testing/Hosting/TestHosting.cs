@@ -43,11 +43,16 @@ internal static class TestHosting
     public static void UseInMemory(IServiceCollection services, InMemoryTransport transport, TimeProvider time)
     {
         services.Replace(ServiceDescriptor.Singleton<ITransport>(transport));
-        services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
         services.Replace(ServiceDescriptor.Singleton(time));
         services.AddSingleton(new TestHostMarker(Port));
         services.AddSingleton(new AgentProbe());
         services.AddSingleton(provider => new StartedHost(provider, transport));
+        UseTestCertificates(services);
+    }
+
+    public static void UseTestCertificates(IServiceCollection services)
+    {
+        services.Replace(ServiceDescriptor.Singleton<IRpcCertificates, TestRpcCertificates>());
         if (TcpTransport.UnsupportedReason is not null)
         {
             // Calls to agents use real TLS even in memory, and this system has no TLS 1.3.

@@ -159,7 +159,7 @@ public sealed class ServingTests
         var options = new RpcTestHostOptions { Network = network, Settings = { ["RpcNet:Listen:Address"] = "127.0.0.1:7000" } };
         await using var first = await RpcTestHost.StartAsync(builder => builder.Services.AddRpcNet(), options, TestContext.Current.CancellationToken);
         var e = await Assert.ThrowsAsync<RpcNetStartupException>(() => RpcTestHost.StartAsync(builder => builder.Services.AddRpcNet(), options, TestContext.Current.CancellationToken));
-        Assert.Equal("RpcNet:Listen:Address = '127.0.0.1:7000': the port is in use; stop the process that uses it, or choose another port.", e.Message);
+        Assert.StartsWith("RpcNet:Listen:Address = '127.0.0.1:7000': the port is in use; stop the process that uses it, or choose another port.", e.Message);
     }
 
     [Fact(Timeout = 60_000)]

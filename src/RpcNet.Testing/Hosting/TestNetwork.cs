@@ -1,0 +1,94 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using RpcNet.Client;
+using RpcNet.Hosting;
+using RpcNet.Lifetime;
+using RpcNet.Testing.InMemory;
+using RpcNet.Testing.VirtualTime;
+using RpcNet.Transports;
+
+namespace RpcNet.Testing.Hosting;
+
+/// <summary>The network of a host that has called AddRpcTestNetwork, with the test's channels to that host. Thread-safe.</summary>
+internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable, IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, RpcChannel> _channels = [];
+
+    /// <summary>The application's transport.</summary>
+    public InMemoryTransport Transport { get; } = new InMemoryNetwork().CreateTransport("application");
+
+    public static void Add(IServiceCollection services, Action<IRpcNetBuilder>? standIns)
+    {
+        if (standIns is not null)
+        {
+            services.AddSingleton(new StandIns.Registration(standIns));
+        }
+
+        services.TryAddSingleton<TestNetwork>();
+        services.TryAddSingleton<StandIns>();
+        services.Replace(ServiceDescriptor.Singleton<ITransport>(static p => p.GetRequiredService<TestNetwork>().Transport));
+        services.AddSingleton(static p => new TestHostMarker(TestHosting.Port) { Redirect = p.GetRequiredService<StandIns>().Redirect });
+        TestHosting.UseTestCertificates(services);
+
+        // An existing test may have stopped the application's clock. See HostClock.
+        services.AddKeyedSingleton("RpcNet", Tuple.Create<TimeProvider>(ProcessTime.Shared));
+        services.AddOptions<RpcNetOptions>().PostConfigure<TestNetwork>(static (options, network) => network.SetAddresses(options));
+        services.PostConfigureAll<RpcClientOptions>(static client =>
+        {
+            // A test lacks what the deployment or Aspire sets.
+            if (string.IsNullOrEmpty(client.Target))
+            {
+                client.Target = StandIns.Missing;
+            }
+        });
+    }
+
+    /// <exception cref="InvalidOperationException">The server doesn't listen.</exception>
+    public RpcChannel GetChannel(string? server)
+    {
+        var endpoint = server is null ? services.GetService<IRpcNetEndpoint>() : services.GetKeyedService<IRpcNetEndpoint>(server);
+        if (endpoint?.LocalEndPoint is not { Port: var port })
+        {
+            var call = server is null ? "AddRpcNet()" : $"AddRpcNet(\"{server}\")";
+            throw new InvalidOperationException($"The server doesn't listen. The application must call {call}, and its host must run.");
+        }
+
+        lock (_gate)
+        {
+            if (!_channels.TryGetValue(port, out var channel))
+            {
+                var caller = Transport.Network.CreateTransport($"test-{port}");
+                channel = TestHosting.CreateChannel(caller, new IPEndPoint(Transport.Address, port), ProcessTime.Shared);
+                _channels[port] = channel;
+            }
+
+            return channel;
+        }
+    }
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            return new ValueTask(Task.WhenAll(_channels.Values.Select(static channel => channel.DisposeAsync().AsTask())));
+        }
+    }
+
+    private void SetAddresses(RpcNetOptions options)
+    {
+        var port = TestHosting.Port;
+        options.Listen.Address = $"{Transport.Address}:{port}";
+        options.Cluster.AdvertiseAddress = null;
+        options.Cluster.Seeds = [];
+        options.Agent.Members = [StandIns.Missing];
+        foreach (var server in options.Servers.Values)
+        {
+            port++;
+            server.Address = $"{IPAddress.Any}:{port}";
+        }
+    }
+}
