@@ -31,6 +31,11 @@ public sealed class ReadmeTests : IDisposable
         await Shell.RunAsync(Dotnet(Find("^dotnet (add .+)").Single()));
         File.WriteAllText(Path.Combine(_root, "Hello", "Program.cs"), Find("```csharp file=Program.cs\n([^`]+)").Single());
         Assert.DoesNotMatch("warning (CS|RPCNET)", await Shell.RunAsync(Dotnet("build")));
+
+        // Without ASP.NET Core's shared framework, the program really runs on the oldest Microsoft.Extensions.*.
+        var assets = File.ReadAllText(Path.Combine(_root, "Hello", "obj", "project.assets.json"));
+        var versions = Regex.Matches(assets, @"""Microsoft\.Extensions\.[\w.]+/([\d.]+)""").Select(static m => m.Groups[1].Value);
+        Assert.Equal(["10.0.0"], versions.Distinct());
         var commands = Find("^dotnet (run .+)");
         var answers = Find("^(Hello Ada .+)");
 
