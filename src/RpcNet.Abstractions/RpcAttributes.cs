@@ -9,6 +9,18 @@ public sealed class RpcServiceAttribute(string name) : Attribute
 {
     /// <summary>The service's name on the wire.</summary>
     public string Name { get; } = name;
+
+    /// <summary>
+    /// Whether the members of this contract's messages can be null although they're declared without "?", as with
+    /// System.Text.Json. The default is false. Arguments, results and stream items themselves still need "?" to be null.
+    /// </summary>
+    public bool AllowNullMembers { get; set; }
+
+    /// <summary>
+    /// Whether each <see cref="DateTime"/> of this contract keeps its clock time and its kind. The default is false, so it
+    /// arrives as UTC. The option changes the format: a call with a DateTime fails unless both sides have the same value.
+    /// </summary>
+    public bool PreserveDateTime { get; set; }
 }
 
 /// <summary>Options for a method of a contract.</summary>

@@ -23,7 +23,8 @@ public sealed partial class GeneratedCodecTests
     [InlineData("""{"Lines":[{"Item":"a","Count":1},{"Item":"b","Count":"x"}]}""", "Expected an integer, but found a string (reading Cart.Lines[1].Count).")]
     [InlineData("""{"Lines":[{"Item":"a","Count":3000000000}]}""", "3000000000 is outside the range from -2147483648 to 2147483647 (reading Cart.Lines[0].Count).")]
     [InlineData("""{"Lines":[{"Count":1}]}""", "A required member is missing (reading Cart.Lines[0].Item).")]
-    [InlineData("""{"Lines":[{"Item":null}]}""", "The value is null, but the member is declared without '?' (reading Cart.Lines[0].Item).")]
+    [InlineData("""{"Lines":[{"Item":null}]}""", "The value is null, but the member is declared without '?' (reading Cart.Lines[0].Item). "
+        + "Give the member a value, declare it with '?', or set AllowNullMembers = true in the contract's [RpcService].")]
     [InlineData("""{"Lines":[],"Lines":[]}""", "The message has a member twice (reading Cart.Lines).")]
     [InlineData("""[1]""", "Expected a map, but found an array (reading Cart).")]
     public void Payload_Invalid_IsRefusedInOneLine(string json, string expected)

@@ -24,18 +24,15 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
 {
     private const string Advice = "Add a JsonConverter to a JsonSerializerContext with [RpcJson]";
 
+    // Contracts with different options share this codec.
+    private readonly JsonTypeInfo<T>?[] _infos = new JsonTypeInfo<T>?[MessageOptions.Combinations];
+    private readonly JsonKeyCheck?[] _keyChecks = new JsonKeyCheck?[MessageOptions.Combinations];
+
     JsonTypeInfo IJsonTextCodec.Info => Info;
 
-    private JsonTypeInfo<T> Info => field ??= (JsonTypeInfo<T>)new JsonSerializerOptions(context?.Options ?? new())
-    {
-        TypeInfoResolver = (context ?? Reflection() ?? this).WithAddedModifier(AddChecks),
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        IncludeFields = true,
-        WriteIndented = false,
-        MaxDepth = MessagePath.MaxDepth,
-    }.GetTypeInfo(typeof(T));
+    private JsonTypeInfo<T> Info => _infos[MessageOptions.Current.Index] ??= CreateInfo(MessageOptions.Current);
 
-    private JsonKeyCheck KeyCheck => field ??= JsonKeyCheck.Create(Info);
+    private JsonKeyCheck KeyCheck => _keyChecks[MessageOptions.Current.Index] ??= JsonKeyCheck.Create(Info);
 
     public override void Write(ref MessageWriter writer, T value)
     {
@@ -125,6 +122,20 @@ internal sealed class JsonTextCodec<T>(JsonSerializerContext? context, JsonConve
         return sent.EnumerateObject()
             .Select(p => (p.Name, Below: others.Contains(p.Name) ? FindDifference(p.Value, others[p.Name].Last()) : ""))
             .Where(static p => p.Below is not null).Select(static p => $".{p.Name}{p.Below}").FirstOrDefault("");
+    }
+
+    private JsonTypeInfo<T> CreateInfo(MessageOptions ofContract)
+    {
+        var options = new JsonSerializerOptions(context?.Options ?? new())
+        {
+            TypeInfoResolver = (context ?? Reflection() ?? this).WithAddedModifier(AddChecks),
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            IncludeFields = true,
+            WriteIndented = false,
+            MaxDepth = MessagePath.MaxDepth,
+        };
+        ofContract.ApplyTo(options);
+        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
     }
 
     private T Parse(ReadOnlySpan<byte> text) =>

@@ -8,9 +8,15 @@ namespace RpcNet.Messages;
 /// <param name="converter">Creates the converter instead.</param>
 internal sealed class LibraryCodec<T>(Func<ITypeShape<T>> shape, Func<MessagePackConverter<T>>? converter = null) : MessageCodec<T>
 {
-    private MessagePackConverter<T> Converter => field ??= converter?.Invoke() ?? MessageLibrary.Context.GetConverter(Shape);
+    // Contracts with different options share this codec, but the library builds the options into its converters.
+    private readonly MessagePackConverter<T>?[] _strict = new MessagePackConverter<T>?[MessageOptions.Combinations];
+    private readonly MessagePackConverter<T>?[] _lenient = new MessagePackConverter<T>?[MessageOptions.Combinations];
 
-    private MessagePackConverter<T> Lenient => field ??= converter?.Invoke() ?? MessageLibrary.LenientContext.GetConverter(Shape);
+    private MessagePackConverter<T> Converter =>
+        _strict[MessageOptions.Current.Index] ??= converter?.Invoke() ?? MessageLibrary.Context.GetConverter(Shape);
+
+    private MessagePackConverter<T> Lenient =>
+        _lenient[MessageOptions.Current.Index] ??= converter?.Invoke() ?? MessageLibrary.LenientContext.GetConverter(Shape);
 
     public override void Write(ref MessageWriter writer, T value)
     {

@@ -95,9 +95,12 @@ public ref struct MemberCursor
             }
 
             Mark();
-            return ifNil.HasFlag(MemberTraits.RefusesNull) && !reader.IsLenient
-                ? throw new InvalidDataException("The value is null, but the member is declared without '?'")
-                : Position;
+            if (ifNil.HasFlag(MemberTraits.RefusesNull) && !reader.IsLenient)
+            {
+                NullMembers.ThrowUnlessAllowed("The value");
+            }
+
+            return Position;
         }
 
         for (Position = _inOrder; Position < Layout.Prefixes.Length; Position++)

@@ -25,15 +25,32 @@ internal static class MessageLibrary
         new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default }.WithAssumedDateTimeKind(DateTimeKind.Utc);
 
     /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need. The copy has its own converters.</summary>
-    public static MessagePackSerializer Extend(MessagePackSerializer serializer) => ConverterCaches.Track(serializer with
+    public static MessagePackSerializer Extend(MessagePackSerializer serializer, MessageOptions options) => ConverterCaches.Track(Apply(options, serializer) with
     {
         ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
         ComparerProvider = serializer.ComparerProvider is SecureComparerProvider ? CodecComparers.Instance : serializer.ComparerProvider,
     });
 
+    private static MessagePackSerializer Apply(MessageOptions options, MessagePackSerializer serializer)
+    {
+        if (options.AllowNullMembers)
+        {
+            var policy = serializer.DeserializeDefaultValues | DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties;
+            serializer = serializer with { DeserializeDefaultValues = policy };
+        }
+
+        if (options.PreserveDateTime)
+        {
+            var others = serializer.Converters.Where(static c => c is not MessagePackConverter<DateTime>);
+            serializer = serializer with { Converters = [.. others, new ClockTimeConverter()] };
+        }
+
+        return serializer;
+    }
+
     private static SerializationContext Start(bool isLenient)
     {
-        var serializer = Extend(Create(isLenient));
+        var serializer = Extend(Create(isLenient), MessageOptions.Current);
         var probe = new Probe();
         serializer.Serialize(probe, MessageShapes.WithConverter<Probe>(typeof(Probe)));
         return probe.Context;

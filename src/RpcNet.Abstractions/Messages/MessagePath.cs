@@ -57,7 +57,13 @@ internal struct MessagePath
         }
 
         var text = cause.Message.ReplaceLineEndings(" ").TrimEnd('.', ' ');
-        return new($"{RpcText.ToPrintable(text, MaxCauseLength)} ({action} {Format(type, steps)}).", error);
+        var message = $"{RpcText.ToPrintable(text, MaxCauseLength)} ({action} {Format(type, steps)}).";
+        if (NullMembers.IsRefusal(cause))
+        {
+            message += " " + NullMembers.Advice;
+        }
+
+        return new(message, error);
     }
 
     /// <summary>Nerdbank.MessagePack wraps an exception once for each level, and has the level's name only in the message.</summary>
@@ -72,6 +78,6 @@ internal struct MessagePath
         return NameOf(type) + string.Concat(steps.Count <= MaxSteps ? steps : [.. steps[..(MaxSteps / 2)], "…", .. steps[^(MaxSteps / 2)..]]);
     }
 
-    private static string NameOf(Type type) =>
+    public static string NameOf(Type type) =>
         type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
 }

@@ -54,7 +54,7 @@ internal static class MessageRegistry
             return null;
         }
 
-        other = owner;
+        other = owner!.With(MessageOptions.Current);
         return codec;
     }
 
@@ -90,7 +90,7 @@ internal static class MessageRegistry
 
     private static class Cache<T>
     {
-        /// <summary>A scalar has the same format in every scope.</summary>
+        /// <summary>A scalar has the same codec in every scope.</summary>
         public static MessageCodec<T>? Scalar;
         public static MessageScope? Owner;
         public static SearchResult? Last;

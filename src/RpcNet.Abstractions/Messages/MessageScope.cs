@@ -17,20 +17,56 @@ internal sealed class MessageScope : ContractScope
     private static int _typeCount;
 
     private readonly Lock _gate = new();
+
+    /// <summary>The assembly's scope without options. It has the codecs for all others.</summary>
+    private readonly MessageScope _plain;
+    private readonly MessageScope?[] _byOptions;
     private volatile Func<Type, MessageCodec?>[] _finders = [];
     private volatile Format?[] _formats = [];
 
-    private MessageScope(Assembly assembly) => Assembly = assembly;
+    private MessageScope(Assembly assembly)
+    {
+        Assembly = assembly;
+        _plain = this;
+        _byOptions = new MessageScope?[MessageOptions.Combinations];
+        _byOptions[Options.Index] = this;
+    }
+
+    private MessageScope(MessageScope plain, MessageOptions options)
+    {
+        Assembly = plain.Assembly;
+        Options = options;
+        _plain = plain;
+        _byOptions = plain._byOptions;
+    }
 
     /// <summary>The scope in which this thread writes, reads or describes a message; null outside any.</summary>
     public static MessageScope? Current => (MessageScope?)Innermost;
 
+    /// <summary>False in most programs, which saves them a lookup of <see cref="Current"/> for each DateTime.</summary>
+    public static bool AnyHasOptions { get; private set; }
+
     public Assembly Assembly { get; }
+
+    public MessageOptions Options { get; }
 
     /// <summary>The converters that this scope's codecs have from Nerdbank.MessagePack. Created on first use.</summary>
     public MessageLibrary.Contexts? LibraryContexts { get; set; }
 
     public static MessageScope Of(Assembly assembly) => ByAssembly.GetValue(assembly, static owner => new MessageScope(owner));
+
+    /// <summary>Returns the scope for the contracts of this assembly that have these options.</summary>
+    public MessageScope With(MessageOptions options)
+    {
+        ref var scope = ref _byOptions[options.Index];
+        if (scope is null)
+        {
+            AnyHasOptions = true;
+            Interlocked.CompareExchange(ref scope, new MessageScope(_plain, options), null);
+        }
+
+        return scope;
+    }
 
     public void AddCodecs(Func<Type, MessageCodec?> find)
     {
@@ -44,7 +80,7 @@ internal sealed class MessageScope : ContractScope
     /// <summary>Returns the codec that was generated in this assembly, or null.</summary>
     public MessageCodec? FindCodec(Type type)
     {
-        foreach (var find in _finders)
+        foreach (var find in _plain._finders)
         {
             if (find(type) is { } codec)
             {
@@ -94,9 +130,9 @@ internal sealed class MessageScope : ContractScope
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Format FormatOf<T>()
     {
-        var formats = _formats;
+        var formats = _plain._formats;
         var index = Index<T>.Value;
-        return index < formats.Length && formats[index] is { } known ? known : AddFormat<T>();
+        return index < formats.Length && formats[index] is { } known ? known : _plain.AddFormat<T>();
     }
 
     private Format AddFormat<T>()

@@ -113,21 +113,39 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
     {
         try
         {
-            return made is not null && Bytes(made).SequenceEqual(Bytes(received));
+            return made is not null && Bytes(codec, made).SequenceEqual(Bytes(codec, received));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return false;
         }
+    }
 
-        ReadOnlySpan<byte> Bytes(TMember member)
+    /// <summary>Returns a received member that's declared without "?". Null is refused, unless the contract allows it.</summary>
+    protected static TMember CheckNull<TMember>(TMember member, string name)
+    {
+        if (member is null)
         {
-            var buffer = new ArrayBufferWriter<byte>();
-            var writer = new MessageWriter(buffer);
-            codec.Write(ref writer, member);
-            writer.Flush();
-            return buffer.WrittenSpan;
+            NullMembers.ThrowUnlessAllowed(name);
         }
+
+        return member;
+    }
+
+    /// <summary>Tells the sender that a member that's declared without "?" is null. Returns null, for the caller to write.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    protected TMember NoteNull<TMember>(MessageCodec<TMember> codec, int index)
+    {
+        var (name, _, traits) = _layout.Members[index];
+        var mayBeRefused = NullMembers.IsNoting && !traits.HasFlag(MemberTraits.NilIsMissing);
+
+        // A converter can write null as another value, which the receiver accepts.
+        if (mayBeRefused && Bytes(codec, default!) is [MessagePackCode.Nil])
+        {
+            NullMembers.Note(typeof(T), name);
+        }
+
+        return default!;
     }
 
     /// <summary>Whether all bits are zero. Equals wouldn't tell 0.00 from 0.</summary>
@@ -156,4 +174,13 @@ public abstract class ObjectCodec<T> : MessageCodec<T>
     protected abstract T ReadMembers(ref MessageReader reader, ref MemberCursor members);
 
     private protected override ITypeShape<T> CreateShape() => new ObjectShape<T>(this, _layout).Shape;
+
+    private static ReadOnlySpan<byte> Bytes<TMember>(MessageCodec<TMember> codec, TMember member)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var writer = new MessageWriter(buffer);
+        codec.Write(ref writer, member);
+        writer.Flush();
+        return buffer.WrittenSpan;
+    }
 }

@@ -38,20 +38,28 @@ internal abstract class ShapeSerializer
 
     private sealed class OfLibrary(MessagePackSerializer library) : ShapeSerializer
     {
-        private readonly MessagePackSerializer _unscoped = MessageLibrary.Extend(library);
+        private readonly MessagePackSerializer _unscoped = MessageLibrary.Extend(library, options: default);
 
         /// <summary>The library caches converters by type, so scopes can't share a serializer.</summary>
         private readonly ConditionalWeakTable<MessageScope, MessagePackSerializer> _scoped = [];
 
         private MessagePackSerializer Current => MessageScope.Current is { } scope
-            ? _scoped.GetOrAdd(scope, static (_, options) => MessageLibrary.Extend(options), library)
+            ? _scoped.GetOrAdd(scope, static (owner, plain) => MessageLibrary.Extend(plain, owner.Options), library)
             : _unscoped;
+
+        /// <summary>Whether the application's options accept a null member, or may leave it out.</summary>
+        private bool ToleratesNull => library.SerializeDefaultValues != SerializeDefaultValuesPolicy.Always
+            || library.DeserializeDefaultValues.HasFlag(DeserializeDefaultValuesPolicy.AllowNullValuesForNonNullableProperties);
 
         public override void Write<T>(IBufferWriter<byte> writer, T value)
         {
             var shape = Shape<T>();
             using var entered = EnterScopeOf(shape);
             Current.Serialize(writer, value, shape);
+            if (ToleratesNull)
+            {
+                NullMembers.Clear();
+            }
         }
 
         public override T Read<T>(ref MessageReader message)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using RpcNet.Messages;
 
@@ -8,12 +9,18 @@ public static class RpcContracts
 {
     /// <summary>Called by generated module initializers.</summary>
     public static void Register<TService>(RpcContract<TService> contract)
+        where TService : class => Register(contract, allowNullMembers: false, preserveDateTime: false);
+
+    /// <summary>Called by generated module initializers, with the options of the <see cref="RpcServiceAttribute"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static void Register<TService>(RpcContract<TService> contract, bool allowNullMembers, bool preserveDateTime)
         where TService : class
     {
         // The generators of all releases make this call, in the assembly that has the contract's codecs and shapes.
+        var scope = MessageScope.Of(contract.GetType().Assembly).With(new(allowNullMembers, preserveDateTime));
         foreach (var method in contract.Methods)
         {
-            method.BindTo(MessageScope.Of(contract.GetType().Assembly));
+            method.BindTo(scope);
         }
 
         Registered<TService>.Contract = contract;

@@ -170,7 +170,8 @@ internal sealed class FormBuilder
     private JsonForm BuildElement(ITypeShape element, NullabilityInfo? ofCollection)
     {
         var candidates = ofCollection?.ElementType is { } ofArray ? [ofArray] : Array.FindAll(ofCollection?.GenericTypeArguments ?? [], a => a.Type == element.Type);
-        return Build(element, candidates.Length > 0 && Array.TrueForAll(candidates, static c => c.ReadState == NullabilityState.NotNull), candidates.LastOrDefault());
+        var isNotNull = candidates.Length > 0 && Array.TrueForAll(candidates, static c => c.ReadState == NullabilityState.NotNull);
+        return Build(element, isNotNull && !MessageOptions.Current.AllowNullMembers, candidates.LastOrDefault());
     }
 
     private TForm Remember<TForm>(ITypeShape shape, TForm form, bool canContainItself = true)

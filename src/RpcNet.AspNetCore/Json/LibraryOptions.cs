@@ -19,6 +19,8 @@ internal static class LibraryOptions
 {
     private const string IgnoreMember = "MessagePack.IgnoreMemberAttribute";
 
+    private static readonly JsonSerializerOptions?[] ByContractOptions = new JsonSerializerOptions?[MessageOptions.Combinations];
+
     private static JsonSerializerOptions Instance { get; } = new(JsonSerializerDefaults.Web)
     {
         IncludeFields = true,
@@ -37,7 +39,8 @@ internal static class LibraryOptions
     {
         // Equal options share their cache of types, which would keep a collectible assembly loaded.
         var isCollectible = typeof(T).IsCollectible || converter?.GetType().IsCollectible == true;
-        var defaults = isCollectible ? new JsonSerializerOptions(Instance) { Converters = { new GuardedConverters() } } : Instance;
+        var ofContract = ByContractOptions[MessageOptions.Current.Index] ??= CreateForContract();
+        var defaults = isCollectible ? new JsonSerializerOptions(ofContract) { Converters = { new GuardedConverters() } } : ofContract;
         if (converter is null)
         {
             return (JsonTypeInfo<T>)(MessageRegistry.FindAs<IJsonTextCodec>(typeof(T))?.Info ?? defaults.GetTypeInfo(typeof(T)));
@@ -47,7 +50,7 @@ internal static class LibraryOptions
         if (!guarded.CanConvert(typeof(T)))
         {
             // It converts the parts of the member that it can, such as the elements of a list.
-            var options = new JsonSerializerOptions(Instance);
+            var options = new JsonSerializerOptions(ofContract);
             options.Converters.Insert(0, guarded);
             return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
         }
@@ -63,13 +66,34 @@ internal static class LibraryOptions
     {
         try
         {
-            return type.GetJsonSchemaAsNode(Schemas) as JsonObject ?? [];
+            return WithStandardTimes(type).GetJsonSchemaAsNode(Schemas) as JsonObject ?? [];
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // It passes default values to converters, which can throw any exception. The rest of the document is still needed.
             return [];
         }
+    }
+
+    private static JsonSerializerOptions CreateForContract()
+    {
+        var options = new JsonSerializerOptions(Instance);
+        MessageOptions.Current.ApplyTo(options);
+        return options;
+    }
+
+    /// <summary>The exporter knows only its own converter for times, which writes the same JSON.</summary>
+    private static JsonTypeInfo WithStandardTimes(JsonTypeInfo type)
+    {
+        if (type.Kind == JsonTypeInfoKind.None || !type.Options.Converters.Contains(ClockTimeJsonConverter.Instance))
+        {
+            return type;
+        }
+
+        var options = new JsonSerializerOptions(type.Options);
+        options.Converters.Remove(ClockTimeJsonConverter.Instance);
+        options.MakeReadOnly();
+        return options.GetTypeInfo(type.Type);
     }
 
     /// <summary>The exporter's references would be wrong within a larger document, and nobody knows what a converter writes.</summary>

@@ -70,7 +70,7 @@ internal sealed class TypeText
         { NotNull: ListForm { Places: { } places } } => $"[{string.Join(", ", places.Cast<Schema>().Select(Format))}]",
         { NotNull: ListForm { Items: Schema items } } => $"{Format(items)}[]",
         { Wire: "binary" or Keywords.Raw } => "bytes in base64",
-        { Wire: "timestamp" or "timestamp-offset" } => "date and time",
+        { Wire: "timestamp" or "timestamp-offset" or "clock-time" } => "date and time",
         { Kind: "string", Wire: { } other } => other,
         { IsAny: true } => "any value",
         { NotNull: IntegerForm whole } when whole.Least > int.MinValue || whole.Most < int.MaxValue =>

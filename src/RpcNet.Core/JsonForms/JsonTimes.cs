@@ -17,6 +17,19 @@ internal static partial class JsonTimes
     /// <exception cref="FormatException">The text isn't a date.</exception>
     public static Reading<DateTime> ReadUtc(string text) => ReadWithOffset(text).Select(static time => time.UtcDateTime) with { Warning = null };
 
+    /// <summary>Keeps the clock time. The offset only gives the kind.</summary>
+    /// <exception cref="FormatException">The text isn't a date.</exception>
+    public static Reading<DateTime> ReadClockTime(string text)
+    {
+        var kind = Timestamp().Match(text).Groups["offset"].Value switch
+        {
+            "" => DateTimeKind.Unspecified,
+            ['+' or '-', ..] => DateTimeKind.Local,
+            _ => DateTimeKind.Utc,
+        };
+        return ReadWithOffset(text).Select(time => DateTime.SpecifyKind(time.DateTime, kind)) with { Warning = null };
+    }
+
     /// <exception cref="FormatException">The text isn't a date.</exception>
     public static Reading<DateTimeOffset> ReadWithOffset(string text)
     {

@@ -80,12 +80,22 @@ internal static class ScalarForms
     /// <summary>A description gives the range of an integer with keywords, or not at all.</summary>
     private static readonly Dictionary<string, ScalarForm> ByName = ByType.Values.Where(static s => s is not (IntegerForm or TextForm))
         .Concat([new Huge<long>("integer", "a whole number"), new Huge<ulong>("unsigned", "a whole number from 0")])
+        .Append(ClockTimeForm.Instance)
         .Distinct()
         .ToDictionary(static s => s.Name, StringComparer.Ordinal);
 
     private delegate bool TryGet<T>(in Utf8JsonReader json, out T value);
 
-    public static ScalarForm? Find(Type type) => ByType.GetValueOrDefault(type);
+    /// <summary>Returns the form that a type has in the current contract.</summary>
+    public static ScalarForm? Find(Type type)
+    {
+        if (type == typeof(DateTime) && ClockTime.IsPreserved)
+        {
+            return ClockTimeForm.Instance;
+        }
+
+        return ByType.GetValueOrDefault(type);
+    }
 
     public static ScalarForm? Find(string? name) => name is null ? null : ByName.GetValueOrDefault(name);
 

@@ -70,6 +70,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
             var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.OwnSlots: null };
             method.Overload = isControlled ? new OverloadGate(method, Dispatcher) : null;
+            method.NullMemberLog = Dispatcher.NullMemberLog;
         }
 
         if (options.HasChangingLimits || services.Methods.Any(static m => m.Load.Slots is not null))

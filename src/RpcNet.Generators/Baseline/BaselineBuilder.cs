@@ -9,35 +9,44 @@ namespace RpcNet.Generators.Baseline;
 /// <summary>Describes the current contracts of a project.</summary>
 internal sealed class BaselineBuilder
 {
-    private readonly ContractBaseline _baseline = new();
+    private readonly ContractBaseline _baseline;
     private readonly Dictionary<ErrorModel, string> _errors = [];
     private readonly MessageModel _model;
     private readonly TypeDescriber _types;
     private readonly ILookup<string, ITypeSymbol> _declared;
 
-    private BaselineBuilder(MessageModel model, IEnumerable<Payload> payloads)
+    private BaselineBuilder(ContractBaseline baseline, MessageModel model, IEnumerable<Payload> payloads, ContractOptions options)
     {
+        _baseline = baseline;
         _model = model;
-        _types = new TypeDescriber(_baseline.Types);
+        _types = new TypeDescriber(_baseline.Types, options);
         _declared = payloads.ToLookup(static p => p.Type.ToDisplayString(Symbols.Full), static p => p.Type);
     }
 
     public static ContractBaseline Build(MessageModel model, CancellationToken cancellationToken)
     {
         var compilation = model.Types.Compilation;
-        var builder = new BaselineBuilder(model, ContractMessages.Payloads(compilation.Assembly, compilation, cancellationToken));
-        var contracts = ContractParser.ParseAll(compilation, cancellationToken).OrderBy(static c => c.Interface, StringComparer.Ordinal);
+        var baseline = new ContractBaseline();
+        var payloads = ContractMessages.Payloads(compilation.Assembly, compilation, cancellationToken).ToList();
+        var contracts = ContractParser.ParseAll(compilation, cancellationToken).OrderBy(static c => c.Interface, StringComparer.Ordinal).ToList();
+        var builders = contracts.Select(static c => c.Options).Distinct()
+            .ToDictionary(static options => options, options => new BaselineBuilder(baseline, model, payloads, options));
         foreach (var service in contracts.GroupBy(static c => c.ServiceName))
         {
-            var methods = builder._baseline.Services[service.Key] = new(StringComparer.Ordinal);
-            foreach (var method in service.SelectMany(static c => c.Methods).OrderBy(static m => m.WireName, StringComparer.Ordinal))
+            var methods = baseline.Services[service.Key] = new(StringComparer.Ordinal);
+            var declared = service.SelectMany(static c => c.Methods, static (contract, method) => (contract.Options, Method: method));
+            foreach (var (options, method) in declared.OrderBy(static m => m.Method.WireName, StringComparer.Ordinal))
             {
-                methods[method.WireName] = builder.Describe(method, $"{service.Key}/{method.WireName}");
+                methods[method.WireName] = builders[options].Describe(method, $"{service.Key}/{method.WireName}");
             }
         }
 
-        builder._types.Finish(cancellationToken);
-        return builder._baseline;
+        foreach (var builder in builders.Values)
+        {
+            builder._types.Finish(cancellationToken);
+        }
+
+        return baseline;
     }
 
     /// <summary>Describes a contract in the terms of a file of version 1.</summary>

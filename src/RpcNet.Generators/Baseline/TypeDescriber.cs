@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using RpcNet.Generators.Contracts;
 using RpcNet.Generators.Messages;
 using RpcNet.Generators.Roslyn;
 
@@ -10,13 +11,22 @@ namespace RpcNet.Generators.Baseline;
 /// Adds the model's types to a baseline. The model has one entry for all spellings of a type, so the names of tuple elements and the
 /// nullable annotations come from the declaration that uses it.
 /// </summary>
-internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
+internal sealed class TypeDescriber(IDictionary<string, BaselineType> types, ContractOptions options)
 {
     private static readonly SymbolDisplayFormat Spelling = Symbols.Full.WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted);
     private static readonly SymbolDisplayFormat Unqualified = new(
         genericsOptions: SymbolDisplayGenericsOptions.IncludeTypeParameters, miscellaneousOptions: Symbols.Readable.MiscellaneousOptions);
 
     private readonly Queue<(string Name, MessageType Type, ITypeSymbol Declared)> _pending = new();
+
+    /// <summary>Contracts with different options can share a type, which then needs an entry for each.</summary>
+    private string NameSuffix => options switch
+    {
+        { AllowNullMembers: true, PreserveDateTime: true } => " with AllowNullMembers and PreserveDateTime",
+        { AllowNullMembers: true } => " with AllowNullMembers",
+        { PreserveDateTime: true } => " with PreserveDateTime",
+        _ => "",
+    };
 
     /// <summary>Describes a value. For a reference type, <paramref name="nulls"/> overrides the declaration.</summary>
     public BaselineValue Describe(MessageType type, ITypeSymbol declared, NullUse? nulls = null)
@@ -30,13 +40,13 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
             : declared.IsValueType ? NullUse.Refused
             : nulls ?? (Symbols.IsNonNullable(declared) ? NullUse.Accepted : NullUse.Sent);
         (type, declared) = (type.Kind == MessageKind.Nullable ? type.Element! : type, Symbols.WithoutNullable(declared));
-        if (type.Kind == MessageKind.Scalar && FrameworkTypes.IsScalar(type.Name))
+        if (type.Kind == MessageKind.Scalar && FrameworkTypes.IsScalar(type.Name) && !HasClockTime(type))
         {
             return new(type.Name) { Null = use };
         }
 
         var name = declared.WithNullableAnnotation(NullableAnnotation.NotAnnotated).ToDisplayString(Spelling).TrimEnd('?')
-            + (type.Converter is { } converter ? " via " + converter.ToDisplayString(Symbols.Readable) : "");
+            + (type.Converter is { } converter ? " via " + converter.ToDisplayString(Symbols.Readable) : "") + NameSuffix;
         _pending.Enqueue((name, type, declared));
         return new(name) { Null = use };
     }
@@ -55,8 +65,13 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
         }
     }
 
+    /// <summary>Whether PreserveDateTime changes a value's own bytes. An object or an opaque type may hold a time.</summary>
+    private bool HasClockTime(MessageType type) => options.PreserveDateTime && type.Converter is null
+        && (type.Symbol.SpecialType == SpecialType.System_DateTime || type.IsUntyped || type.Kind == MessageKind.Opaque);
+
     private BaselineType DescribeType(MessageType type, ITypeSymbol declared) => type switch
     {
+        _ when HasClockTime(type) => new(WireKind.Opaque) { Format = $"{declared.ToDisplayString(Unqualified)} with clock time" },
         { Converter: { } converter } => new(WireKind.Converted)
         {
             Format = converter.ToDisplayString(Unqualified),
@@ -121,7 +136,8 @@ internal sealed class TypeDescriber(IDictionary<string, BaselineType> types)
     {
         var symbol = Storage.Hierarchy(owner).SelectMany(t => t.GetMembers(member.Symbol.Name))
             .FirstOrDefault(m => SymbolEqualityComparer.Default.Equals(m.OriginalDefinition, member.Symbol.OriginalDefinition)) ?? member.Symbol;
-        var value = Describe(member.Type, Storage.TypeOf(symbol), member.RefusesNull ? NullUse.Refused : null);
+        var refusesNull = member.RefusesNull && !options.AllowNullMembers;
+        var value = Describe(member.Type, Storage.TypeOf(symbol), refusesNull ? NullUse.Refused : null);
         return Label(value, symbol.Name, member.Name, member.Key) with
         {
             IsOptional = isAttributed ? CanBeMissing(member, (INamedTypeSymbol)owner) : !member.IsRequired,

@@ -22,6 +22,8 @@ internal sealed record ContractModel(
     /// <summary>What a trimmed application must keep to validate the arguments.</summary>
     public EquatableArray<KeptType> ArgumentTypes { get; init; }
 
+    public ContractOptions Options { get; init; }
+
     public string HintName => Namespace.Length == 0 ? BaseName : $"{Namespace.Replace("@", "")}.{BaseName}";
 
     public string Qualify(string suffix) =>

@@ -94,6 +94,7 @@ internal sealed partial class ContractParser
             new EquatableArray<MethodModel>(methods),
             new EquatableArray<string>(_foreignShapes))
         {
+            Options = ContractOptions.Of(service),
             ArgumentTypes = _report is null && _payloads is null ? ArgumentTypes.Of(_contract, _compilation) : default,
         };
     }

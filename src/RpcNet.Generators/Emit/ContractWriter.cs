@@ -62,7 +62,7 @@ internal sealed partial class ContractWriter
         _code.Line(Names.ModuleInitializer);
         _code.Line("internal static void Register() =>");
         _code.Continue(() => _code.Line(
-            $"{Names.Rpc}RpcContracts.Register({_contract.Qualify("Contract")}.Instance);"));
+            $"{Names.Rpc}RpcContracts.Register({_contract.Qualify("Contract")}.Instance{OptionArguments(_contract.Options)});"));
         _code.Close();
     }
 
@@ -84,4 +84,15 @@ internal sealed partial class ContractWriter
     private static string ResultType(MethodModel method) => method.ResultType ?? Names.Empty;
 
     private static string InputType(MethodModel method) => method.Stream?.PayloadType ?? Names.Empty;
+
+    private static string OptionArguments(ContractOptions options)
+    {
+        if (options == default)
+        {
+            return "";
+        }
+
+        return $", allowNullMembers: {DefaultValue.Literal(options.AllowNullMembers)}"
+            + $", preserveDateTime: {DefaultValue.Literal(options.PreserveDateTime)}";
+    }
 }

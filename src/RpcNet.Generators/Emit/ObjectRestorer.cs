@@ -73,7 +73,7 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
         return $"{ifDefault}{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
 
         string Argument(int index) => type.AcceptsDefault && members[index].RefusesNull
-            ? $"{Names.Rpc}RpcMarshaller.EnsureNotNull({member(index)}, {Names.Literal(members[index].Name)})"
+            ? $"CheckNull({member(index)}, {Names.Literal(members[index].Name)})"
             : member(index);
 
         string Tuple(INamedTypeSymbol tuple, int first) => $"new {tuple.ToDisplayString(Symbols.Runtime)}("

@@ -43,13 +43,32 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         foreach (var member in _members.Where(static m => m.Getter is not null || m.Key is not null))
         {
             var write = member.Getter is null ? ""
-                : IsDirect(member.Type) ? $" writer.Write({Restorer.Get(member)});"
-                : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {Restorer.Get(member)});";
+                : IsDirect(member.Type) ? $" writer.Write({GetForWriting(member)});"
+                : $" {codecs.CodecOf(member.Type)}.Write(ref writer, {GetForWriting(member)});";
             var statements = "writer.Next(ref members);" + write;
             code.Line(member.Presence is { } isSet ? $"if (value.{isSet.Name}) {{ {statements} }} else members.Skip();" : statements);
         }
 
         code.Close();
+    }
+
+    /// <summary>Gets a member, and notes a null that the reader of this type would refuse.</summary>
+    private string GetForWriting(MessageMember member)
+    {
+        var isRefused = member.RefusesNull && (!type.AcceptsDefault || member.Parameter is not null);
+        if (!isRefused || !member.Type.Symbol.IsReferenceType)
+        {
+            return Restorer.Get(member);
+        }
+
+        var note = $"NoteNull({codecs.CodecOf(member.Type)}, {_members.IndexOf(member)})";
+        if (type.AcceptsDefault)
+        {
+            var isDefault = _members.Where(static m => m.Getter is not null).Select(m => $"IsDefault({Restorer.Get(m)})");
+            note = $"({string.Join(" && ", isDefault)} ? null : {note})";
+        }
+
+        return $"{Restorer.Get(member)} ?? {note}";
     }
 
     private void WriteReader(TypeTable types)
@@ -84,7 +103,7 @@ internal sealed class ObjectWriter(CodeWriter code, CodecWriter codecs, Accessor
         code.Open($"public override object GetMember({_name} value, int index)");
         foreach (var i in Indexes.Where(i => _members[i].Getter is not null))
         {
-            code.Line($"if (index == {i}) return {Restorer.Get(_members[i])};");
+            code.Line($"if (index == {i}) return {GetForWriting(_members[i])};");
         }
 
         code.Line("return null;");

@@ -13,6 +13,8 @@ namespace RpcNet.Coordination.Tests.Topics;
 
 public sealed record PriceChanged(int Number, byte[]? Padding = null);
 
+public sealed record ItemRenamed(string Name);
+
 public sealed record Unseen(int Number);
 
 public sealed class TopicTests : IAsyncDisposable
@@ -445,6 +447,20 @@ public sealed class TopicTests : IAsyncDisposable
 
         Assert.Equal([Gap], Seen("a"));
         Assert.Single(_members.Log, static l => l.Id == 3101);
+    }
+
+    [Fact]
+    public async Task Message_WithNullInAMemberThatRefusesIt_WarnsThePublisher()
+    {
+        await _members.AddAsync(static (_, rpc) => rpc.AddClusterTopic<ItemRenamed>());
+        var topic = _members.Get<IClusterTopic<ItemRenamed>>("a");
+
+        await _members.RunAsync(() => topic.PublishAsync(new("tea")));
+        Assert.DoesNotContain(_members.Log, static l => l.Id == 3103);
+        await _members.RunAsync(() => topic.PublishAsync(new(null!)));
+        await _members.RunAsync(() => topic.PublishAsync(new(null!)));
+
+        Assert.Contains("ItemRenamed.Name", Assert.Single(_members.Log, static l => l.Id == 3103).Text);
     }
 
     [Fact]

@@ -15,6 +15,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
     private readonly RpcMarshaller<T> _marshaller = MessagePackRpcSerializer.ForTopic<T>();
     private readonly ILogger _logger = SafeLogger.Create(loggers, TopicEvents.Category);
     private readonly LogLimiter _unreadableLog = new(links.Time, TimeSpan.FromSeconds(10));
+    private readonly LogLimiter _nullMemberLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly LogLimiter _gapLog = new(links.Time, TimeSpan.FromSeconds(10));
     private readonly KeyValuePair<string, object?>[] _tags = [MembershipMetrics.TagOf(links.Node), new("rpcnet.topic", name)];
     private readonly List<TopicInbox> _inboxes = [];
@@ -25,7 +26,7 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
         ArgumentNullException.ThrowIfNull(message);
         cancellationToken.ThrowIfCancellationRequested();
         var buffer = new ArrayBufferWriter<byte>();
-        _marshaller.Write(MessagePackRpcSerializer.Default, buffer, message);
+        var nullMember = MessagePackRpcSerializer.WriteForTopic(_marshaller, buffer, message);
         if (buffer.WrittenCount > TopicLog.MaxMessageBytes)
         {
             throw new ArgumentException(
@@ -47,6 +48,11 @@ internal sealed class ClusterTopic<T>(string name, MemberLinks links, TopicServe
             {
                 inbox.Add(links.Node.Local.Id, payload);
             }
+        }
+
+        if (nullMember is not null && _nullMemberLog.ShouldLog(out var suppressed))
+        {
+            TopicEvents.NullMember(_logger, name, nullMember, suppressed);
         }
 
         MembershipMetrics.Coordination.Published.Add(1, _tags);

@@ -15,4 +15,9 @@ internal static partial class TopicEvents
 
     [LoggerMessage(3102, LogLevel.Error, "Messages of {Member} are read as another type: {Reason}")]
     public static partial void Clash(ILogger logger, string member, string reason);
+
+    [LoggerMessage(3103, LogLevel.Warning,
+        "A message on the topic {Topic} has null in {Property}, which is declared without '?', so subscribers with this type get a gap. "
+        + "Give it a value, or declare it with '?' ({Suppressed} similar messages suppressed)")]
+    public static partial void NullMember(ILogger logger, string topic, string property, long suppressed);
 }

@@ -152,6 +152,7 @@ internal sealed class ExampleWriter(Utf8JsonWriter json)
         _ when schema.NotNull is EnumForm choice => choice.Names.FirstOrDefault() ?? "0",
         "binary" or Keywords.Raw => "AAE=",
         "char" or "rune" => "a",
+        "clock-time" => "2026-01-31T12:00:00",
         "timestamp" => "2026-01-31T12:00:00Z",
         "timestamp-offset" => "2026-01-31T12:00:00+01:00",
         "duration" => "00:00:01",

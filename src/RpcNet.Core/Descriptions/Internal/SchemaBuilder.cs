@@ -40,7 +40,8 @@ internal sealed class SchemaBuilder
                 ?? parameters.FirstOrDefault(p => p.Name.Equals(property.Name, StringComparison.OrdinalIgnoreCase));
             if (property.HasSetter || parameter is not null || IsFilled(property))
             {
-                yield return (property, parameter?.IsRequired == true, parameter?.IsNonNullable ?? (property.HasSetter ? property.IsSetterNonNullable : property.IsGetterNonNullable));
+                var isNotNull = parameter?.IsNonNullable ?? (property.HasSetter ? property.IsSetterNonNullable : property.IsGetterNonNullable);
+                yield return (property, parameter?.IsRequired == true, isNotNull && !MessageOptions.Current.AllowNullMembers);
             }
         }
     }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Memory;
+using RpcNet.Messages;
 using RpcNet.Queues;
 using RpcNet.Threading;
 
@@ -23,6 +24,8 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     public Admission Admission { get; } = new(options.MaxConcurrentCalls);
 
     public MemoryGate Memory { get; } = new(time, logger);
+
+    public NullMemberLog NullMemberLog { get; } = new(time, logger);
 
     public CallerKeys Callers { get; } = new(options.CallerKey);
 
@@ -65,6 +68,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     {
         var method = call.Method.Descriptor.FullName;
         var details = options.EnableDetailedErrors || call.Method.HasDetailedErrors;
+        NullMembers.Clear();
         switch (e)
         {
             case RpcFaultException { Origin: FaultOrigin.Local, InnerException: { } cause } exhausted when cause.IsOutOfMemory():
@@ -76,6 +80,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                     LogErrorNotSerialized(logger, error, method, fault.InnerException);
                 }
 
+                NullMemberLog.Report(call);
                 return fault;
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
                 return DeadlineFault(call) ?? CancelledFault(call);
@@ -129,10 +134,12 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         TimeSpan? duration = fault is not null && call.Progress.IsRefusal(fault, method) ? null : time.GetElapsedTime(started);
-        RpcTelemetry.EndServer(activity, method, duration, fault, logger);
+        var unreadable = NullMemberLog.FindUnreadable(call, fault);
+        RpcTelemetry.EndServer(activity, method, duration, unreadable ?? fault, logger);
         if (duration is not null && !call.Method.IsBuiltIn)
         {
-            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, FindOutcome(call, fault), call.HasCallerLeft);
+            var status = unreadable?.Status ?? FindOutcome(call, fault);
+            Observer?.OnCallEnded(method, call.RemoteEndPoint, duration, status, call.HasCallerLeft && unreadable is null);
         }
 
         return fault;
@@ -220,7 +227,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                 // A result or a declared error may read scoped services while it's serialized, as a lazy query does.
                 if (fault is null)
                 {
+                    NullMembers.Clear();
                     call.SerializeResponse();
+                    NullMemberLog.Report(call);
                 }
             }
             catch (Exception e)

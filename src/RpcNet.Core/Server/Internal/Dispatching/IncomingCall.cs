@@ -47,6 +47,9 @@ internal abstract class IncomingCall
     /// <summary>Whether the handler has streamed a message.</summary>
     public bool HasSentItem { get; protected set; }
 
+    /// <summary>A member that was sent as null although it's declared without "?".</summary>
+    public string? NullMember { get; set; }
+
     public OverloadEntry? OverloadEntry { get; set; }
 
     public abstract IPEndPoint RemoteEndPoint { get; }
@@ -231,6 +234,7 @@ internal abstract class IncomingCall
         _service = null;
         Expiration = null;
         HasSentItem = false;
+        NullMember = null;
         OverloadEntry = null;
         SlotMode = null;
         CallerTerms = null;

@@ -23,6 +23,9 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>Null for a method without overload control.</summary>
     public OverloadGate? Overload { get; set; }
 
+    /// <summary>Null until the method belongs to a server.</summary>
+    public NullMemberLog? NullMemberLog { get; set; }
+
     /// <summary>Runs the filters, then the handler. Composed once, not for each call.</summary>
     public RpcFilterDelegate Pipeline { get; private set; } = null!;
 
@@ -75,6 +78,10 @@ internal abstract class ServerMethod(RpcMethod descriptor)
     /// <summary>The messages that the client streams.</summary>
     protected IAsyncEnumerable<T> ReadItems<T>(ServerCallContext context, RpcMarshaller<T> marshaller) =>
         context.Call.ReadItems(Validator?.ForItems(marshaller, context.Services) ?? marshaller);
+
+    /// <summary>Sends the messages that the handler streams.</summary>
+    protected Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>
+        context.Call.WriteItemsAsync(context, items, NullMemberLog?.Watch(context.Call, marshaller) ?? marshaller);
 
     /// <summary>A client keeps its input until here, so it can send the call again if a filter refuses it.</summary>
     private ValueTask EnterHandlerAsync(RpcCallContext context)
@@ -174,7 +181,7 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
             ?? throw new InvalidOperationException($"{Descriptor} returned null instead of a stream. Return an empty stream when there are no messages.");
         call.TypedResponse = items;
         call.ResponseState = ServerResponseState.StreamSent;
-        await call.Call.WriteItemsAsync(call, items, method.Output).ConfigureAwait(false);
+        await WriteItemsAsync(call, items, method.Output).ConfigureAwait(false);
     }
 
     /// <summary>A filter can set a response of its own instead of calling the handler, which would have sent its messages.</summary>
@@ -184,7 +191,7 @@ internal sealed class StreamingServerMethod<TRequest, TInput, TOutput>(
         var call = (ServerCallContext<TRequest, IAsyncEnumerable<TOutput>>)context;
         if (call.ResponseState != ServerResponseState.StreamSent)
         {
-            await call.Call.WriteItemsAsync(call, call.TypedResponse ?? throw Faults.MissingResponse(Descriptor), method.Output).ConfigureAwait(false);
+            await WriteItemsAsync(call, call.TypedResponse ?? throw Faults.MissingResponse(Descriptor), method.Output).ConfigureAwait(false);
         }
     };
 }
