@@ -10,7 +10,18 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
 {
     private readonly string _name = codecs.TypeOf(type);
 
-    public string Get(MessageMember member) =>
+    public string Get(MessageMember member)
+    {
+        // A dynamic argument would bind the whole call at run time, which a ref struct doesn't allow.
+        if (member.Type.Symbol is { SpecialType: SpecialType.System_Object } or { TypeKind: TypeKind.Dynamic })
+        {
+            return $"((object){GetAsDeclared(member)})";
+        }
+
+        return GetAsDeclared(member);
+    }
+
+    private string GetAsDeclared(MessageMember member) =>
         member.Presence is { } isSet ? $"(value.{isSet.Name} ? {accessors.Get(member.Getter!)} : null)"
         : member is { Fallback: null, IsComputed: false } ? accessors.Get(member.Getter!)
         : $"Get{members.IndexOf(member)}(value)";
