@@ -55,6 +55,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
     {
         var random = new RandomSource(ConsistentHashBalancer.HashOf(getRequest().SubsetKey));
         var isReported = false;
+        var knownWorkers = 0;
         Exception? refusal = null;
         for (var failures = 0; !cancellationToken.IsCancellationRequested; failures++)
         {
@@ -72,6 +73,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
                         RoutingLog.DirectorFollowed(logger, channel.Target.Name, view.Workers.Count);
                     }
 
+                    knownWorkers = view.Workers.Count;
                     var isRepeated = _view is not null;
                     silence.CancelAfter(MaxSilence);
                     (_view, _failure, failures, isReported) = (view, null, 0, true);
@@ -110,7 +112,7 @@ internal sealed class DirectorWatch(RpcChannel channel, Action changed, TimeProv
 
                 if (isReported && !cancellationToken.IsCancellationRequested)
                 {
-                    RoutingLog.DirectorLost(logger, channel.Target.Name, _view?.Workers.Count ?? 0, failure.Message);
+                    RoutingLog.DirectorLost(logger, channel.Target.Name, knownWorkers, failure.Message);
                 }
 
                 (_failure, isReported) = (failure, false);
