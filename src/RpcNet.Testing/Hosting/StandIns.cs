@@ -87,7 +87,7 @@ internal sealed class StandIns : IAsyncDisposable, IDisposable
         var text = TargetText.Split(target);
         if (text.Scheme != TargetText.Cluster)
         {
-            return target == _own.Listen.Address;
+            return IPEndPoint.TryParse(target, out var server) && server.Address.Equals(_network.Transport.Address);
         }
 
         var tags = TagExpression.Parse(text.Tags.Length == 0 ? WorkerRegistry.WorkerTags : text.Tags);

@@ -59,8 +59,8 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         {
             if (!_channels.TryGetValue(port, out var channel))
             {
-                var caller = Transport.Network.CreateTransport($"test-{port}");
-                channel = TestHosting.CreateChannel(caller, new IPEndPoint(Transport.Address, port), ProcessTime.Shared);
+                // With the host's identity, the test can name a user, as other members do.
+                channel = services.GetRequiredService<IRpcChannelFactory>().Create($"{Transport.Address}:{port}");
                 _channels[port] = channel;
             }
 

@@ -81,13 +81,19 @@ public sealed class TestNetworkTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task StandIn_OfAClientThatForwardsItsUser_SeesTheUser()
+    public async Task User_NamedByTheTest_ReachesTheHostAndItsStandIn()
     {
         var app = Start(
-            StandIn(name: null) + (static services => services.AddRpcClient<ICatalog>().ForwardUser()), ("Cluster:ClusterName", "shop"));
+            static services =>
+            {
+                StandIn(name: null)(services);
+                services.AddRpcNet().AcceptForwardedUsers();
+                services.AddRpcClient<ICatalog>().ForwardUser();
+            },
+            ("Cluster:ClusterName", "shop"));
         var ann = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, "ann")], "test"));
 
-        Assert.Equal("ann", await app.Services.GetRequiredService<ICatalog>().WithUser(ann).GetNameAsync());
+        Assert.Equal("1 ann", await app.Services.GetRpcTestChannel().CreateClient<IBasket>().WithUser(ann).DescribeAsync());
     }
 
     [Fact]
