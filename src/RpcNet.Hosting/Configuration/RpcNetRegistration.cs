@@ -38,6 +38,9 @@ internal sealed class RpcNetRegistration
 
     public List<ClientRegistration> Clients { get; } = [];
 
+    /// <summary>When the application added RpcNet, by the clock that dates files. It reads its configuration at about that time.</summary>
+    public DateTimeOffset CreatedAt { get; } = TimeProvider.System.GetUtcNow();
+
     /// <summary>The one of this collection, added with the first call.</summary>
     public static RpcNetRegistration? Find(IServiceCollection services) =>
         (RpcNetRegistration?)services.FirstOrDefault(static d => d.ServiceType == typeof(RpcNetRegistration))?.ImplementationInstance;

@@ -25,6 +25,7 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
     private readonly List<IDisposable> _subscriptions = [];
     private Dictionary<string, string?> _inForce = [];
     private SettingsFiles? _files;
+    private LinkWatcher? _links;
     private ClusterOptions? _published;
     private Task _nextChange = Task.CompletedTask;
     private Task _following = Task.CompletedTask;
@@ -39,14 +40,17 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             (section as IConfigurationSection)?.Path,
             onBroken: problem => HostingLog.ReloadRefused(_logger, problem),
             onLoaded: _changed.Raise);
-        foreach (var source in registration.Servers.Values.Select(static s => s.Section).Append(section).OfType<IConfiguration>())
+        var ofServers = registration.Servers.Values.Select(static s => s.Section).ToList();
+        IConfiguration?[] configurations = [targets.HostConfiguration, registration.Section, .. ofServers];
+        _links = new LinkWatcher(configurations.SelectMany(ReloadingSource.FindAll), registration.CreatedAt, targets.Time, OnLoadFailed);
+        foreach (var source in ofServers.Append(section).OfType<IConfiguration>())
         {
             _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
         }
     }
 
     /// <summary>Begins to apply the edits.</summary>
-    public void Start() => _following = FollowAsync();
+    public void Start() => _following = Task.WhenAll(FollowAsync(), _links!.RunAsync(_stop.Token));
 
     public async ValueTask DisposeAsync()
     {
@@ -69,6 +73,15 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
         ["CERTIFICATES", ..] or ["SERVERS" or "CLIENTS", _, "CERTIFICATE" or "CERTIFICATES", ..] => ReloadKind.Certificate,
         _ => ReloadKind.NeedsRestart,
     };
+
+    private void OnLoadFailed(ReloadingSource source)
+    {
+        if (!_files!.HasReported(source.Provider))
+        {
+            // The exception's message can quote the file, which may hold secrets.
+            HostingLog.ReloadRefused(_logger, $"{source.Name} has changed, but reloading it failed. Check its links and its contents.");
+        }
+    }
 
     /// <summary>All settings as text, those of servers with a section elsewhere as if it were below RpcNet:Servers.</summary>
     private Dictionary<string, string?> Read()

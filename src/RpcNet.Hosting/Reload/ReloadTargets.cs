@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RpcNet.Cluster;
@@ -15,6 +16,10 @@ internal sealed class ReloadTargets(IServiceProvider services)
 
     /// <summary>The settings with which the host started.</summary>
     public RpcNetSettings Initial => services.GetRequiredService<RpcNetSettings>();
+
+    public IConfiguration? HostConfiguration => services.GetService<IConfiguration>();
+
+    public TimeProvider Time => services.GetClock();
 
     public CanarySetting Canary => services.GetRequiredService<CanarySetting>();
 

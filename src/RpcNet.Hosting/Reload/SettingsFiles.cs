@@ -22,6 +22,9 @@ internal sealed class SettingsFiles : IDisposable
     /// <summary>Why some of RpcNet's settings can't be read at the moment; empty if all can.</summary>
     public List<string> Problems => [.. _files.Where(static f => f.HadSettings).Select(static f => f.Problem).OfType<string>()];
 
+    /// <summary>Whether the provider's file is broken, and that has been reported.</summary>
+    public bool HasReported(IConfigurationProvider provider) => _files.Exists(f => f.Provider == provider && f.Problem is not null);
+
     public void Dispose() => _files.ForEach(static file => file.Dispose());
 
     private sealed class WatchedFile : IDisposable
@@ -48,6 +51,8 @@ internal sealed class SettingsFiles : IDisposable
             _subscription = ChangeToken.OnChange(provider.GetReloadToken, OnChanged);
         }
 
+        public IConfigurationProvider Provider => _provider;
+
         /// <summary>Whether the last readable version had settings of RpcNet.</summary>
         public bool HadSettings { get; private set; }
 
@@ -62,9 +67,12 @@ internal sealed class SettingsFiles : IDisposable
         private void OnFailed(FileLoadExceptionContext failure)
         {
             // A parser's own message can quote the file, which may hold secrets.
-            var problem = failure.Exception.GetBaseException() is JsonException { LineNumber: { } line }
-                ? $"{_provider.Source.Path} isn't valid JSON in line {line + 1}."
-                : $"{_provider.Source.Path} can't be read. Check its syntax, and that no key appears twice.";
+            var problem = failure.Exception.GetBaseException() switch
+            {
+                JsonException { LineNumber: { } line } => $"{_provider.Source.Path} isn't valid JSON in line {line + 1}.",
+                FileNotFoundException or DirectoryNotFoundException => $"{_provider.Source.Path} is missing.",
+                _ => $"{_provider.Source.Path} can't be read. Check its syntax, and that no key appears twice.",
+            };
             _lastFailure = failure;
             Report(problem);
         }
