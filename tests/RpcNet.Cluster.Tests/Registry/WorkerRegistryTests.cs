@@ -109,6 +109,21 @@ public sealed class WorkerRegistryTests : RegistryFixture
         Assert.Contains("tried 3 of 3", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("role=worker,label=worker", "worker (role=worker)")]
+    [InlineData("role=worker,zone=a", "a (role=worker, zone=a)")]
+    [InlineData("label=solo", "solo (label=solo)")]
+    [InlineData("a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,role=worker", "h=1 and 1 more)")]
+    public async Task Select_NothingFits_HidesNoTag(string tags, string expected)
+    {
+        var registry = await StartAsync();
+        Membership.Join("a", 1, tags);
+
+        await Eventually.True(() => Describe().Contains(expected, StringComparison.Ordinal), expected);
+
+        string Describe() => Assert.Throws<RpcFaultException>(() => registry.Select("gpu=true")).Message;
+    }
+
     [Fact]
     public async Task Select_NothingFits_SaysWhatWasLookedForAndWhatIsThere()
     {

@@ -4,6 +4,7 @@ namespace RpcNet.Balancing;
 internal static class Shortage
 {
     private const int Shown = 5;
+    private const int ShownTags = 8;
 
     /// <param name="name">The name of the wanted endpoints, such as "cluster:role=worker".</param>
     /// <param name="matching">The endpoints that match it.</param>
@@ -36,8 +37,24 @@ internal static class Shortage
 
     private static string DescribeTags(RpcEndpoint endpoint)
     {
-        var tags = endpoint.Tags.Where(t => t.Value != endpoint.Name).OrderBy(static t => t.Key, StringComparer.Ordinal)
-            .Take(8).Select(static t => $"{t.Key}={t.Value}").ToList();
-        return tags.Count == 0 ? "no tags" : string.Join(", ", tags);
+        if (endpoint.Tags.Count == 0)
+        {
+            return "no tags";
+        }
+
+        var tags = endpoint.Tags.OrderBy(static t => t.Key, StringComparer.Ordinal).Select(static t => $"{t.Key}={t.Value}").ToList();
+        if (tags.Count > 1)
+        {
+            // The label is already shown as the name.
+            tags.Remove($"label={endpoint.Name}");
+        }
+
+        var shown = string.Join(", ", tags.Take(ShownTags));
+        if (tags.Count > ShownTags)
+        {
+            return $"{shown} and {tags.Count - ShownTags} more";
+        }
+
+        return shown;
     }
 }
