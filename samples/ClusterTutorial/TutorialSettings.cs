@@ -69,6 +69,11 @@ public sealed record TutorialSettings(
                 configuration["RpcNet:Cluster:Tags:role"] = "worker";
                 director = configuration["RpcNet:Cluster:Seeds:0"] ??= DefaultDirector;
                 break;
+            case TutorialRole.Client when !director.Contains(':', StringComparison.Ordinal):
+                // AddRpcClient would take this text as the client's name. RpcNet itself explains other malformed addresses.
+                var missing = director.All(char.IsAsciiDigit) ? "host" : "port";
+                throw new TutorialSettingsException(
+                    $"DIRECTOR_ADDR = '{RpcText.ToPrintable(director)}': must be an address such as {DefaultDirector}. The {missing} is missing.");
         }
 
         return new TutorialSettings(

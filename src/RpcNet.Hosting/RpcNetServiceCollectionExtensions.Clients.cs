@@ -31,7 +31,14 @@ public static partial class RpcNetServiceCollectionExtensions
         if (name is null && target is { Length: > 0 } && !target.Contains(':', StringComparison.Ordinal))
         {
             // In programs of 0.1, this argument is the name.
-            (target, name) = (null, target);
+            name = target;
+            target = null;
+            AddCore(services).NamesInPlaceOfTargets.Add(name);
+            AddressAsName.AddPlaceholderIfAddress(services, typeof(TService), name);
+        }
+        else if (name is null)
+        {
+            AddressAsName.RemovePlaceholder(services, typeof(TService));
         }
 
         var builder = RegisterClient(services, typeof(TService), target, name);
@@ -66,7 +73,7 @@ public static partial class RpcNetServiceCollectionExtensions
         if (target is not null && !target.Contains(':', StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"'{target}' isn't a target: it {TargetRules.Forms}.", nameof(target));
+                $"'{target}' isn't a target: it {TargetRules.WithFix(TargetRules.Forms, target)}.", nameof(target));
         }
 
         var key = name ?? type.Name;

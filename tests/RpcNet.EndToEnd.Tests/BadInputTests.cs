@@ -51,6 +51,22 @@ public sealed class BadInputTests
         AssertNoStackTrace(process);
     }
 
+    [Theory]
+    [InlineData("client", "127.0.0.1", "The port is missing")]
+    [InlineData("client", "director", "The port is missing")]
+    [InlineData("client", "61000", "The host is missing")]
+    [InlineData("client", "[::1]", "The port is missing")]
+    [InlineData("worker", "127.0.0.1", "The port is missing")]
+    public async Task DirectorAddress_Incomplete_ExitsAndSaysWhatIsMissing(string role, string address, string expected)
+    {
+        using var folder = new TempFolder();
+        await using var process = SampleProcess.Start(role, folder.Path, ("DIRECTOR_ADDR", address));
+
+        Assert.Equal(1, await process.ExitAsync());
+        Assert.Contains(expected, process.Output);
+        AssertNoStackTrace(process);
+    }
+
     [Fact]
     public async Task Production_WithoutCertificates_RefusesToStart()
     {

@@ -52,6 +52,12 @@ internal sealed class RpcNetOptionsRules
         {
             rules._complaints.Add($"{section}:{key}: {contradiction}");
         }
+        else if (string.IsNullOrEmpty(o.Target) && registration.NamesInPlaceOfTargets.Contains(name))
+        {
+            var asAddress = TargetRules.WithFix($"If it's meant as an address, it {AddressText.Rule}", name);
+            rules._complaints.Add(
+                $"{section}:{key}:Target is missing: AddRpcClient took '{name}' as the client's name, because it has no colon. {asAddress}.");
+        }
         else if (string.IsNullOrEmpty(o.Target))
         {
             rules._complaints.Add(

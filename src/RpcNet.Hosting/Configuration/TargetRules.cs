@@ -65,5 +65,5 @@ internal static class TargetRules
     public static string? CheckDirectors(string directors, string rule) =>
         ListText.Split(directors).DefaultIfEmpty("").FirstOrDefault(static a => !HostPort.TryParse(a, out _)) is { } wrong ? WithFix(rule, wrong) : null;
 
-    private static string WithFix(string rule, string address) => AddressText.FindFix(address) is { Length: > 0 } fix ? $"{rule}. {fix}" : rule;
+    public static string WithFix(string rule, string address) => AddressText.FindFix(address) is { Length: > 0 } fix ? $"{rule}. {fix}" : rule;
 }
