@@ -6,6 +6,7 @@ using RpcNet.Cli.Commands;
 using RpcNet.Client;
 using RpcNet.Cluster;
 using RpcNet.Hosting;
+using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Clients;
 using RpcNet.Input;
 using RpcNet.Resolvers;
@@ -107,6 +108,7 @@ internal sealed class ServerConnection : IAsyncDisposable
 
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings
         {
+            ApplicationName = DevelopmentAdvice.ToolName,
             EnvironmentName = isDevelopment ? Environments.Development : Environments.Production,
 
             // Without a folder, a host outside Development looks for one here, which the caller has decided about.

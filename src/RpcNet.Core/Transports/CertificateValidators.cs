@@ -6,6 +6,9 @@ namespace RpcNet.Transports;
 /// <summary>Common validators for peer certificates: issuer, validity, usage and name.</summary>
 public static class CertificateValidators
 {
+    /// <summary>Ends the complaint about an unknown authority. A host replaces it where it knows a better remedy.</summary>
+    internal const string TrustAdvice = "Trust this authority, or add its certificate to the peer's certificate file";
+
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
@@ -102,7 +105,7 @@ public static class CertificateValidators
         {
             var last = chain.ChainElements[^1].Certificate;
             return $"'{last.Issuer}', which issued {(chain.ChainElements.Count == 1 ? "it" : $"'{last.Subject}'")}, is neither trusted nor sent by the peer. "
-                + "Trust this authority, or add its certificate to the peer's certificate file";
+                + TrustAdvice;
         }
 
         return string.Join("; ", chain.ChainStatus.Select(static s => s.StatusInformation.Trim()));

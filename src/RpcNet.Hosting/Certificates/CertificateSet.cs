@@ -90,7 +90,7 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
     /// <param name="isReported">Whether a director has reported the worker, perhaps that of another cluster.</param>
     public PeerVerdict Identify(PeerCertificateContext context, string? client = null, bool isReported = false)
     {
-        if (((client is null ? null : OfClient(client)?.Roots) ?? ClusterRoots) is not { } roots)
+        if (RootsOfMembers(client) is not { } roots)
         {
             // Anyone can have a certificate that the operating system trusts, so it shows only that a server has the name that was asked for.
             var distrust = context.TargetHost is null ? "no authority of members is configured" : Judge(null, context);
@@ -102,6 +102,9 @@ internal sealed class CertificateSet(CertificateSources sources, AcceptedChains 
             && JudgeChain(callers, context, checksName: false) is null;
         return Members.Identify(context, new PeerTrust(complaint, isOfCallers), isReported);
     }
+
+    /// <param name="client">The name of the client that calls the members; null for the process itself.</param>
+    public X509Certificate2Collection? RootsOfMembers(string? client) => (client is null ? null : OfClient(client)?.Roots) ?? ClusterRoots;
 
     private string? JudgeChain(X509Certificate2Collection roots, PeerCertificateContext context, bool checksName)
     {

@@ -109,7 +109,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     public PeerVerdict Identify(PeerCertificateContext context, string? client = null, bool isReported = false)
     {
         var verdict = Current.Identify(context, client, isReported);
-        return verdict.Role == PeerRole.Nobody ? verdict with { Reason = Explain(verdict.Reason, context)! } : verdict;
+        return verdict.Role == PeerRole.Nobody ? verdict with { Reason = Explain(verdict.Reason, context, Current.RootsOfMembers(client))! } : verdict;
     }
 
     /// <returns>Why the peer's certificate, which the handshake accepted, no longer counts; null while it does.</returns>
@@ -189,12 +189,10 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         return new ValueTask(_disposal);
     }
 
-    private string? Judge(X509Certificate2Collection? roots, PeerCertificateContext context) => Explain(Current.Judge(roots, context), context);
+    private string? Judge(X509Certificate2Collection? roots, PeerCertificateContext context) => Explain(Current.Judge(roots, context), context, roots);
 
-    private string? Explain(string? complaint, PeerCertificateContext context) =>
-        complaint is not null && _environment.IsDevelopment() && context.Certificate.Issuer == DevelopmentCertificates.AuthorityName
-            ? $"{complaint}. It is a development certificate from another folder than this process's: set {Key}:DevelopmentDirectory to one folder for both"
-            : complaint;
+    private string? Explain(string? complaint, PeerCertificateContext context, X509Certificate2Collection? roots) =>
+        complaint is null ? null : new DevelopmentAdvice(_environment, Key).Explain(complaint, context.Certificate, roots);
 
     private string? JudgeClient(X509Certificate2Collection? roots, PeerCertificateContext context, string setting) => roots is null
         ? $"no authority for clients' certificates is configured ({setting})"

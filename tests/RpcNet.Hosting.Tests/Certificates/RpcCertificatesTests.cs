@@ -174,6 +174,39 @@ public sealed class RpcCertificatesTests : IAsyncDisposable
         Assert.Contains("isn't trusted", certificates.ValidateMember(ContextOf(_folder.File("impostor"), "tls.crt")));
     }
 
+    [Theory]
+    [InlineData("Production", false, "dev-cert.pem", "runs in 'Production'. To develop, set DOTNET_ENVIRONMENT=Development")]
+    [InlineData("Staging", true, "dev-cert.pem", "runs in 'Staging'")]
+    [InlineData("Development", true, "dev-cert.pem", "this process has configured certificates")]
+    [InlineData("Development", false, "dev-cert.pem", "from another folder")]
+    [InlineData("Development", false, "tls.crt", "trusts only development certificates")]
+    public async Task Peer_WhereOneSideHasDevelopmentCertificates_IsRefusedWithTheRemedy(
+        string environment, bool isConfigured, string peerFile, string expected)
+    {
+        var folder = _folder.File("peer");
+        await using var other = Make(new RpcNetOptions { Certificates = { DevelopmentDirectory = folder } }, "Development");
+        await other.LoadAsync(serves: true, member: false, Token);
+        CompanyAuthority.Create().Issue(folder, "peer");
+        if (isConfigured)
+        {
+            UseCompany(CompanyAuthority.Create(), "ca.crt");
+        }
+
+        var serves = isConfigured || environment == "Development";
+        var certificates = await LoadAsync(serves, member: serves, environment);
+        List<PeerCertificateValidator> validators = [certificates.ValidateServer, certificates.GetServerValidator("orders")];
+        if (serves)
+        {
+            validators.AddRange(certificates.ValidateClient!, certificates.ValidateMember);
+        }
+
+        Assert.All(validators.Select(validate => validate(ContextOf(folder, peerFile))), complaint =>
+        {
+            Assert.Contains(expected, complaint);
+            Assert.DoesNotContain("Trust this authority", complaint);
+        });
+    }
+
     [Fact]
     public async Task Member_FileWithoutTheIntermediate_IsToldWhatIsMissing()
     {
