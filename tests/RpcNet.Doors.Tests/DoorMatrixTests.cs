@@ -193,6 +193,34 @@ public sealed class DoorMatrixTests
     }
 
     [Theory(Timeout = Limit)]
+    [InlineData(Door.Gateway, false)]
+    [InlineData(Door.Gateway, true)]
+    [InlineData(Door.HttpLocal, true)]
+    [InlineData(Door.HttpForwarded, false)]
+    public async Task Stop_WithAnOpenStream_NamesOnlyItsMethod(Door door, bool stopsWorker)
+    {
+        const int DrainWaiting = 1141;
+        await using var deployment = await new Deployment().StartAsync();
+        await deployment.CallAsync(door, new Call(RpcMethodKind.Unary));
+        var (method, end) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
+        deployment.Script.OnCall = (call, token) =>
+        {
+            method.SetResult(call.Method.FullName);
+            return end.Task.WaitAsync(token);
+        };
+        var running = deployment.CallAsync(door, new Call(RpcMethodKind.ServerStreaming));
+        await Eventually.True(() => method.Task.IsCompleted);
+        var site = stopsWorker ? deployment.Worker : deployment.Front;
+
+        var stopping = site.Services.GetRequiredService<IHost>().StopAsync();
+        await Eventually.True(() => site.Log.Has(DrainWaiting));
+        end.SetResult();
+        await Task.WhenAll(running, stopping);
+
+        Assert.Contains($"calls of {await method.Task} (1). ", site.Log.Entries.First(static e => e.Id.Id == DrainWaiting).Text);
+    }
+
+    [Theory(Timeout = Limit)]
     [MemberData(nameof(All))]
     public async Task Request_LargerThanTheLimit_NamesIt(Door door)
     {

@@ -21,6 +21,7 @@ internal sealed class MethodEndpoint(HttpMethodModel model, ServiceBackend backe
     public async Task HandleAsync(HttpContext http)
     {
         _methodMemory ??= backend.GetMemory(model.Method);
+        using var counted = backend.Doors.Count(model.Method);
         using var memory = new RequestMemory(backend.Limits.Memory, http.Connection.RemoteIpAddress, http.Connection.Id, _methodMemory);
         using var exchange = new HttpExchange(http, model, backend.Limits, memory, time, backend.Doors.Stopped);
         try

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using RpcNet.Diagnostics;
 using RpcNet.Threading;
 
 namespace RpcNet;
@@ -8,6 +11,8 @@ internal sealed class OutsideDoors(StallMonitor stalls)
 {
     private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, stalls.Time);
     private readonly ConcurrentQueue<IAsyncDisposable> _channels = new();
+    private readonly ConcurrentDictionary<string, StrongBox<int>> _running = new();
+    private ITimer? _notice;
 
     /// <summary>Cancelled when the drain is over. The web server would wait for streams until the whole stop times out.</summary>
     public CancellationToken Stopped => _stopped.Token;
@@ -38,12 +43,31 @@ internal sealed class OutsideDoors(StallMonitor stalls)
 
     public void AddChannel(IAsyncDisposable channel) => _channels.Enqueue(channel);
 
-    public void StartDrain(TimeSpan timeout) => _stopped.CancelAfter(timeout);
+    /// <summary>Counts a call until the result is disposed, so that a drain can say what the web server waits for.</summary>
+    public CountedCall Count(RpcMethod method)
+    {
+        var calls = _running.GetOrAdd(method.FullName, static _ => new StrongBox<int>());
+        Interlocked.Increment(ref calls.Value);
+        return new CountedCall(calls);
+    }
+
+    public void StartDrain(TimeSpan timeout, ILogger logger)
+    {
+        _stopped.CancelAfter(timeout);
+        _notice = DrainNotice.Schedule(() => _running.Select(static m => (m.Key, m.Value.Value)), timeout, stalls.Time, logger);
+    }
 
     public async Task CloseAsync()
     {
+        _notice?.Dispose();
+
         // A cancellation callback that throws must not keep the host from leaving its cluster.
         await _stopped.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_channels.Select(static channel => channel.DisposeAsync().AsTask())).ConfigureAwait(false);
+    }
+
+    internal readonly struct CountedCall(StrongBox<int> calls) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref calls.Value);
     }
 }

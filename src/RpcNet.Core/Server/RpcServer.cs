@@ -254,10 +254,14 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         await _drainStarted.CancelAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var notice = DrainNotice.Schedule(CountCalls, timeout, _time, _logger);
         var drains = _connections.Values.Select(c => c.DrainAsync(reason, linked.Token));
         var drained = await Task.WhenAll(includesOwnHost ? drains.Append(LocalDoor.DrainAsync(linked.Token)) : drains).ConfigureAwait(false);
         return Array.TrueForAll(drained, static d => d);
     }
+
+    private IEnumerable<(string Method, int Calls)> CountCalls() =>
+        Services.Methods.Where(static m => !m.IsBuiltIn).Select(static m => (m.Descriptor.FullName, m.Load.InFlight));
 
     [LoggerMessage(1113, LogLevel.Warning,
         "Refused a connection from {RemoteEndPoint}: {Reason} (RpcNet:Server:MaxConnections) ({Suppressed} similar messages suppressed)")]

@@ -101,6 +101,7 @@ internal sealed class ForwardedCall(GrpcCall call, RpcMethod method, ServerCallC
     /// <exception cref="RpcException">The call has failed.</exception>
     private async Task FinishAsync(Task running, Task headers)
     {
+        using var counted = forwarder.Doors.Count(method);
         using var onStopped = forwarder.Stopped.UnsafeRegister(static call => ((GrpcCall)call!).Cancel(), call);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         GatewayCaching.CheckOutcome(context.GetHttpContext(), call);

@@ -10,12 +10,14 @@ using RpcNet.Hosting.Configuration;
 namespace RpcNet.Grpc.Gateway;
 
 /// <summary>Makes the calls of outside callers to one target, and decides what they may learn about a failure.</summary>
-internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, CancellationToken stopped)
+internal sealed class Forwarder(RpcChannel channel, TimeProvider time, ILogger logger, OutsideDoors doors)
 {
     private readonly LogLimiter _failures = LogLimiter.ForCalls(time);
 
     /// <summary>Cancelled when the host has waited long enough for calls.</summary>
-    public CancellationToken Stopped => stopped;
+    public CancellationToken Stopped => doors.Stopped;
+
+    public OutsideDoors Doors => doors;
 
     public static Status NoMemory => new(StatusCode.ResourceExhausted, "The gateway has no memory for the call. Try again later.");
 

@@ -36,7 +36,7 @@ internal sealed class GatewayEndpoints
     public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, RpcChannel channel, string[] services)
     {
         _doors.AddChannel(channel);
-        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _doors.Stopped), [.. services]);
+        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _doors), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder()
             .Use(CatchUpAsync)

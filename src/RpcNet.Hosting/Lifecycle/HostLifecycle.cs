@@ -147,7 +147,7 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
     {
         parts.Member?.Hub?.AskAllToMove(isStopping: true);
         var leaving = parts.Agent?.Agent?.LeaveAsync() ?? Task.CompletedTask;
-        parts.Outside.StartDrain(Shorten(_drainTimeout, parts.Servers[0]));
+        parts.Outside.StartDrain(Shorten(_drainTimeout, parts.Servers[0]), logger);
         var singletons = parts.Member?.Singletons.StopAsync(cancellationToken) ?? Task.CompletedTask;
         var servers = parts.Servers.Select(server => server.DrainOthersAsync(Shorten(_drainTimeout, server), cancellationToken));
         var calls = Task.WhenAll([leaving, .. servers]);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RpcNet.Client;
 using RpcNet.Hosting.Tests.Support;
 using RpcNet.Server;
@@ -15,6 +16,32 @@ namespace RpcNet.Hosting.Tests.Hosts;
 public sealed class NamedServerTests
 {
     private readonly InMemoryNetwork _network = new();
+
+    [Fact(Timeout = 60_000)]
+    public async Task Stop_WithARunningCall_NamesItsMethodAndTheRemedy()
+    {
+        const int DrainWaiting = 1141;
+        var (log, greeter) = (new LogCollector(), new GatedGreeter());
+        await using var host = await StartAsync(
+            builder =>
+            {
+                builder.Logging.AddProvider(log);
+                builder.Services.AddSingleton(greeter).AddRpcNet("internal").AddService<IGreeter, GatedGreeter>();
+            },
+            ("RpcNet:Servers:internal:Address", "127.0.0.1:7401"));
+        await using var channel = Connect(EndPointOf(host, "internal"));
+        var call = channel.CreateClient<IGreeter>().GreetAsync("you", TestContext.Current.CancellationToken);
+        await greeter.Entered.Task;
+
+        var stopping = host.StopAsync(TestContext.Current.CancellationToken);
+        await Eventually.True(() => log.Has(DrainWaiting));
+        greeter.Gate.SetResult();
+
+        Assert.Equal("Hello you, at last", await call);
+        await stopping;
+        var notice = Assert.Single(log.Entries, static e => e.Id.Id == DrainWaiting).Text;
+        Assert.Matches(@"calls of test.v1.Greeter/Greet \(1\)\. .*ApplicationStopping.*DrainTimeout", notice);
+    }
 
     [Fact(Timeout = 60_000)]
     public async Task Servers_Several_HaveServicesFiltersAndPortsOfTheirOwn()
