@@ -80,8 +80,14 @@ internal sealed class ObjectRestorer(CodecWriter codecs, AccessorWriter accessor
         var isDirect = types.CanUse(constructor) && constructor.Parameters.All(static p => p.RefKind == RefKind.None)
             && !Storage.Members(constructor.ContainingType).Any(Storage.IsRequired);
         var ifDefault =
-            type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => $"IsDefault({member(i)})"))} ? default : " : "";
+            type.AcceptsDefault ? $"{string.Join(" && ", members.Select((_, i) => IsDefault(i)))} ? default : " : "";
         return $"{ifDefault}{(isDirect ? "new " + _name : accessors.Constructor(constructor))}({string.Join(", ", arguments)})";
+
+        // A default DateTime arrives as UTC, which must not get the default struct refused for its nulls.
+        string IsDefault(int index) =>
+            members[index].Type.Symbol.SpecialType == SpecialType.System_DateTime && members.Any(static m => m.RefusesNull)
+                ? $"({member(index)}).Ticks == 0"
+                : $"IsDefault({member(index)})";
 
         string Argument(int index) => type.AcceptsDefault && members[index].RefusesNull
             ? $"CheckNull({member(index)}, {Names.Literal(members[index].Name)})"
