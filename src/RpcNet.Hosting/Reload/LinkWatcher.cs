@@ -30,7 +30,9 @@ internal sealed class LinkWatcher
         foreach (var source in _sources)
         {
             var contents = LinkedContents.Read(source);
-            if (contents.WrittenAt <= loadedAt.UtcDateTime)
+
+            // A time in the future comes from another clock, and says nothing.
+            if (contents.WrittenAt <= loadedAt.UtcDateTime || contents.WrittenAt > TimeProvider.System.GetUtcNow().UtcDateTime)
             {
                 _loaded[source] = contents.Hashes;
             }

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace RpcNet.Hosting.Reload;
 
-/// <summary>Identifies the contents of those files of a source whose path has a symbolic link.</summary>
+/// <summary>Identifies the contents of those files of a source that are symbolic links, or lie in a ConfigMap.</summary>
 /// <param name="Hashes">The files' paths and hashes. Two versions of a file can have the same length and time.</param>
 /// <param name="WrittenAt">When the newest file was written, in UTC.</param>
 internal readonly record struct LinkedContents(string Hashes, DateTime WrittenAt)
@@ -36,11 +36,18 @@ internal readonly record struct LinkedContents(string Hashes, DateTime WrittenAt
         return new($"{path} {Convert.ToHexString(SHA256.HashData(file))}", File.GetLastWriteTimeUtc(file.SafeFileHandle));
     }
 
+    /// <summary>Other links to folders don't count. After a switch of "current", the files belong to the next release.</summary>
     private static bool HasLink(string path)
     {
+        if (new FileInfo(path).LinkTarget is not null)
+        {
+            return true;
+        }
+
         for (var part = path; part is not null; part = Path.GetDirectoryName(part))
         {
-            if (File.GetAttributes(part).HasFlag(FileAttributes.ReparsePoint))
+            string[] names = [Path.GetFileName(part), .. new FileInfo(part).LinkTarget?.Split('/', '\\') ?? []];
+            if (names.Contains("..data"))
             {
                 return true;
             }

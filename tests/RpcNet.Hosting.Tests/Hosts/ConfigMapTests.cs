@@ -86,7 +86,9 @@ public sealed class ConfigMapTests : IDisposable
         await using var host = await StartAsync(builder =>
         {
             Add(builder.Configuration, _mount.FilePath);
-            _mount.Swap(Limit(2), writtenAt: DateTime.UtcNow.AddHours(1));
+            builder.Services.AddRpcNet();
+            _mount.Swap(Limit(2));
+            File.SetLastWriteTimeUtc(File.ResolveLinkTarget(_mount.FilePath, returnFinalTarget: true)!.FullName, DateTime.UtcNow);
         });
 
         await PassTimeAsync(() => LimitOf(host) == 2);
@@ -99,6 +101,7 @@ public sealed class ConfigMapTests : IDisposable
         var keys = new ConfigMapMount(_folder.File("keys"), "Key");
         var unchanged = new ConfigMapMount(_folder.File("unchanged"), "unchanged.json");
         Array.ForEach([file, keys, unchanged, _mount], static mount => mount.Swap(Limit(1)));
+        unchanged.Swap(Limit(1), writtenAt: DateTime.UtcNow.AddHours(1));
         _separate.AddJsonFile(file.FilePath).AddKeyPerFile(keys.Folder);
         Add(_separate, unchanged.FilePath);
         var reload = ((IConfiguration)_separate).GetReloadToken();
@@ -109,6 +112,27 @@ public sealed class ConfigMapTests : IDisposable
         await PassTimeAsync(() => LimitOf(host) == 2);
 
         Assert.False(reload.HasChanged);
+    }
+
+    [Fact]
+    public async Task Folder_LinkedToTheNextRelease_IsNotReloaded()
+    {
+        _mount.Swap(Limit(1));
+        foreach (var release in (string[])["one", "two"])
+        {
+            File.WriteAllText($"{Directory.CreateDirectory(_folder.File(release))}/app.json", $$"""{ "Release": "{{release}}" }""");
+        }
+
+        var current = Directory.CreateSymbolicLink(_folder.File("current"), "one");
+        Add(_separate, $"{current.FullName}/app.json");
+        await using var host = await StartAsync(b => Add(b.Configuration.AddConfiguration(_separate), _mount.FilePath));
+
+        current.Delete();
+        Directory.CreateSymbolicLink(current.FullName, "two");
+        _mount.Swap(Limit(2));
+        await PassTimeAsync(() => LimitOf(host) == 2);
+
+        Assert.Equal("one", _separate["Release"]);
     }
 
     private static string Limit(int calls) => $$"""{ "RpcNet": { "Server": { "MaxConcurrentCalls": {{calls}} } } }""";
