@@ -24,7 +24,7 @@ internal static class AddressAsName
     {
         var text = TypedText.Clean(name);
         var isIPv4 = text.Count(static c => c == '.') == 3 && IPAddress.TryParse(text, out _);
-        if (isIPv4 || text.Equals("localhost", StringComparison.OrdinalIgnoreCase))
+        if (isIPv4)
         {
             services.TryAddSingleton(contract, Placeholder);
         }

@@ -11,7 +11,7 @@ public sealed class AddressAsNameTests
     [Theory]
     [InlineData("127.0.0.1", true)]
     [InlineData("'127.0.0.1'", true)]
-    [InlineData("localhost", true)]
+    [InlineData("localhost", false)]
     [InlineData("orders.example", false)]
     public async Task Address_WithoutAPort_IsExplainedAtTheStart(string address, bool isInjected)
     {
@@ -33,7 +33,7 @@ public sealed class AddressAsNameTests
     [InlineData(true)]
     public void Name_ThatLooksLikeAnAddress_StaysAName(bool hasUnnamedClient)
     {
-        _builder.Services.AddRpcClient<IGreeter>("localhost").Configure(static o => o.Target = "localhost:1");
+        _builder.Services.AddRpcClient<IGreeter>("10.0.0.1").Configure(static o => o.Target = "localhost:1");
         if (hasUnnamedClient)
         {
             _builder.Services.AddRpcClient<IGreeter>("localhost:2");
@@ -41,7 +41,7 @@ public sealed class AddressAsNameTests
 
         using var host = _builder.Build();
 
-        Assert.NotNull(host.Services.GetKeyedService<IGreeter>("localhost"));
+        Assert.NotNull(host.Services.GetKeyedService<IGreeter>("10.0.0.1"));
         Assert.Equal(hasUnnamedClient, host.Services.GetService<IGreeter>() is not null);
     }
 
