@@ -155,6 +155,8 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     /// <summary>The tag expressions that this process has selected members with. An empty text stands for the workers.</summary>
     internal ICollection<string> CalledTags => _called.Keys;
 
+    internal bool HasHadWorkers { get; private set; }
+
     /// <summary>The engine of the connections to workers; null if there are none.</summary>
     internal ITransport? Transport { get; }
 
@@ -339,6 +341,7 @@ public sealed partial class WorkerRegistry : IAsyncDisposable
     private void OnListChanged()
     {
         var workers = Workers;
+        HasHadWorkers |= !workers.IsEmpty;
         foreach (var worker in _announced.Where(w => !workers.Contains(w)).ToList())
         {
             Remove(worker, "it's no longer a worker");

@@ -21,7 +21,8 @@ internal sealed class WorkersHealthCheck(
             [.. members.Select(static m => m.State == RpcEndpointState.Ready), .. called.Select(static a => a.AnsweringRoute is not null)];
         var isRequired = context.Registration.FailureStatus == HealthStatus.Unhealthy || director is not null;
         var callsWorkers = calledTags.Count > 0 || FindTags(TargetText.Agents).Any();
-        if (workers.Length == 0 && !isRequired && !callsWorkers)
+        var expectsWorkers = isRequired || callsWorkers || registry.HasHadWorkers;
+        if (workers.Length == 0 && !expectsWorkers)
         {
             return Task.FromResult(HealthCheckResult.Healthy("this process calls no workers"));
         }
