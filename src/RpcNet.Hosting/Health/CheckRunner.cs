@@ -8,7 +8,10 @@ namespace RpcNet.Hosting.Health;
 internal sealed class CheckRunner(
     HealthCheckRegistration check, HealthCheckService service, HealthCheckPublisherOptions options, TimeProvider time, ILogger logger)
 {
-    private Task<HealthReport>? _run;
+    /// <summary>A check that ignores its token may block a thread with each run. One lost run must not end the checking.</summary>
+    private const int MaxRuns = 3;
+
+    private readonly List<Task> _runs = [];
 
     /// <summary>Reports after each run whether the check counts as failing. It ends with an OperationCanceledException.</summary>
     public async Task RunAsync(Func<bool, Task> report, CancellationToken stoppingToken)
@@ -21,27 +24,31 @@ internal sealed class CheckRunner(
         using var timer = new PeriodicTimer(period.TotalMilliseconds < 1 ? Timeout.InfiniteTimeSpan : period, time);
         do
         {
-            history.Add(await FailsAsync(stoppingToken).ConfigureAwait(false));
-            await report(history.IsFailing).ConfigureAwait(false);
+            if (await FailsAsync(stoppingToken).ConfigureAwait(false) is { } hasFailed)
+            {
+                history.Add(hasFailed);
+                await report(history.IsFailing).ConfigureAwait(false);
+            }
         }
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
     }
 
-    /// <summary>A check that gives no result in time hasn't failed, so an earlier failure can't last forever.</summary>
-    private async Task<bool> FailsAsync(CancellationToken stoppingToken)
+    /// <summary>Returns null if the check gives no result in time. Its last result then stands, as for a publisher.</summary>
+    private async Task<bool?> FailsAsync(CancellationToken stoppingToken)
     {
-        if (_run is { IsCompleted: false })
+        _runs.RemoveAll(static run => run.IsCompleted);
+        if (_runs.Count >= MaxRuns)
         {
-            // The check ignores its token. Each further run could block another thread.
-            return false;
+            return null;
         }
 
         using var timeout = new CancellationTokenSource(options.Timeout, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stoppingToken);
         try
         {
-            _run = service.CheckHealthAsync(c => c == check && options.Predicate?.Invoke(c) != false, ended.Token);
-            var report = await _run.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var run = service.CheckHealthAsync(c => c == check && options.Predicate?.Invoke(c) != false, ended.Token);
+            _runs.Add(run);
+            var report = await run.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return report.Status == HealthStatus.Unhealthy;
         }
         catch (Exception e)
@@ -50,7 +57,7 @@ internal sealed class CheckRunner(
             if (timeout.IsCancellationRequested)
             {
                 HealthLog.CheckTimedOut(logger, check.Name, options.Timeout);
-                return false;
+                return null;
             }
 
             // .NET doesn't catch what a check's constructor throws, such as a client that can't connect.

@@ -13,7 +13,7 @@ internal static partial class HealthLog
     [LoggerMessage(
         2072,
         LogLevel.Warning,
-        "The health check '{Check}' gave no result within {Timeout}, so it doesn't keep calls away. "
+        "The health check '{Check}' gave no result within {Timeout}, so its last result stands. "
             + "To count that as a failure, register the check with a shorter timeout")]
     public static partial void CheckTimedOut(ILogger logger, string check, TimeSpan timeout);
 

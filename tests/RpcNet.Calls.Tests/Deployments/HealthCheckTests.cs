@@ -48,16 +48,22 @@ public sealed class HealthCheckTests
         Assert.Equal(expected, seen);
     }
 
-    [Fact]
-    public async Task Check_HangsAfterAFailure_LetsGoAndIsNotStartedAgain()
+    [Theory]
+    [InlineData(2, null)]
+    [InlineData(100, "db")]
+    public async Task Check_HangsAfterAFailure_KeepsItsResult_WithFewRunsAtATime(int hangs, string? expected)
     {
         var runs = 0;
-        await using var cluster = await StartAsync(checks => checks.AddAsyncCheck(
-            "db", () => ++runs == 1 ? Task.FromResult(HealthCheckResult.Unhealthy()) : new TaskCompletionSource<HealthCheckResult>().Task));
+        await using var cluster = await StartAsync(checks => checks.AddAsyncCheck("db", () => runs++ switch
+        {
+            0 => Task.FromResult(HealthCheckResult.Unhealthy()),
+            var run when run <= hangs => new TaskCompletionSource<HealthCheckResult>().Task,
+            _ => Task.FromResult(HealthCheckResult.Healthy()),
+        }));
 
-        Assert.Equal("db", await ReadAfterAsync(cluster, Period));
-        Assert.Null(await ReadAfterAsync(cluster, 4 * Period));
-        Assert.Equal(2, runs);
+        Assert.Equal("db", await ReadAfterAsync(cluster, 3 * Period));
+        Assert.Equal(expected, await ReadAfterAsync(cluster, 4 * Period));
+        Assert.Equal(expected is null ? 7 : 4, runs);
     }
 
     [Fact]
