@@ -1,7 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using RpcNet.Client;
+using RpcNet.Cluster;
 using RpcNet.Hosting;
 using RpcNet.Lifetime;
 using RpcNet.Testing.InMemory;
@@ -35,14 +37,17 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         // An existing test may have stopped the application's clock. See HostClock.
         services.AddKeyedSingleton("RpcNet", Tuple.Create<TimeProvider>(ProcessTime.Shared));
         services.AddOptions<RpcNetOptions>().PostConfigure<TestNetwork>(static (options, network) => network.SetAddresses(options));
-        services.PostConfigureAll<RpcClientOptions>(static client =>
-        {
-            // A test lacks what the deployment or Aspire sets.
-            if (string.IsNullOrEmpty(client.Target))
+        services.AddSingleton<IPostConfigureOptions<RpcClientOptions>>(static p => new PostConfigureOptions<RpcClientOptions>(
+            name: null,
+            client =>
             {
-                client.Target = StandIns.Missing;
-            }
-        });
+                // The contract chooses the server, so the target may be missing or a placeholder. RpcTestHost.Join may
+                // have moved the host to another network, where it counts.
+                if (p.GetRequiredService<ITransport>() == p.GetRequiredService<TestNetwork>().Transport)
+                {
+                    client.Target = StandIns.Missing;
+                }
+            }));
     }
 
     /// <exception cref="InvalidOperationException">The server doesn't listen.</exception>
@@ -84,6 +89,7 @@ internal sealed class TestNetwork(IServiceProvider services) : IAsyncDisposable,
         options.Listen.Address = $"{Transport.Address}:{port}";
         options.Cluster.AdvertiseAddress = null;
         options.Cluster.Seeds = [];
+        options.Cluster.Quorum = QuorumRule.Majority;
         options.Agent.Members = [StandIns.Missing];
         foreach (var server in options.Servers.Values)
         {

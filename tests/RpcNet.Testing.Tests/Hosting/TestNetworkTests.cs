@@ -3,6 +3,7 @@ using ExistingApp;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
@@ -18,6 +19,7 @@ public sealed class TestNetworkTests : IAsyncDisposable
 
     [Theory]
     [InlineData("")]
+    [InlineData("#{CATALOG}#")]
     [InlineData("catalog.example:16000")]
     [InlineData("127.0.0.1:16001")]
     [InlineData("cluster:role=catalog")]
@@ -46,6 +48,18 @@ public sealed class TestNetworkTests : IAsyncDisposable
         Assert.Equal("1 rice", await DescribeAsync(other));
         Assert.Equal("empty", await empty.CreateClient().GetStringAsync("/basket"));
         Assert.Equal("1 tea", await DescribeAsync(empty));
+    }
+
+    [Fact]
+    public async Task Member_ThatNeedsOthersInProduction_IsHealthyAlone()
+    {
+        var app = Start(
+            StandIn("tea") + (static services => services.AddHealthChecks().AddRpcNet()),
+            ("Cluster:Quorum", "Static"),
+            ("Cluster:StaticQuorum", "2"));
+        var checks = app.Services.GetRequiredService<HealthCheckService>();
+
+        await Eventually.True(async () => (await checks.CheckHealthAsync()).Status == HealthStatus.Healthy, static () => "healthy");
     }
 
     [Fact]
