@@ -132,6 +132,12 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         var problems = Missing(_sources);
         var stamps = await StampAsync(_sources, cancellationToken).ConfigureAwait(false);
         var set = await ReadAsync(_reader, _sources, problems, cancellationToken).ConfigureAwait(false);
+        if (problems.Count > 0 && InspectedHost.IsCurrent)
+        {
+            _set = await TemporaryCertificates.CreateAsync(_reader, _time, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         if (problems.Count > 0)
         {
             throw new RpcNetStartupException(problems);

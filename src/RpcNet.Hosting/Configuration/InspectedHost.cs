@@ -1,12 +1,14 @@
+using System.Net;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using RpcNet.Input;
 
 namespace RpcNet.Hosting.Configuration;
 
 /// <summary>
-/// A host that a tool runs only to inspect it. RpcNet doesn't start there, and needs none of a deployment's settings.
-/// The application's services can still be created, and a client with an address still works.
+/// A host that a tool runs only to inspect it. It opens no port, and needs none of a deployment's settings. The tool
+/// starts the application's hosted services, so the host still runs as a lone member that can call itself and others.
 /// </summary>
 internal sealed class InspectedHost(IServiceProvider services) :
     IPostConfigureOptions<RpcNetOptions>, IPostConfigureOptions<RpcClientOptions>
@@ -27,12 +29,17 @@ internal sealed class InspectedHost(IServiceProvider services) :
         services.AddSingleton<IPostConfigureOptions<RpcClientOptions>, InspectedHost>();
     }
 
-    /// <summary>Before a deployment, these settings may have placeholders, which the node's constructor would refuse.</summary>
+    /// <summary>Before a deployment, these settings may be missing or have placeholders.</summary>
     public void PostConfigure(string? name, RpcNetOptions options)
     {
-        options.Listen.Address = "127.0.0.1:0";
+        options.Listen.Address = ToLoopback(options.Listen.Address);
         options.Cluster.AdvertiseAddress = null;
         options.Cluster.Seeds = [];
+        options.Server.FollowHealthChecks = false;
+        foreach (var server in options.Servers.Values)
+        {
+            server.Address = ToLoopback(server.Address);
+        }
     }
 
     public void PostConfigure(string? name, RpcClientOptions options)
@@ -43,4 +50,12 @@ internal sealed class InspectedHost(IServiceProvider services) :
             options.Target = NoTarget;
         }
     }
+
+    /// <summary>Keeps the port, by which the host's clients may call the host.</summary>
+    private static string ToLoopback(string? address) => AddressText.ReadListener(address ?? "").Value switch
+    {
+        IPEndPoint endPoint => $"127.0.0.1:{endPoint.Port}",
+        DnsEndPoint name => $"127.0.0.1:{name.Port}",
+        _ => "127.0.0.1:0",
+    };
 }

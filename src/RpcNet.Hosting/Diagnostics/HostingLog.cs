@@ -139,6 +139,9 @@ internal static partial class HostingLog
             + "the request that it was injected in. Name the user with WithUser. This is logged once for each client")]
     public static partial void UserNotForwarded(ILogger logger, string method);
 
+    [LoggerMessage(2069, LogLevel.Warning, "RpcNet can't start, but a tool only inspects this host, so the host goes on: {Reason}")]
+    public static partial void NotStartedForTool(ILogger logger, string reason);
+
     [LoggerMessage(2028, LogLevel.Warning, "Calls get {Available} to finish at a stop instead of {DrainTimeout} (RpcNet:Server:DrainTimeout), because HostOptions.ShutdownTimeout is {ShutdownTimeout}. Raise it, or leave it unset")]
     public static partial void DrainShortened(ILogger logger, TimeSpan available, TimeSpan drainTimeout, TimeSpan shutdownTimeout);
 

@@ -17,6 +17,7 @@ using RpcNet.Hosting.Health;
 using RpcNet.Hosting.Reload;
 using RpcNet.Hosting.Server;
 using RpcNet.Hosting.Singletons;
+using RpcNet.Hosting.Transports;
 using RpcNet.Lifetime;
 using RpcNet.Server;
 using RpcNet.Threading;
@@ -43,15 +44,30 @@ internal static class LifecycleRegistration
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
             provider.GetClock(),
             SafeLogger.Create<RpcNet.Server.RpcServer>(provider.GetRequiredService<ILoggerFactory>())));
+        services.AddTransient<Disposer>();
         if (InspectedHost.IsCurrent)
         {
             InspectedHost.Add(services);
-            return;
+            services.AddSingleton<ITransport>(CreatePortlessTransport);
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(p => new InspectedLifecycle(
+                () => CreateLifecycle(p), SafeLogger.Create(p.GetRequiredService<ILoggerFactory>(), HostingLog.Category))));
+        }
+        else
+        {
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(p => CreateLifecycle(p)));
         }
 
-        services.AddTransient<Disposer>();
-        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
-            p => Create(p, budget, [.. services.Where(static d => d.ServiceType == typeof(IHostedService))])));
+        HostLifecycle CreateLifecycle(IServiceProvider p) =>
+            Create(p, budget, [.. services.Where(static d => d.ServiceType == typeof(IHostedService))]);
+    }
+
+    private static PortlessTransport CreatePortlessTransport(IServiceProvider p)
+    {
+        var engine = p.GetRequiredService<RpcNetSettings>().Options.Transport.Engine;
+        var network = new Lazy<ITransport>(() => p.GetRequiredService<IRpcTransportFactory>().Create(engine));
+
+        // Its bytes stay in the process, so a system without TLS 1.3 needs no setting.
+        return new PortlessTransport(network, new TcpTransport(p.GetRequiredService<ILoggerFactory>()) { AllowTls12 = true });
     }
 
     private static HostLifecycle Create(IServiceProvider p, ShutdownBudget budget, List<ServiceDescriptor> hosted)
@@ -72,7 +88,7 @@ internal static class LifecycleRegistration
             Servers = [CreateServer(p, name: null), .. registration.Servers.Keys.Select(name => CreateServer(p, name))],
             Outside = p.GetRequiredService<OutsideDoors>(),
             Member = registration.HasCluster ? CreateMember(p) : null,
-            Agent = p.GetService<HostedAgent>(),
+            Agent = InspectedHost.IsCurrent ? null : p.GetService<HostedAgent>(),
             Reload = new ReloadService(registration.ResolveSection(p), registration, new ReloadTargets(p), loggers),
             Budget = budget,
             Health = p.GetRequiredService<FollowedHealth>(),

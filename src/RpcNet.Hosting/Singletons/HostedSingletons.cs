@@ -21,7 +21,9 @@ internal sealed class HostedSingletons
     {
         // Every member answers the others, also one without singletons.
         var voters = services.GetRequiredService<LeaseVoters>();
-        var jobs = services.GetServices<SingletonRegistration>().ToList();
+
+        // A build must not take a real cluster's lease.
+        var jobs = InspectedHost.IsCurrent ? [] : services.GetServices<SingletonRegistration>().ToList();
         if (jobs.Find(static job => job.Duration > QuorumLeaseStore.MaxDuration) is { } slow && services.GetService<ILeaseStore>() is null)
         {
             throw new RpcNetStartupException(

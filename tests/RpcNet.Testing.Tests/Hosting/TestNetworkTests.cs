@@ -51,6 +51,7 @@ public sealed class TestNetworkTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(Tier.System)]
     public async Task Member_ThatNeedsOthersInProduction_IsHealthyAlone()
     {
         var app = Start(

@@ -8,8 +8,9 @@ public sealed class Program
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddOpenApi().AddHttpContextAccessor().AddHostedService<Announcer>();
         builder.Services.AddRpcNet().AddService<IBasket, Basket>().AddCluster(static o => o.Tags["role"] = "basket")
-            .AddClusterTopic<string>("news");
+            .AddService<IWarmUp, WarmUp>().AddClusterTopic<string>("news");
         builder.Services.AddRpcClient<IBasket>("cluster:role=basket");
+        builder.Services.AddRpcClient<IWarmUp>("cluster:role=basket");
         builder.Services.AddRpcClient<ICatalog>();
 
         var app = builder.Build();

@@ -92,13 +92,13 @@ public sealed class TcpTransport : ITransport
             .ConfigureAwait(false);
     }
 
-    /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options must have a TargetHost.</summary>
+    /// <summary>Connects over a carrier, which it opens within the handshake timeout. The options need a TargetHost or an IP address.</summary>
     internal async ValueTask<ITransportConnection> ConnectAsync(
         Func<CancellationToken, Task<Carrier>> open, TransportConnectOptions options, CancellationToken cancellationToken)
     {
         options.Validate();
         ThrowIfUnsupported();
-        var targetHost = ServerNames.ToAscii(options.Tls.TargetHost!);
+        var targetHost = ServerNames.ToAscii(options.Tls.TargetHost ?? ((IPEndPoint)options.EndPoint).Address.ToString());
         var check = CreateCheck(options.EndPoint);
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
