@@ -42,7 +42,7 @@ public sealed record NullablePerson(string? Name);
 
 public sealed record Team(List<Person> People);
 
-public readonly record struct Badge(int Number, string Name, DateTime IssuedAt = default);
+public readonly record struct Badge(int Number, string Name);
 
 public sealed record LibraryPerson(string Name) : WrittenByLibrary;
 
