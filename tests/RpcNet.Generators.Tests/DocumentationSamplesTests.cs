@@ -50,8 +50,7 @@ public sealed partial class DocumentationSamplesTests
         """;
 
     // A sample may leave a variable unused, await nothing, or have public members without documentation.
-    // The SDK suppresses CS1701, which a newer dependency than RpcNet requires would cause.
-    private static readonly HashSet<string> Accepted = ["CS0168", "CS0219", "CS1591", "CS1701", "CS1998", "CS8019", "CS8321", "CS8933"];
+    private static readonly HashSet<string> Accepted = ["CS0168", "CS0219", "CS1591", "CS1998", "CS8019", "CS8321", "CS8933"];
 
     private static readonly string Docs = Path.Combine(Repository.Root, "docs");
 

@@ -41,6 +41,23 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Assert.Contains("ok: test host", output);
     }
 
+    /// <summary>Their assemblies have the package's version, so a library that was built with 0.5 can't load an older one.</summary>
+    [Theory]
+    [InlineData("Google.Protobuf", "3.36.2")]
+    [InlineData("KubernetesClient", "21.0.8")]
+    [InlineData("MessagePack", "3.1.12")]
+    [InlineData("Microsoft.Extensions.AI.Abstractions", "10.11.1")]
+    [InlineData("Microsoft.Extensions.ServiceDiscovery", "10.11.1")]
+    [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "8.23.0")]
+    [InlineData("Nerdbank.MessagePack", "1.4.104")]
+    [InlineData("Npgsql", "10.0.3")]
+    public void Dependency_ThatAReleaseHasBrought_IsNotDowngraded(string package, string released)
+    {
+        var required = Version.Parse(ReadOldestVersions()[package]);
+
+        Assert.True(required >= Version.Parse(released), $"An upgrade would take {package} from {released} to {required}.");
+    }
+
     /// <summary>Returns the versions of our packages, and the lower bounds of their dependencies.</summary>
     private Dictionary<string, string> ReadOldestVersions()
     {
