@@ -42,8 +42,10 @@ internal sealed class ReloadService(IConfiguration? section, RpcNetRegistration 
             onLoaded: _changed.Raise);
         var ofServers = registration.Servers.Values.Select(static s => s.Section).ToList();
         IConfiguration?[] configurations = [targets.HostConfiguration, registration.Section, .. ofServers];
-        _links = new LinkWatcher(configurations.SelectMany(ReloadingSource.FindAll), registration.CreatedAt, targets.Time, OnLoadFailed);
-        foreach (var source in ofServers.Append(section).OfType<IConfiguration>())
+        var sections = ofServers.Append(section).OfType<IConfiguration>().ToList();
+        _links = new LinkWatcher(
+            configurations.SelectMany(ReloadingSource.FindAll), sections, registration.CreatedAt, targets.Time, OnLoadFailed);
+        foreach (var source in sections)
         {
             _subscriptions.Add(ChangeToken.OnChange(source.GetReloadToken, _changed.Raise));
         }

@@ -48,6 +48,22 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
         return found;
     }
 
+    /// <summary>Whether the source has a section, or its files name the section. Only loading them would tell for sure.</summary>
+    /// <param name="section">The section's path; null for the whole configuration.</param>
+    public bool MayHave(string? section)
+    {
+        if (section is null || Provider.GetChildKeys([], section).Any())
+        {
+            return true;
+        }
+
+        var key = ConfigurationPath.GetSectionKey(section);
+        return ListFiles().Select(static file => file.PhysicalPath).OfType<string>().Where(File.Exists)
+            .Any(path => HasKey(Path.GetFileName(path)) || HasKey(File.ReadAllText(path)));
+
+        bool HasKey(string text) => text.Contains(key, StringComparison.OrdinalIgnoreCase);
+    }
+
     private static IFileProvider? FindReloadingFolder(IConfigurationSource source)
     {
         if (source.GetType().FullName != $"{KeyPerFile}.KeyPerFileConfigurationSource")

@@ -115,12 +115,46 @@ public sealed class ConfigMapTests : IDisposable
     }
 
     [Fact]
+    public async Task File_OfTheApplicationAlone_IsNotReloaded()
+    {
+        var file = new ConfigMapMount(_folder.File("file"), "file.json");
+        file.Swap("""{ "Color": "red" }""");
+        _mount.Swap(Limit(1));
+        Add(_separate, file.FilePath);
+        await using var host = await StartAsync(b => Add(b.Configuration.AddConfiguration(_separate), _mount.FilePath));
+
+        file.Swap("""{ "Color": "tan" }""");
+        foreach (var limit in (int[])[2, 3])
+        {
+            _mount.Swap(Limit(limit));
+            await PassTimeAsync(() => LimitOf(host) == limit);
+        }
+
+        Assert.Equal("red", _separate["Color"]);
+    }
+
+    [Theory]
+    [InlineData("""{ "RpcNet": { "Server": { "MaxConcurrentCalls": 2 } } }""")]
+    [InlineData("""{ "rpcnet:server:maxConcurrentCalls": 2 }""")]
+    public async Task Section_AddedAndRemoved_Applies(string text)
+    {
+        _mount.Swap("{}");
+        await using var host = await StartAsync(builder => Add(builder.Configuration, _mount.FilePath));
+        var initial = LimitOf(host);
+
+        _mount.Swap(text);
+        await PassTimeAsync(() => LimitOf(host) == 2);
+        _mount.Swap("{}");
+        await PassTimeAsync(() => LimitOf(host) == initial);
+    }
+
+    [Fact]
     public async Task Folder_LinkedToTheNextRelease_IsNotReloaded()
     {
         _mount.Swap(Limit(1));
         foreach (var release in (string[])["one", "two"])
         {
-            File.WriteAllText($"{Directory.CreateDirectory(_folder.File(release))}/app.json", $$"""{ "Release": "{{release}}" }""");
+            File.WriteAllText($"{Directory.CreateDirectory(_folder.File(release))}/app.json", $$"""{ "Release": "RpcNet {{release}}" }""");
         }
 
         var current = Directory.CreateSymbolicLink(_folder.File("current"), "one");
@@ -132,7 +166,7 @@ public sealed class ConfigMapTests : IDisposable
         _mount.Swap(Limit(2));
         await PassTimeAsync(() => LimitOf(host) == 2);
 
-        Assert.Equal("one", _separate["Release"]);
+        Assert.Equal("RpcNet one", _separate["Release"]);
     }
 
     private static string Limit(int calls) => $$"""{ "RpcNet": { "Server": { "MaxConcurrentCalls": {{calls}} } } }""";
