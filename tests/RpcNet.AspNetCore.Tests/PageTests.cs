@@ -101,6 +101,40 @@ public sealed class PageTests(Browser browser)
     }
 
     [Fact(Timeout = 120_000)]
+    public async Task Member_Unhealthy_ShowsItsCheck_AlsoInThePast()
+    {
+        var admin = new FakeAdmin();
+        var healthy = FakeAdmin.Member("b") with { Tags = new() { ["role"] = "worker" } };
+        var broken = healthy with { Tags = new(healthy.Tags) { ["rpcnet.unhealthy"] = "redis" } };
+        await using var host = await WebHost.StartAsync(static _ => { }, app => Dashboard.Map(app, "/rpcnet", () => admin));
+        admin.Send(FakeAdmin.Update(FakeAdmin.Member("a") with { Tags = healthy.Tags }, broken) with { Events = [Change(-20, healthy)] });
+        await using var tab = await browser.OpenAsync($"{host.Address}rpcnet/");
+        await Expect(tab.Row("b")).ToHaveAttributeAsync("data-state", "unhealthy");
+        await Expect(tab.Page.Locator("#problems")).ToHaveTextAsync("b is unhealthy (failing health checks: redis).");
+        await Expect(tab.Page.Locator("#roles")).ToContainTextAsync("worker 1 of 2");
+
+        admin.Send(FakeAdmin.Update(healthy) with { Events = [Change(-10, broken)] });
+        await Expect(tab.Row("b")).ToHaveAttributeAsync("data-state", "alive");
+        await Expect(tab.Page.Locator("#problems li")).ToHaveCountAsync(0);
+
+        var earlier = tab.Page.GetByRole(AriaRole.Button, new() { Name = "Previous event" });
+        await earlier.ClickAsync();
+        await earlier.ClickAsync();
+        await Expect(tab.Row("b")).ToHaveAttributeAsync("data-state", "unhealthy");
+        tab.AssertNoErrors();
+
+        static AdminEvent Change(int minutes, MemberInfo before) => new()
+        {
+            Time = DateTimeOffset.UtcNow.AddMinutes(minutes),
+            Kind = AdminEventKind.TagsChanged,
+            Member = "b",
+            Observer = "a",
+            Text = "b has other tags",
+            Tags = before.Tags,
+        };
+    }
+
+    [Fact(Timeout = 120_000)]
     public async Task Timeline_Dragged_ShowsTheMembersAsTheyWere()
     {
         var (admin, now) = (new FakeAdmin(), DateTimeOffset.UtcNow);
