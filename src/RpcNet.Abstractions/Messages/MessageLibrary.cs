@@ -25,11 +25,15 @@ internal static class MessageLibrary
         new MessagePackSerializer { DeserializeDefaultValues = isLenient ? Lenient : default }.WithAssumedDateTimeKind(DateTimeKind.Utc);
 
     /// <summary>Adds what the shapes of generated codecs and the types of MessagePack-CSharp need. The copy has its own converters.</summary>
-    public static MessagePackSerializer Extend(MessagePackSerializer serializer, MessageOptions options) => ConverterCaches.Track(Apply(options, serializer) with
+    public static MessagePackSerializer Extend(MessagePackSerializer serializer, MessageOptions options)
     {
-        ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
-        ComparerProvider = serializer.ComparerProvider is SecureComparerProvider ? CodecComparers.Instance : serializer.ComparerProvider,
-    });
+        var comparers = serializer.ComparerProvider;
+        return ConverterCaches.Track(Apply(options, serializer) with
+        {
+            ConverterFactories = [.. serializer.ConverterFactories, AttributedTypeConverters.Instance],
+            ComparerProvider = comparers is SecureComparerProvider ? CodecComparers.Instance : comparers,
+        });
+    }
 
     private static MessagePackSerializer Apply(MessageOptions options, MessagePackSerializer serializer)
     {

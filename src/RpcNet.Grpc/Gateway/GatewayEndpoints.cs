@@ -36,7 +36,8 @@ internal sealed class GatewayEndpoints
     public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, RpcChannel channel, string[] services)
     {
         _doors.AddChannel(channel);
-        var route = new GatewayRoute(new TargetCatalog(channel, [.. services], _time, _logger), new Forwarder(channel, _time, _logger, _doors), [.. services]);
+        var catalog = new TargetCatalog(channel, [.. services], _time, _logger);
+        var route = new GatewayRoute(catalog, new Forwarder(channel, _time, _logger, _doors), [.. services]);
         _routes.Add(route);
         var pipeline = endpoints.CreateApplicationBuilder()
             .Use(CatchUpAsync)
