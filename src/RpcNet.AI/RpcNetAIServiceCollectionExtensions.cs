@@ -31,7 +31,7 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IChatClient);
         var builder = services.AddRpcClient<IChatService>(target, key).Configure(static options =>
             options.Balancing ??= new RpcBalancingOptions { CreateBalancer = static () => new ConversationBalancer() });
-        services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(ChannelOf(p, key), ModelOf(p, key)));
+        services.TryAddKeyedSingleton<IChatClient>(key, (p, _) => new RpcChatClient(ChannelOf<IChatService>(p, key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IChatClient>(key));
         return builder;
     }
@@ -53,12 +53,13 @@ public static class RpcNetAIServiceCollectionExtensions
         var key = name ?? ModelRegistration.ModelOf(target) ?? nameof(IEmbeddingGenerator);
         var builder = services.AddRpcClient<IEmbeddingService>(target, key);
         services.TryAddKeyedSingleton<IEmbeddingGenerator<string, Embedding<float>>>(
-            key, (p, _) => new RpcEmbeddingGenerator(ChannelOf(p, key), ModelOf(p, key)));
+            key, (p, _) => new RpcEmbeddingGenerator(ChannelOf<IEmbeddingService>(p, key), ModelOf(p, key)));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<IEmbeddingGenerator<string, Embedding<float>>>(key));
         return builder;
     }
 
-    private static RpcChannel ChannelOf(IServiceProvider services, string client) => services.GetRequiredService<ChannelLookup>()(client);
+    private static RpcChannel ChannelOf<TService>(IServiceProvider services, string client) =>
+        services.GetRequiredService<ChannelLookup>()(client, typeof(TService));
 
     private static string? ModelOf(IServiceProvider services, string client) =>
         ModelRegistration.ModelOf(services.GetRequiredService<IOptionsMonitor<RpcClientOptions>>().Get(client).Target);

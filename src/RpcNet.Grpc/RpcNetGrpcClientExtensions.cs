@@ -34,11 +34,11 @@ public static class RpcNetGrpcClientExtensions
         var setup = GrpcClientSetup.GetOrAdd(builder);
         if (name is null)
         {
-            services.TryAddTransient(provider => create(provider, [setup.CreateInvoker(provider)]));
+            services.TryAddTransient(provider => create(provider, [setup.CreateInvoker(provider, typeof(TClient))]));
         }
         else
         {
-            services.TryAddKeyedTransient(name, (provider, _) => create(provider, [setup.CreateInvoker(provider)]));
+            services.TryAddKeyedTransient(name, (provider, _) => create(provider, [setup.CreateInvoker(provider, typeof(TClient))]));
         }
 
         return builder;

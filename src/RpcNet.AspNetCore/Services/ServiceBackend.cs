@@ -9,9 +9,10 @@ using RpcNet.Server;
 namespace RpcNet.AspNetCore.Services;
 
 /// <summary>Runs the calls of a mapped contract: at this process's service, or through its client.</summary>
+/// <param name="contract">The contract's interface.</param>
 /// <param name="client">The client's name; null for the local service.</param>
 /// <param name="services">The application's services. They're first used after it has started, so that the start reports wrong settings.</param>
-internal sealed class ServiceBackend(string? client, IServiceProvider services)
+internal sealed class ServiceBackend(Type contract, string? client, IServiceProvider services)
 {
     public RequestLimits Limits =>
         field ??= new(services.GetRequiredService<RpcNetSettings>(), services.GetRequiredService<OutsideMemory>());
@@ -26,7 +27,7 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
 
     private RpcServer Server => field ??= services.GetRequiredService<RpcServer>();
 
-    private RpcInvoker Channel => field ??= services.GetRequiredService<ClientChannels>().GetChannel(client!);
+    private RpcInvoker Channel => field ??= services.GetRequiredService<ClientChannels>().GetChannel(client!, contract);
 
     /// <exception cref="InvalidOperationException">The application neither serves the contract nor has a client for it.</exception>
     public static ServiceBackend Find(IRpcContract contract, string? client, IServiceProvider services)
@@ -37,11 +38,12 @@ internal sealed class ServiceBackend(string? client, IServiceProvider services)
         if (client is null && served is not null)
         {
             var implementation = served.FindClass() ?? served.Declared;
-            return new ServiceBackend(client: null, services) { Implementation = implementation };
+            return new ServiceBackend(contract.ServiceType, client: null, services) { Implementation = implementation };
         }
 
         var (type, names) = (contract.ServiceType.Name, registration?.Clients.Where(c => c.ServiceType == contract.ServiceType).Select(static c => c.Name).Distinct().ToList() ?? []);
         return new ServiceBackend(
+            contract.ServiceType,
             names.Find(name => name.Equals(client ?? type, StringComparison.OrdinalIgnoreCase)) ?? (client is null && names is [var only] ? only : null)
             ?? throw new InvalidOperationException(names.Count > 0
                 ? $"MapRpcService<{type}> needs the name of one of the contract's clients: {string.Join(" or ", names)}."

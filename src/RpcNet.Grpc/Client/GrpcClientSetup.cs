@@ -29,7 +29,7 @@ internal sealed class GrpcClientSetup(string name)
     public static GrpcClientSetup Of(IRpcClientBuilder builder, string method) => Find(builder)
         ?? throw new InvalidOperationException($"{method} is for clients of AddRpcGrpcClient. For the client {builder.Name}, use AddFilter or AddBearerToken.");
 
-    public CallInvoker CreateInvoker(IServiceProvider services)
+    public CallInvoker CreateInvoker(IServiceProvider services, Type client)
     {
         var credentials = Credentials.Count == 0 ? null : CallCredentials.FromInterceptor(async (context, metadata) =>
         {
@@ -40,7 +40,7 @@ internal sealed class GrpcClientSetup(string name)
         });
         var channels = services.GetRequiredService<ClientChannels>();
         var scoped = channels.FindScope(name, services);
-        var invoker = new RpcCallInvoker(channels.GetChannel(name), credentials, TimeProvider.System)
+        var invoker = new RpcCallInvoker(channels.GetChannel(name, client), credentials, TimeProvider.System)
         {
             Scope = scoped?.Scope,
         };

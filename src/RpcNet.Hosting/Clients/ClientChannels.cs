@@ -37,7 +37,7 @@ internal sealed class ClientChannels(
     TimeProvider time) : IRpcChannelFactory, IAsyncDisposable, IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, RpcChannel> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<(RpcClientOptions Client, string Target), RpcChannel> _byClient = [];
     private readonly Dictionary<ChannelKey, RpcChannel> _shared = [];
     private readonly List<RpcChannel> _channels = [];
     private readonly ConcurrentDictionary<ClientFactory, object> _clients = new();
@@ -57,8 +57,8 @@ internal sealed class ClientChannels(
     /// <summary>Returns the client of a contract. Consumers share one object, unless its calls need their scope.</summary>
     public object GetClient(ClientFactory factory, IServiceProvider scope) =>
         settings.Clients[factory.Name].NeedsScope && FindScope(factory.Name, scope) is var (owner, findFlow)
-            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name), owner, findFlow))
-            : _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name)), this);
+            ? factory.Create(new ScopedInvoker(GetChannel(factory.Name, factory.Contract), owner, findFlow))
+            : _clients.GetOrAdd(factory, static (f, channels) => f.Create(channels.GetChannel(f.Name, f.Contract)), this);
 
     /// <summary>Returns a client's scope and its <see cref="ScopeOwner.FindFlow"/>; null for the root, which has no owner.</summary>
     public (ICallerScope Scope, Func<ExecutionContext?> FindFlow)? FindScope(string name, IServiceProvider scope)
@@ -75,14 +75,17 @@ internal sealed class ClientChannels(
 
     /// <summary>Returns the channel of a client, which this object disposes.</summary>
     /// <param name="name">The client's name.</param>
-    public RpcChannel GetChannel(string name)
+    /// <param name="contract">What the client calls. On a test network, the contracts of one name can have different servers.</param>
+    public RpcChannel GetChannel(string name, Type contract)
     {
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
-            if (!_byName.TryGetValue(name, out var channel))
+            var client = settings.Clients[name];
+            var target = FindTarget(client, contract);
+            if (!_byClient.TryGetValue((client, target), out var channel))
             {
-                _byName[name] = channel = GetOrCreate(name, settings.Clients[name]);
+                _byClient[(client, target)] = channel = GetOrCreate(name, client, target);
             }
 
             return channel;
@@ -110,7 +113,7 @@ internal sealed class ClientChannels(
 
         var complaints = RpcNetOptionsRules.Check(options, target, registration, RpcNetOptions.SectionName, Schemes());
         return complaints.Count == 0
-            ? Create(name: null, options)
+            ? Create(name: null, options, FindTarget(options, contract: null))
             : throw new ArgumentException(string.Join(Environment.NewLine, complaints), nameof(target));
     }
 
@@ -145,20 +148,20 @@ internal sealed class ClientChannels(
         }
     }
 
-    private RpcChannel GetOrCreate(string name, RpcClientOptions client)
+    private RpcChannel GetOrCreate(string name, RpcClientOptions client, string target)
     {
         var hasOwnWatch = client.Credentials.Count > 0
             && client.Target!.StartsWith(TargetText.Director, StringComparison.OrdinalIgnoreCase);
         var hasOwnIdentity = client.HasCertificate || !client.Upgrade.IsEmpty;
         var key = client.Filters.Count > 0 || hasOwnIdentity || client.ForwardsContext || hasOwnWatch
             ? null
-            : ChannelKey.Of(FindTarget(name, client), client);
+            : ChannelKey.Of(target, client);
         if (key is not null && _shared.TryGetValue(key, out var shared))
         {
             return shared;
         }
 
-        var channel = Create(name, client);
+        var channel = Create(name, client, target);
         _channels.Add(channel);
         if (key is not null)
         {
@@ -168,9 +171,9 @@ internal sealed class ClientChannels(
         return channel;
     }
 
-    private RpcChannel Create(string? name, RpcClientOptions client)
+    private RpcChannel Create(string? name, RpcClientOptions client, string targetText)
     {
-        _ = TargetRules.TryParse(FindTarget(name, client), Schemes(), out var text, out _);
+        _ = TargetRules.TryParse(targetText, Schemes(), out var text, out _);
         var isMember = text.Scheme is TargetText.Cluster or TargetText.Director;
         var target = text.Scheme switch
         {
@@ -193,16 +196,8 @@ internal sealed class ClientChannels(
         return channel;
     }
 
-    private string FindTarget(string? name, RpcClientOptions client)
-    {
-        if (_test?.Redirect is not { } redirect)
-        {
-            return client.Target!;
-        }
-
-        var contract = registration.Clients.Find(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.ServiceType;
-        return redirect(client.Target!, contract);
-    }
+    private string FindTarget(RpcClientOptions client, Type? contract) =>
+        _test?.Redirect?.Invoke(client.Target!, contract) ?? client.Target!;
 
     /// <summary>A client's timeouts, limits and filters are meant for its calls, not for following its directors.</summary>
     private static RpcClientOptions ForDirectors(RpcClientOptions client) => new() { TargetHost = client.TargetHost, ConnectTimeout = client.ConnectTimeout };

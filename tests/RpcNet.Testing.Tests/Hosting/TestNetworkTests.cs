@@ -51,6 +51,21 @@ public sealed class TestNetworkTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Contracts_WithOneClientName_CallTheirOwnStandIns()
+    {
+        var app = Start(static services =>
+        {
+            services.AddRpcClient<IBasket>("shop.example:16000", "shop");
+            services.AddRpcClient<ICatalog>("shop.example:16000", "shop");
+            services.AddRpcTestNetwork(static rpc => rpc.AddService<IBasket>(new Fake("empty")).AddService<ICatalog>(new Fake("tea")));
+            StandIn("rice")(services);
+        });
+
+        Assert.Equal("empty", await app.Services.GetRequiredKeyedService<IBasket>("shop").DescribeAsync());
+        Assert.Equal("rice", await app.Services.GetRequiredKeyedService<ICatalog>("shop").GetNameAsync());
+    }
+
+    [Fact]
     [Tier(Tier.System)]
     public async Task Member_ThatNeedsOthersInProduction_IsHealthyAlone()
     {
