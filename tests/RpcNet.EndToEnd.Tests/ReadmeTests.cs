@@ -35,7 +35,7 @@ public sealed class ReadmeTests : IDisposable
         // Without ASP.NET Core's shared framework, the program really runs on the oldest Microsoft.Extensions.*.
         var assets = File.ReadAllText(Path.Combine(_root, "Hello", "obj", "project.assets.json"));
         var versions = Regex.Matches(assets, @"""Microsoft\.Extensions\.[\w.]+/([\d.]+)""").Select(static m => m.Groups[1].Value);
-        Assert.Equal(["10.0.0"], versions.Distinct());
+        Assert.Equal(["10.0.0", "10.0.1"], versions.Distinct().Order());
         var commands = Find("^dotnet (run .+)");
         var answers = Find("^(Hello Ada .+)");
 

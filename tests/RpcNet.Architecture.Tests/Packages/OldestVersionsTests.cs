@@ -14,9 +14,14 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Folder.Delete(recursive: true);
         """;
 
-    /// <summary>FusionCache itself needs their first patch.</summary>
-    private static readonly string[] RaisedByFusionCache =
-        ["Microsoft.Extensions.DependencyInjection.Abstractions", "Microsoft.Extensions.Logging.Abstractions"];
+    /// <summary>FusionCache and service discovery themselves need later patches. ReadmeTests runs without them.</summary>
+    private static readonly string[] RaisedByOthers =
+    [
+        "Microsoft.Extensions.Configuration.Binder",
+        "Microsoft.Extensions.DependencyInjection.Abstractions",
+        "Microsoft.Extensions.Logging.Abstractions",
+        "Microsoft.Extensions.Options.ConfigurationExtensions",
+    ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("rpcnet-oldest-").FullName;
 
@@ -41,21 +46,24 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         Assert.Contains("ok: test host", output);
     }
 
-    /// <summary>Their assemblies have the package's version, so a library that was built with 0.5 can't load an older one.</summary>
+    /// <summary>With an older version, a program of 0.5 wouldn't load, or would lose a fix. Decision 5 has the reasons.</summary>
     [Theory]
     [InlineData("Google.Protobuf", "3.36.2")]
+    [InlineData("Grpc.AspNetCore.Server", "2.85.0")]
     [InlineData("KubernetesClient", "21.0.8")]
     [InlineData("MessagePack", "3.1.12")]
     [InlineData("Microsoft.Extensions.AI.Abstractions", "10.11.1")]
+    [InlineData("Microsoft.Extensions.Configuration.Binder", "10.0.1")]
     [InlineData("Microsoft.Extensions.ServiceDiscovery", "10.11.1")]
     [InlineData("Microsoft.IdentityModel.Protocols.OpenIdConnect", "8.23.0")]
     [InlineData("Nerdbank.MessagePack", "1.4.104")]
     [InlineData("Npgsql", "10.0.3")]
-    public void Dependency_ThatAReleaseHasBrought_IsNotDowngraded(string package, string released)
+    [InlineData("OpenTelemetry.Api", "1.20.1")]
+    public void Dependency_OfAReleasedProgram_IsNewEnough(string package, string needed)
     {
         var required = Version.Parse(ReadOldestVersions()[package]);
 
-        Assert.True(required >= Version.Parse(released), $"An upgrade would take {package} from {released} to {required}.");
+        Assert.True(required >= Version.Parse(needed), $"Programs need {package} {needed}, but would get {required}.");
     }
 
     /// <summary>Returns the versions of our packages, and the lower bounds of their dependencies.</summary>
@@ -85,7 +93,7 @@ public sealed class OldestVersionsTests(PackagesTests.PackagesFixture packages)
         var checks = Path.Combine(Repository.Root, "tests", "assets", "RpcNet.Aot.Hosted");
         var protos = Path.Combine(Repository.Root, "tests", "RpcNet.Doors.Tests", "Protos");
         var usings = XDocument.Load(Path.Combine(checks, "RpcNet.Aot.Hosted.csproj")).Descendants("Using");
-        var references = versions.ExceptBy(RaisedByFusionCache, static package => package.Key)
+        var references = versions.ExceptBy(RaisedByOthers, static package => package.Key)
             .Select(static package => $"""<PackageReference Include="{package.Key}" Version="[{package.Value}]" />""");
         return $"""
             <Project Sdk="Microsoft.NET.Sdk">
