@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.FileProviders;
 
 namespace RpcNet.Hosting.Reload;
@@ -48,7 +49,7 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
         return found;
     }
 
-    /// <summary>Whether the source has a section, or its files name the section. Only loading them would tell for sure.</summary>
+    /// <summary>Whether the source has a section now, or may have it after a reload.</summary>
     /// <param name="section">The section's path; null for the whole configuration.</param>
     public bool MayHave(string? section)
     {
@@ -57,11 +58,21 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
             return true;
         }
 
-        var key = ConfigurationPath.GetSectionKey(section);
-        return ListFiles().Select(static file => file.PhysicalPath).OfType<string>().Where(File.Exists)
-            .Any(path => HasKey(Path.GetFileName(path)) || HasKey(File.ReadAllText(path)));
+        var paths = ListFiles().Select(static file => file.PhysicalPath).OfType<string>();
+        return paths.Where(File.Exists).Any(path => FileMayHave(path, section));
+    }
 
-        bool HasKey(string text) => text.Contains(key, StringComparison.OrdinalIgnoreCase);
+    private bool FileMayHave(string path, string section)
+    {
+        if (Provider.GetType() == typeof(JsonConfigurationProvider))
+        {
+            using var json = File.OpenRead(path);
+            return new ConfigurationBuilder().AddJsonStream(json).Build().GetSection(section).Exists();
+        }
+
+        // Only their providers can parse other formats. In a key-per-file folder, the key is the file's name.
+        var text = Provider is FileConfigurationProvider ? File.ReadAllText(path) : Path.GetFileName(path);
+        return text.Contains(ConfigurationPath.GetSectionKey(section), StringComparison.OrdinalIgnoreCase);
     }
 
     private static IFileProvider? FindReloadingFolder(IConfigurationSource source)

@@ -118,12 +118,12 @@ public sealed class ConfigMapTests : IDisposable
     public async Task File_OfTheApplicationAlone_IsNotReloaded()
     {
         var file = new ConfigMapMount(_folder.File("file"), "file.json");
-        file.Swap("""{ "Color": "red" }""");
+        file.Swap("""{ "Color": "red", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""");
         _mount.Swap(Limit(1));
         Add(_separate, file.FilePath);
         await using var host = await StartAsync(b => Add(b.Configuration.AddConfiguration(_separate), _mount.FilePath));
 
-        file.Swap("""{ "Color": "tan" }""");
+        file.Swap("""{ "Color": "tan", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""");
         foreach (var limit in (int[])[2, 3])
         {
             _mount.Swap(Limit(limit));
@@ -154,7 +154,8 @@ public sealed class ConfigMapTests : IDisposable
         _mount.Swap(Limit(1));
         foreach (var release in (string[])["one", "two"])
         {
-            File.WriteAllText($"{Directory.CreateDirectory(_folder.File(release))}/app.json", $$"""{ "Release": "RpcNet {{release}}" }""");
+            var text = $$"""{ "Release": "{{release}}", "RpcNet:Server:MaxConcurrentCalls": 5 }""";
+            File.WriteAllText($"{Directory.CreateDirectory(_folder.File(release))}/app.json", text);
         }
 
         var current = Directory.CreateSymbolicLink(_folder.File("current"), "one");
@@ -166,7 +167,7 @@ public sealed class ConfigMapTests : IDisposable
         _mount.Swap(Limit(2));
         await PassTimeAsync(() => LimitOf(host) == 2);
 
-        Assert.Equal("RpcNet one", _separate["Release"]);
+        Assert.Equal("one", _separate["Release"]);
     }
 
     private static string Limit(int calls) => $$"""{ "RpcNet": { "Server": { "MaxConcurrentCalls": {{calls}} } } }""";
