@@ -49,6 +49,28 @@ public sealed class HealthTests
         Assert.Equal(exitCode, result.Code);
     }
 
+    [Fact]
+    [Tier(Tier.System)]
+    public async Task Doctor_CheckHangs_GivesUpEarly()
+    {
+        await using var server = await ServerHost.StartAsync(
+            static services =>
+            {
+                services.AddRpcNet().AddHealthService();
+                services.AddHealthChecks().AddAsyncCheck("redis", static async token =>
+                {
+                    await Task.Delay(TimeSpan.FromSeconds(8), token);
+                    return HealthCheckResult.Healthy();
+                });
+            },
+            certificates: null);
+
+        var result = await Tool.RunAsync("doctor", server.Address);
+
+        Assert.Contains("doesn't tell its health: DeadlineExceeded", result.Output);
+        Assert.Equal(0, result.Code);
+    }
+
     private static async Task<ToolResult> WaitForAsync(string text, params string[] arguments)
     {
         ToolResult result = default;

@@ -8,6 +8,9 @@ internal static class ServerHealth
 {
     public const string Check = "health";
 
+    /// <summary>Asking runs the application's checks, and one that hangs must not hold up the report.</summary>
+    private static readonly RpcCallOptions Briefly = new() { Timeout = TimeSpan.FromSeconds(2) };
+
     /// <summary>Returns null if the server doesn't tell.</summary>
     /// <param name="channel">A channel to the server alone.</param>
     /// <param name="server">The server's name in the finding.</param>
@@ -48,6 +51,6 @@ internal static class ServerHealth
         bool Has(string method) => methods.Exists(line => line.StartsWith($"{method} ", StringComparison.Ordinal));
 
         ValueTask<string> AskStatusAsync() =>
-            channel.CallAsync<string, string>(BuiltInServices.HealthCheck, "", cancellationToken: cancellationToken);
+            channel.CallAsync<string, string>(BuiltInServices.HealthCheck, "", options: Briefly, cancellationToken: cancellationToken);
     }
 }
