@@ -30,6 +30,7 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
     private Task _watching = Task.CompletedTask;
     private bool _serves;
     private bool _member;
+    private CertificateSet? _temporary;
     private Task? _disposal;
 
     public RpcCertificates(RpcNetSettings settings, IHostEnvironment environment, ILoggerFactory loggers)
@@ -134,7 +135,8 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
         var set = await ReadAsync(_reader, _sources, problems, cancellationToken).ConfigureAwait(false);
         if (problems.Count > 0 && InspectedHost.IsCurrent)
         {
-            _set = await TemporaryCertificates.CreateAsync(_reader, _time, cancellationToken).ConfigureAwait(false);
+            _temporary ??= await TemporaryCertificates.CreateAsync(_reader, _time, cancellationToken).ConfigureAwait(false);
+            _set = _temporary;
             return;
         }
 
@@ -161,6 +163,15 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
         // A source that doesn't answer must not keep expired members in the cluster, so each has its own timer.
         _watching = Task.WhenAll(RepeatAsync(WatchAsync), member ? RepeatAsync(() => RaiseAsync(TimePassed)) : Task.CompletedTask);
+    }
+
+    /// <summary>Replaces <see cref="TemporaryCertificates"/> if the configured ones have arrived.</summary>
+    public async Task ReplaceTemporaryAsync(CancellationToken cancellationToken)
+    {
+        if (_temporary is not null)
+        {
+            await LoadAsync(_serves, _member, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Lets clients connect before the host has started. The start reads the certificates again, and watches them.</summary>

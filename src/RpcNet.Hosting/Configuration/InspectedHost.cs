@@ -32,13 +32,13 @@ internal sealed class InspectedHost(IServiceProvider services) :
     /// <summary>Before a deployment, these settings may be missing or have placeholders.</summary>
     public void PostConfigure(string? name, RpcNetOptions options)
     {
-        options.Listen.Address = ToLoopback(options.Listen.Address);
+        options.Listen.Address = ToValid(options.Listen.Address);
         options.Cluster.AdvertiseAddress = null;
         options.Cluster.Seeds = [];
         options.Server.FollowHealthChecks = false;
         foreach (var server in options.Servers.Values)
         {
-            server.Address = ToLoopback(server.Address);
+            server.Address = ToValid(server.Address);
         }
     }
 
@@ -51,11 +51,11 @@ internal sealed class InspectedHost(IServiceProvider services) :
         }
     }
 
-    /// <summary>Keeps the port, by which the host's clients may call the host.</summary>
-    private static string ToLoopback(string? address) => AddressText.ReadListener(address ?? "").Value switch
+    /// <summary>Keeps what it can of the address, by which the host's clients may call the host.</summary>
+    private static string ToValid(string? address) => AddressText.ReadListener(address ?? "").Value switch
     {
-        IPEndPoint endPoint => $"127.0.0.1:{endPoint.Port}",
-        DnsEndPoint name => $"127.0.0.1:{name.Port}",
+        IPEndPoint endPoint => endPoint.ToString(),
+        DnsEndPoint name => $"0.0.0.0:{name.Port}",
         _ => "127.0.0.1:0",
     };
 }

@@ -139,6 +139,10 @@ internal static partial class HostingLog
             + "the request that it was injected in. Name the user with WithUser. This is logged once for each client")]
     public static partial void UserNotForwarded(ILogger logger, string method);
 
+    [LoggerMessage(2068, LogLevel.Information, "A tool only inspects this host, so RpcNet opens no port and joins no cluster. "
+        + "Skip startup code that needs other members")]
+    public static partial void InspectedByTool(ILogger logger);
+
     [LoggerMessage(2069, LogLevel.Warning, "RpcNet can't start, but a tool only inspects this host, so the host goes on: {Reason}")]
     public static partial void NotStartedForTool(ILogger logger, string reason);
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Server;
 using RpcNet.Lifetime;
 using RpcNet.Transports;
@@ -31,7 +32,15 @@ internal sealed class HostLifecycle(HostParts parts, LocalHost host, IHostApplic
         return Open(mayPostpone: parts.HasApplicationServices, cancellationToken);
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => _isPostponed ? Open(mayPostpone: false, cancellationToken) : Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (_isPostponed)
+        {
+            return Open(mayPostpone: false, cancellationToken);
+        }
+
+        return (parts.Certificates as RpcCertificates)?.ReplaceTemporaryAsync(cancellationToken) ?? Task.CompletedTask;
+    }
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {

@@ -12,6 +12,7 @@ internal sealed class InspectedLifecycle : IHostedLifecycleService, IAsyncDispos
     public InspectedLifecycle(Func<HostLifecycle> create, ILogger logger)
     {
         _logger = logger;
+        HostingLog.InspectedByTool(logger);
         try
         {
             _lifecycle = create();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Threading.Channels;
+using RpcNet.Cluster.Membership;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -14,7 +15,7 @@ namespace RpcNet.Hosting.Transports;
 /// <param name="engine">Runs the connections within the process.</param>
 internal sealed class PortlessTransport(Lazy<ITransport> network, TcpTransport engine) : ITransport
 {
-    private readonly ConcurrentDictionary<int, Listener> _listeners = new();
+    private readonly ConcurrentQueue<Listener> _listeners = new();
     private int _lastPort;
 
     public string Name => "Portless";
@@ -22,8 +23,9 @@ internal sealed class PortlessTransport(Lazy<ITransport> network, TcpTransport e
     public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken = default)
     {
         var port = options.EndPoint.Port == 0 ? Interlocked.Increment(ref _lastPort) : options.EndPoint.Port;
-        var listener = new Listener(new IPEndPoint(IPAddress.Loopback, port), options, engine);
-        _listeners[port] = listener;
+        var address = AdvertisedAddress.IsWildcard(options.EndPoint.Address) ? IPAddress.Loopback : options.EndPoint.Address;
+        var listener = new Listener(new IPEndPoint(address, port), options, engine);
+        _listeners.Enqueue(listener);
         return new(listener);
     }
 
@@ -35,9 +37,11 @@ internal sealed class PortlessTransport(Lazy<ITransport> network, TcpTransport e
             throw new TransportException(TransportError.ConnectionRefused, "a host that a tool inspects joins no cluster");
         }
 
-        if (options.EndPoint is IPEndPoint server && IPAddress.IsLoopback(server.Address) && _listeners.ContainsKey(server.Port))
+        if (options.EndPoint is IPEndPoint server && _listeners.FirstOrDefault(l => l.WouldReceive(server)) is { } own)
         {
-            return await engine.ConnectAsync(_ => Task.FromResult(_listeners[server.Port].Open()), options, cancellationToken)
+            // The server is this process, whose certificate may be a temporary one without the deployment's names.
+            var tls = options.Tls.With(options.Tls.TargetHost ?? $"{server.Address}", validate: static _ => null);
+            return await engine.ConnectAsync(_ => Task.FromResult(own.Open()), options.With(server, tls), cancellationToken)
                 .ConfigureAwait(false);
         }
 
@@ -49,6 +53,17 @@ internal sealed class PortlessTransport(Lazy<ITransport> network, TcpTransport e
         private readonly Channel<Carrier> _waiting = Channel.CreateUnbounded<Carrier>();
 
         public IPEndPoint LocalEndPoint => address;
+
+        /// <summary>Whether a real listener with these options would get a connection to an address.</summary>
+        public bool WouldReceive(IPEndPoint server)
+        {
+            if (AdvertisedAddress.IsWildcard(options.EndPoint.Address))
+            {
+                return server.Port == address.Port && AdvertisedAddress.IsOfThisMachine(server.Address);
+            }
+
+            return server.Equals(address);
+        }
 
         /// <summary>Returns the client's end of a new connection.</summary>
         public Carrier Open()

@@ -1,22 +1,73 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using ExistingApp;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RpcNet.Hosting;
 
 namespace RpcNet.Testing.Tests.Hosting;
 
 /// <summary>A host that a tool starts only to inspect it needs no deployment, and takes no part in one.</summary>
 [Tier(Tier.System)]
-public sealed class InspectedHostTests
+public sealed class InspectedHostTests : IDisposable
 {
+    private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
+    private readonly Dictionary<string, string> _variables = [];
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
     [Theory]
     [InlineData("Production", "")]
     [InlineData("Production", "${POD_IP}")]
     [InlineData("Development", "taken")]
+    [TierData(Tier.Sweep, "Production", "0.0.0.0:16000")]
     public async Task Build_GeneratesOpenApi_WithoutAPortOrACluster(string environment, string address)
     {
         using var taken = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        address = address.Replace("taken", $"{taken.Client.LocalEndPoint}");
-        var folder = Directory.CreateTempSubdirectory().FullName;
+        _variables["DOTNET_ENVIRONMENT"] = environment;
+        _variables["RpcNet__Certificates__Cluster__TargetHost"] = "shop.test";
+        foreach (var key in new[] { "Listen__Address", "Cluster__Seeds__0", "Cluster__AdvertiseAddress", "Clients__ICatalog__Target" })
+        {
+            _variables[$"RpcNet__{key}"] = address.Replace("taken", $"{taken.Client.LocalEndPoint}");
+        }
+
+        var document = await GenerateAsync();
+
+        Assert.Contains("/api/basket/", document);
+        Assert.Contains("/api/catalog/", document);
+        Assert.Equal(0, taken.Available);
+    }
+
+    [Fact]
+    public async Task Build_FetchesItsCertificates_AndCallsItselfAndAServerWithTheSamePort()
+    {
+        var catalog = new Catalog();
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development", ContentRootPath = _folder });
+        builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
+        builder.Configuration["RpcNet:Certificates:DevelopmentDirectory"] = "vault";
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
+        builder.Services.AddRpcNet().AddService<ICatalog>(catalog);
+        using var server = builder.Build();
+        await server.StartAsync();
+        var port = server.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
+        _variables["DOTNET_ENVIRONMENT"] = "Development";
+        _variables["Vault"] = Path.Combine(_folder, "vault");
+        _variables["RpcNet__Certificates__Path"] = Path.Combine(_folder, "fetched", "dev-cert.pem");
+        _variables["RpcNet__Certificates__KeyPath"] = Path.Combine(_folder, "fetched", "dev-key.pem");
+        _variables["RpcNet__Certificates__TrustedCaPath"] = Path.Combine(_folder, "fetched", "dev-ca.pem");
+        _variables["RpcNet__Transport__AllowTls12"] = $"{Needs.Tls12}";
+        _variables["RpcNet__Listen__Address"] = $"127.0.0.2:{port}";
+        _variables["RpcNet__Clients__ICatalog__Target"] = $"127.0.0.1:{port}";
+
+        await GenerateAsync();
+
+        Assert.True(catalog.WasCalled);
+        await server.StopAsync();
+    }
+
+    private async Task<string> GenerateAsync()
+    {
         var project = Path.Combine(Repository.Root, Repository.Assets, "RpcNet.Existing.App");
 
         // Without its list of documents, the step isn't up to date.
@@ -25,20 +76,25 @@ public sealed class InspectedHostTests
             "dotnet",
             [
                 "msbuild", project, "-t:GenerateOpenApiDocuments", "-nodeReuse:false",
-                $"-p:Configuration={Repository.Configuration}", $"-p:OpenApiDocumentsDirectory={folder}",
+                $"-p:Configuration={Repository.Configuration}", $"-p:OpenApiDocumentsDirectory={_folder}",
             ]);
-        build.Environment["DOTNET_ENVIRONMENT"] = environment;
-        foreach (var key in new[] { "Listen__Address", "Cluster__Seeds__0", "Cluster__AdvertiseAddress", "Clients__ICatalog__Target" })
+        foreach (var (name, value) in _variables)
         {
-            build.Environment[$"RpcNet__{key}"] = address;
+            build.Environment[name] = value;
         }
 
         await Shell.RunAsync(build, TimeSpan.FromMinutes(2));
+        return await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder)));
+    }
 
-        var document = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(folder)));
-        Directory.Delete(folder, recursive: true);
-        Assert.Contains("/api/basket/", document);
-        Assert.Contains("/api/catalog/", document);
-        Assert.Equal(0, taken.Available);
+    private sealed class Catalog : ICatalog
+    {
+        public bool WasCalled { get; private set; }
+
+        public ValueTask<string> GetNameAsync(CancellationToken cancellationToken)
+        {
+            WasCalled = true;
+            return new("tea");
+        }
     }
 }

@@ -63,9 +63,9 @@ internal sealed class AdvertisedAddress(string? configured, IPEndPoint listening
             : WithPort(best.First(), name.Port);
     }
 
-    private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    public static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    private static bool IsOfThisMachine(IPAddress address) => IPAddress.IsLoopback(address)
+    public static bool IsOfThisMachine(IPAddress address) => IPAddress.IsLoopback(address)
         || NetworkInterface.GetAllNetworkInterfaces().SelectMany(static i => i.GetIPProperties().UnicastAddresses).Any(a => a.Address.Equals(address));
 
     private IPEndPoint WithPort(IPAddress address, int port) => new(address, port == 0 ? listening.Port : port);
