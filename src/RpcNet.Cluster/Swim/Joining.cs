@@ -21,6 +21,9 @@ internal sealed class Joining(
     private TimeSpan _retryInterval = FirstRetryInterval;
     private bool _hasAnswer;
 
+    public static void SendJoin(LocalNode node, IPEndPoint to) =>
+        node.Send(to, MessageKind.Join, replyTo: true, text: node.Settings.ClusterName, updates: [MemberUpdate.Alive(node.Record)]);
+
     /// <summary>Asks for the addresses of the seeds, at growing intervals.</summary>
     public void AskForSeeds(TimeSpan now)
     {
@@ -61,7 +64,7 @@ internal sealed class Joining(
 
         foreach (var seed in unknown.Take(MaxJoinsPerName))
         {
-            node.Send(seed, MessageKind.Join, replyTo: true, text: node.Settings.ClusterName, updates: [MemberUpdate.Alive(node.Record)]);
+            SendJoin(node, seed);
         }
     }
 

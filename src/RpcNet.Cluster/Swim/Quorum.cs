@@ -33,6 +33,8 @@ internal sealed class Quorum(
 
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(3);
 
+    private bool _hasTable;
+    private bool _wasAcceptedByOthers;
     private bool _isInformed;
     private bool _isFirst;
     private bool _hadQuorum;
@@ -45,6 +47,12 @@ internal sealed class Quorum(
     /// <summary>Whether this side may act for the cluster.</summary>
     public bool IsHeld => node.HasQuorum;
 
+    /// <summary>
+    /// Whether this node has received a whole table, or has begun the cluster. Otherwise it knows only the members that
+    /// have found it, and would take them for a majority.
+    /// </summary>
+    public bool KnowsMembers => _hasTable || (node.IsAccepted && !_wasAcceptedByOthers);
+
     /// <summary>Whether there is a majority again that hasn't lasted long enough.</summary>
     public bool IsReturning => !IsHeld && _majoritySince != TimeSpan.MaxValue;
 
@@ -55,7 +63,7 @@ internal sealed class Quorum(
     public TimeSpan NoticeTime => (node.Members.Live.Count > ReachabilityCheck.MaxAsked ? 3 : 1) * node.Settings.Partition.StableViewTime;
 
     /// <summary>What the message with the whole table says about the quorum.</summary>
-    public string TableText => !node.IsAccepted ? "" : IsHeld ? Accepted : NoQuorum;
+    public string TableText => !node.IsAccepted || !KnowsMembers ? "" : IsHeld ? Accepted : NoQuorum;
 
     public void Start(TimeSpan now) => _started = now;
 
@@ -90,11 +98,17 @@ internal sealed class Quorum(
             Accept(now);
         }
 
+        if (node.IsAccepted && !KnowsMembers)
+        {
+            AskForTable();
+        }
+
         var isReached = rule switch
         {
             QuorumRule.None => true,
             _ when node.IsConflicted || node.IsCalledFailed(now) => false,
             QuorumRule.Static => majority.Count(now).Reached >= settings.StaticQuorum,
+            _ when !KnowsMembers => false,
             _ => (node.IsAccepted || _isInformed) && (majority.IsReached(now) || (RemoveReplaced(now) && majority.IsReached(now))),
         };
         if (!isReached)
@@ -132,6 +146,7 @@ internal sealed class Quorum(
     /// </summary>
     public void OnTable(TimeSpan now, SwimMessage message)
     {
+        _hasTable = true;
         if (message.Text is Accepted or NoQuorum)
         {
             // A member that has lost the quorum waits, also if the sender has it: it takes time to learn of the newcomers that it has missed.
@@ -146,6 +161,7 @@ internal sealed class Quorum(
     {
         if (message.Text == Accepted && message.Target == node.Record.Identity && !node.IsAccepted)
         {
+            _wasAcceptedByOthers = true;
             Accept(now);
             Check(now);
         }
@@ -160,6 +176,7 @@ internal sealed class Quorum(
         if (!node.IsAccepted)
         {
             _hadQuorum = true;
+            _wasAcceptedByOthers = true;
             Accept(now);
         }
     }
@@ -210,6 +227,14 @@ internal sealed class Quorum(
         }
 
         return (now - _membersChanged >= settle || now - _started >= 10 * settle) && majority.Count(now).Accepted == 0;
+    }
+
+    /// <summary>The seeds may be out of reach, but every member answers a join.</summary>
+    private void AskForTable()
+    {
+        List<MemberEntry> picked = [];
+        node.Members.PickLive(1, picked);
+        picked.ForEach(member => Joining.SendJoin(node, member.Record!.Address));
     }
 
     private void Accept(TimeSpan now)

@@ -55,6 +55,9 @@ internal sealed class SwimMachine
     /// <summary>Whether this side may act for the cluster.</summary>
     public bool HasQuorum => _modules.Quorum.IsHeld;
 
+    /// <inheritdoc cref="Quorum.KnowsMembers"/>
+    public bool KnowsMembers => _modules.Quorum.KnowsMembers;
+
     public Majority Majority => _modules.Majority;
 
     public bool IsLeaving => _node.Phase == NodePhase.Leaving;

@@ -4,6 +4,8 @@ namespace RpcNet.Coordination.Tests.Singletons;
 [Tier(Tier.System)]
 public sealed class ForgottenLeaseTests
 {
+    public static MatrixTheoryData<string, int> Endings => new(["crashes", "stops", "sleeps"], TestRun.Seeds(fast: 4, slow: 40));
+
     /// <summary>Without c, the member a is a majority on its own. A clock that's set back hides the suspension.</summary>
     [Theory]
     [InlineData(Store.Quorum, "a", "b", 0, false)]
@@ -35,6 +37,30 @@ public sealed class ForgottenLeaseTests
 
         Assert.Equal([holder, "c", holder], jobs.Runs.Select(static r => r.Member));
         jobs.AssertNoOverlap();
+    }
+
+    /// <summary>The holder's last messages reach the new process, which can't reach its seed.</summary>
+    [Theory]
+    [MemberData(nameof(Endings))]
+    public async Task Member_ThatRestartsBesideACutOffHolder_DoesNotSucceedIt(string holder, int seed)
+    {
+        var random = new Random(unchecked(seed * 1_000_003));
+        await using var jobs = await new JobCluster(Store.Quorum, seed).StartAsync(5, holder: "e");
+        await jobs.Members.AdvanceAsync(3 * random.NextDouble());
+        await jobs.Members.CutOffAsync("d", "e");
+        await jobs.KillAsync("d");
+        await jobs.Members.Cluster.StartAsync("d");
+        await jobs.Members.AdvanceAsync(3 * random.NextDouble());
+
+        await (holder switch
+        {
+            "crashes" => jobs.KillAsync("e"),
+            "stops" => jobs.Members.Cluster.StopAsync("e"),
+            _ => jobs.SuspendAsync("e"),
+        });
+        await jobs.Members.AdvanceAsync(30);
+
+        Assert.True(jobs.Runs.ToArray() is [{ Member: "e" }, { Member: "a" or "b" or "c" }], jobs.Members.Story);
     }
 
     [Theory]

@@ -20,8 +20,10 @@ internal sealed class LeaseMajority(ClusterNode node, LeasePromises promises, st
     /// Whether this member is in the cluster in which the job runs, and knows of no failure. A quick deployment leaves only members
     /// that don't count yet, and no quorum for some seconds. But then there is no other side either.
     /// </summary>
+    /// <remarks>A renewal can reach a restarted member that hasn't joined. It knows of no failure only because it knows nobody.</remarks>
     private bool IsUnbroken => promises.HasSeenHolder(name) && node.Uptime >= GossipTime && node.Loop.Read(static (machine, now) =>
-        machine.Majority.IsTheRule && machine.Exclusion(now) is null && machine.Table.Dead.All(static e => e.State != MemberState.Failed));
+        machine.KnowsMembers && machine.Majority.IsTheRule && machine.Exclusion(now) is null
+        && machine.Table.Dead.All(static e => e.State != MemberState.Failed));
 
     /// <summary>A majority's answers show more than HasQuorum does, which stays false for a while after a short pause.</summary>
     public bool MayKeep(Answers granted) => IsMajority(granted) || (AreAll(granted) && IsUnbroken);
