@@ -40,6 +40,7 @@ public abstract partial class CallSuite
         {
             await ServeAsync(new RpcServerOptions { Memory = full });
             var heavy = Connect().CreateClient<IDepot>();
+            Depot.MayStallItems = () => Depot.Stalled > 0 || full.Used > IdleMemory;
             _ = Depot.TransferAsync(heavy, kind);
             await Eventually.True(() => Depot.Stalled == 1 && full.Used > IdleMemory);
             full.Add(2 * Budget);
@@ -142,6 +143,7 @@ public abstract partial class CallSuite
         var ofClient = CreateBudget(isHeapFull: false);
         await ServeAsync(new RpcServerOptions { Memory = ofServer });
         var channel = Connect(memory: ofClient);
+        Depot.MayStallItems = () => ofServer.Used > IdleMemory;
         var call = Depot.TransferAsync(channel.CreateClient<IDepot>(), kind);
         await Eventually.True(() => Depot.Stalled == 1 && ofServer.Used > IdleMemory);
 

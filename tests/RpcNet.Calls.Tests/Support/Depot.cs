@@ -56,6 +56,12 @@ public sealed class Depot : IDepot
         _ => await ReadAsync(await server.GetStreamAsync(token), Data, token),
     };
 
+    /// <summary>
+    /// An upload of items stalls at the first item for which this is true. A server that has caught up with its sender
+    /// holds no buffer, so a test that needs one must say so.
+    /// </summary>
+    public Func<bool>? MayStallItems { get; set; }
+
     public ValueTask<int> PingAsync() => new(1);
 
     public ValueTask<byte[]> EchoAsync(byte[] data) => new(data);
@@ -79,7 +85,7 @@ public sealed class Depot : IDepot
     }
 
     public ValueTask<bool> PutItemsAsync(IAsyncEnumerable<byte[]> items, CancellationToken cancellationToken) =>
-        ReadAsync(Start(items), Part, cancellationToken);
+        ReadAsync(Start(items), Part, cancellationToken, MayStallItems);
 
     public ValueTask<bool> PutStreamAsync(Stream data, CancellationToken cancellationToken) =>
         ReadAsync(Start(data), Part, cancellationToken);
@@ -119,15 +125,18 @@ public sealed class Depot : IDepot
         }
     }
 
-    private async ValueTask<bool> ReadAsync(IAsyncEnumerable<byte[]> items, byte[] expected, CancellationToken token)
+    private async ValueTask<bool> ReadAsync(
+        IAsyncEnumerable<byte[]> items, byte[] expected, CancellationToken token, Func<bool>? mayStall = null)
     {
+        var hasStalled = false;
         var offset = 0;
         var isEqual = true;
         await foreach (var item in items)
         {
-            if (offset == 0)
+            if (!hasStalled)
             {
-                await StallAsync(token);
+                hasStalled = mayStall?.Invoke() ?? true;
+                await (hasStalled ? StallAsync(token) : Task.Delay(100, token));
             }
 
             isEqual &= expected.AsSpan(offset).StartsWith(item);
