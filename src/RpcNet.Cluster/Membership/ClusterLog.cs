@@ -36,7 +36,7 @@ internal static partial class ClusterLog
     [LoggerMessage(3009, LogLevel.Warning, "The seed '{Seed}' in RpcNet:Cluster:Seeds has no address: {Reason}")]
     public static partial void SeedUnresolved(ILogger logger, string seed, string reason);
 
-    [LoggerMessage(3010, LogLevel.Information, "A seed has answered, so this node has joined the cluster")]
+    [LoggerMessage(3010, LogLevel.Information, "A seed or a member has answered, so this node has joined the cluster")]
     public static partial void SeedAnswered(ILogger logger);
 
     [LoggerMessage(3011, LogLevel.Warning, "{Peer} refuses this node, or this node refuses it: {Reason}")]

@@ -21,8 +21,9 @@ internal sealed class Joining(
     private TimeSpan _retryInterval = FirstRetryInterval;
     private bool _hasAnswer;
 
-    public static void SendJoin(LocalNode node, IPEndPoint to) =>
-        node.Send(to, MessageKind.Join, replyTo: true, text: node.Settings.ClusterName, updates: [MemberUpdate.Alive(node.Record)]);
+    /// <summary>A join to a seed has no target. With a target, it asks a member to pass on a seed's table.</summary>
+    public static void SendJoin(LocalNode node, IPEndPoint to, NodeIdentity target = default) => node.Send(
+        to, MessageKind.Join, target: target, replyTo: true, text: node.Settings.ClusterName, updates: [MemberUpdate.Alive(node.Record)]);
 
     /// <summary>Asks for the addresses of the seeds, at growing intervals.</summary>
     public void AskForSeeds(TimeSpan now)
@@ -48,7 +49,10 @@ internal sealed class Joining(
         node.Timers[PeriodicTask.Seeds] = now;
     }
 
-    /// <summary>Sends joins to seeds that aren't members: to a few if there are many, and to others the next time.</summary>
+    /// <summary>
+    /// Sends joins to the seeds: to a few if there are many, and to others the next time. Once this node has a table, it
+    /// leaves out seeds that are members.
+    /// </summary>
     public void OnSeedsResolved(IReadOnlyList<IPEndPoint> seeds)
     {
         if (!node.IsActive)
@@ -56,7 +60,9 @@ internal sealed class Joining(
             return;
         }
 
-        var unknown = seeds.Where(s => !s.Equals(node.Record.Address) && node.Members.FindLive(s) is null).ToArray();
+        var unknown = seeds
+            .Where(s => !s.Equals(node.Record.Address) && (!quorum.KnowsMembers || node.Members.FindLive(s) is null))
+            .ToArray();
         if (unknown.Length > MaxJoinsPerName)
         {
             node.Random.Shuffle(unknown);
@@ -78,6 +84,12 @@ internal sealed class Joining(
         if (message.Text != node.Settings.ClusterName)
         {
             RejectForeign(joiner, message);
+            return;
+        }
+
+        // A seed always answers, or no cluster could start. Another member can't pass on a table that it hasn't got.
+        if (!message.Target.Id.IsEmpty && !quorum.KnowsMembers)
+        {
             return;
         }
 

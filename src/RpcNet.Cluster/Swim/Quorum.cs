@@ -33,8 +33,6 @@ internal sealed class Quorum(
 
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(3);
 
-    private bool _hasTable;
-    private bool _wasAcceptedByOthers;
     private bool _isInformed;
     private bool _isFirst;
     private bool _hadQuorum;
@@ -48,10 +46,10 @@ internal sealed class Quorum(
     public bool IsHeld => node.HasQuorum;
 
     /// <summary>
-    /// Whether this node has received a whole table, or has begun the cluster. Otherwise it knows only the members that
-    /// have found it, and would take them for a majority.
+    /// Whether this node has a seed's table, directly or through other members, or has no seed to ask. Otherwise it knows
+    /// only the members that have found it, and would take them for a majority.
     /// </summary>
-    public bool KnowsMembers => _hasTable || (node.IsAccepted && !_wasAcceptedByOthers);
+    public bool KnowsMembers { get; private set; }
 
     /// <summary>Whether there is a majority again that hasn't lasted long enough.</summary>
     public bool IsReturning => !IsHeld && _majoritySince != TimeSpan.MaxValue;
@@ -65,12 +63,19 @@ internal sealed class Quorum(
     /// <summary>What the message with the whole table says about the quorum.</summary>
     public string TableText => !node.IsAccepted || !KnowsMembers ? "" : IsHeld ? Accepted : NoQuorum;
 
-    public void Start(TimeSpan now) => _started = now;
+    public void Start(TimeSpan now)
+    {
+        _started = now;
+
+        // A simulation can start as a cluster that has already formed.
+        KnowsMembers = node.IsAccepted;
+    }
 
     /// <summary>There are no seeds besides the local node, so it may be the first of its cluster.</summary>
     public void NoteFirst(TimeSpan now)
     {
         _isFirst = true;
+        KnowsMembers = true;
         if (node.Phase == NodePhase.Running && node.Members.Live.Count == 0)
         {
             Check(now);
@@ -93,14 +98,13 @@ internal sealed class Quorum(
         watched.Check(now);
         var settings = node.Settings.Partition;
         var rule = settings.Quorum;
-        if (rule == QuorumRule.Majority && !node.IsAccepted && MayBeginCluster(now))
-        {
-            Accept(now);
-        }
-
-        if (node.IsAccepted && !KnowsMembers)
+        if (!KnowsMembers)
         {
             AskForTable();
+        }
+        else if (rule == QuorumRule.Majority && !node.IsAccepted && MayBeginCluster(now))
+        {
+            Accept(now);
         }
 
         var isReached = rule switch
@@ -146,7 +150,7 @@ internal sealed class Quorum(
     /// </summary>
     public void OnTable(TimeSpan now, SwimMessage message)
     {
-        _hasTable = true;
+        KnowsMembers = true;
         if (message.Text is Accepted or NoQuorum)
         {
             // A member that has lost the quorum waits, also if the sender has it: it takes time to learn of the newcomers that it has missed.
@@ -161,7 +165,6 @@ internal sealed class Quorum(
     {
         if (message.Text == Accepted && message.Target == node.Record.Identity && !node.IsAccepted)
         {
-            _wasAcceptedByOthers = true;
             Accept(now);
             Check(now);
         }
@@ -176,7 +179,6 @@ internal sealed class Quorum(
         if (!node.IsAccepted)
         {
             _hadQuorum = true;
-            _wasAcceptedByOthers = true;
             Accept(now);
         }
     }
@@ -229,12 +231,17 @@ internal sealed class Quorum(
         return (now - _membersChanged >= settle || now - _started >= 10 * settle) && majority.Count(now).Accepted == 0;
     }
 
-    /// <summary>The seeds may be out of reach, but every member answers a join.</summary>
+    /// <summary>The seeds may be out of reach, but a member that has their table passes it on.</summary>
     private void AskForTable()
     {
+        if (!node.IsActive || node.Members.Live.Count == 0)
+        {
+            return;
+        }
+
         List<MemberEntry> picked = [];
         node.Members.PickLive(1, picked);
-        picked.ForEach(member => Joining.SendJoin(node, member.Record!.Address));
+        picked.ForEach(member => Joining.SendJoin(node, member.Record!.Address, member.Identity));
     }
 
     private void Accept(TimeSpan now)

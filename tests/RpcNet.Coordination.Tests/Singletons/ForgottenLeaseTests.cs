@@ -4,7 +4,8 @@ namespace RpcNet.Coordination.Tests.Singletons;
 [Tier(Tier.System)]
 public sealed class ForgottenLeaseTests
 {
-    public static MatrixTheoryData<string, int> Endings => new(["crashes", "stops", "sleeps"], TestRun.Seeds(fast: 4, slow: 40));
+    public static MatrixTheoryData<int, string, int> Endings =>
+        new([1, 2], ["crashes", "stops", "sleeps"], TestRun.Seeds(fast: 2, slow: 40));
 
     /// <summary>Without c, the member a is a majority on its own. A clock that's set back hides the suspension.</summary>
     [Theory]
@@ -39,17 +40,26 @@ public sealed class ForgottenLeaseTests
         jobs.AssertNoOverlap();
     }
 
-    /// <summary>The holder's last messages reach the new process, which can't reach its seed.</summary>
+    /// <summary>The holder's last messages reach the new processes, which can't reach their seed.</summary>
     [Theory]
     [MemberData(nameof(Endings))]
-    public async Task Member_ThatRestartsBesideACutOffHolder_DoesNotSucceedIt(string holder, int seed)
+    public async Task Members_ThatRestartBesideACutOffHolder_DoNotSucceedIt(int count, string holder, int seed)
     {
         var random = new Random(unchecked(seed * 1_000_003));
-        await using var jobs = await new JobCluster(Store.Quorum, seed).StartAsync(5, holder: "e");
+        await using var jobs = await new JobCluster(Store.Quorum, seed).StartAsync(3 + (2 * count), holder: "e");
+        var restarted = new[] { "d", "c" }[..count];
         await jobs.Members.AdvanceAsync(3 * random.NextDouble());
-        await jobs.Members.CutOffAsync("d", "e");
-        await jobs.KillAsync("d");
-        await jobs.Members.Cluster.StartAsync("d");
+        await jobs.Members.CutOffAsync([.. restarted, "e"]);
+        foreach (var member in restarted)
+        {
+            await jobs.KillAsync(member);
+        }
+
+        foreach (var member in restarted)
+        {
+            await jobs.Members.Cluster.StartAsync(member);
+        }
+
         await jobs.Members.AdvanceAsync(3 * random.NextDouble());
 
         await (holder switch
@@ -60,7 +70,7 @@ public sealed class ForgottenLeaseTests
         });
         await jobs.Members.AdvanceAsync(30);
 
-        Assert.True(jobs.Runs.ToArray() is [{ Member: "e" }, { Member: "a" or "b" or "c" }], jobs.Members.Story);
+        Assert.True(jobs.Runs.ToArray() is [{ Member: "e" }, { Member: not "e" } next] && !restarted.Contains(next.Member), jobs.Members.Story);
     }
 
     [Theory]
