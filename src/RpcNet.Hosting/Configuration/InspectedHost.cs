@@ -16,11 +16,14 @@ internal sealed class InspectedHost(IServiceProvider services) :
     /// <summary>RFC 6761 reserves the domain, so no call reaches a server.</summary>
     private const string NoTarget = "target-not-configured.invalid:16000";
 
+    /// <summary>Whether this host is inspected. The switch is for an application whose start needs other members.</summary>
+    public static bool IsCurrent => IsInTool && !(AppContext.TryGetSwitch("RpcNet.StartInTools", out var starts) && starts);
+
     /// <summary>
     /// Whether such a tool runs this process: one that writes OpenAPI documents, or one of EF Core. They load the application
     /// into their own process, and ASP.NET Core's documentation says to recognize that by the entry assembly.
     /// </summary>
-    public static bool IsCurrent => Assembly.GetEntryAssembly()?.GetName().Name
+    private static bool IsInTool => Assembly.GetEntryAssembly()?.GetName().Name
         is "GetDocument.Insider" or "dotnet-swagger" or "NSwag.AspNetCore.Launcher" or "ef" or "efbundle";
 
     public static void Add(IServiceCollection services)

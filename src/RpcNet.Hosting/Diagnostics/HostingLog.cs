@@ -140,7 +140,7 @@ internal static partial class HostingLog
     public static partial void UserNotForwarded(ILogger logger, string method);
 
     [LoggerMessage(2068, LogLevel.Information, "A tool only inspects this host, so RpcNet opens no port and joins no cluster. "
-        + "Skip startup code that needs other members")]
+        + "If startup code needs other members, skip it or turn on the AppContext switch RpcNet.StartInTools")]
     public static partial void InspectedByTool(ILogger logger);
 
     [LoggerMessage(2069, LogLevel.Warning, "RpcNet can't start, but a tool only inspects this host, so the host goes on: {Reason}")]

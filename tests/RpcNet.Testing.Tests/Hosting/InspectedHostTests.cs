@@ -43,13 +43,7 @@ public sealed class InspectedHostTests : IDisposable
     public async Task Build_FetchesItsCertificates_AndCallsItselfAndAServerWithTheSamePort()
     {
         var catalog = new Catalog();
-        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development", ContentRootPath = _folder });
-        builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
-        builder.Configuration["RpcNet:Certificates:DevelopmentDirectory"] = "vault";
-        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
-        builder.Services.AddRpcNet().AddService<ICatalog>(catalog);
-        using var server = builder.Build();
-        await server.StartAsync();
+        using var server = await StartAsync(catalog);
         var port = server.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint!.Port;
         _variables["DOTNET_ENVIRONMENT"] = "Development";
         _variables["Vault"] = Path.Combine(_folder, "vault");
@@ -64,6 +58,37 @@ public sealed class InspectedHostTests : IDisposable
 
         Assert.True(catalog.WasCalled);
         await server.StopAsync();
+    }
+
+    [Fact]
+    public async Task Build_WithTheSwitch_CallsAnotherMember()
+    {
+        var catalog = new Catalog();
+        using var server = await StartAsync(catalog);
+        _variables["DOTNET_ENVIRONMENT"] = "Development";
+        _variables["NeedsMembers"] = "true";
+        _variables["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(_folder, "vault");
+        _variables["RpcNet__Transport__AllowTls12"] = $"{Needs.Tls12}";
+        _variables["RpcNet__Listen__Address"] = "127.0.0.1:0";
+        _variables["RpcNet__Cluster__Seeds__0"] = $"{server.Services.GetRequiredService<IRpcNetEndpoint>().LocalEndPoint}";
+        _variables["RpcNet__Clients__ICatalog__Target"] = "cluster:role=catalog";
+
+        await GenerateAsync();
+
+        Assert.True(catalog.WasCalled);
+        await server.StopAsync();
+    }
+
+    private async Task<IHost> StartAsync(Catalog catalog)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Development", ContentRootPath = _folder });
+        builder.Configuration["RpcNet:Listen:Address"] = "127.0.0.1:0";
+        builder.Configuration["RpcNet:Certificates:DevelopmentDirectory"] = "vault";
+        builder.Configuration["RpcNet:Transport:AllowTls12"] = $"{Needs.Tls12}";
+        builder.Services.AddRpcNet().AddService<ICatalog>(catalog).AddCluster(static o => o.Tags["role"] = "catalog");
+        var server = builder.Build();
+        await server.StartAsync();
+        return server;
     }
 
     private async Task<string> GenerateAsync()

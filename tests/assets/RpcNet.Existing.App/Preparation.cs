@@ -18,6 +18,11 @@ internal sealed class Preparation(IConfiguration settings, ICatalog catalog, IRp
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        if (settings.GetValue<bool>("NeedsMembers"))
+        {
+            await catalog.GetNameAsync(cancellationToken);
+        }
+
         if (settings["Vault"] is not null)
         {
             await catalog.GetNameAsync(cancellationToken);
