@@ -96,13 +96,10 @@ internal sealed class Quorum(
         }
 
         watched.Check(now);
+        AskForMissingTable();
         var settings = node.Settings.Partition;
         var rule = settings.Quorum;
-        if (!KnowsMembers)
-        {
-            AskForTable();
-        }
-        else if (rule == QuorumRule.Majority && !node.IsAccepted && MayBeginCluster(now))
+        if (rule == QuorumRule.Majority && KnowsMembers && !node.IsAccepted && MayBeginCluster(now))
         {
             Accept(now);
         }
@@ -142,6 +139,19 @@ internal sealed class Quorum(
         {
             AcceptNewcomers(now);
         }
+    }
+
+    /// <summary>The seeds may be out of reach, but a member that has their table passes it on.</summary>
+    public void AskForMissingTable()
+    {
+        if (KnowsMembers || !node.IsActive || node.Members.Live.Count == 0)
+        {
+            return;
+        }
+
+        List<MemberEntry> picked = [];
+        node.Members.PickLive(1, picked);
+        picked.ForEach(member => Joining.SendJoin(node, member.Record!.Address, member.Identity));
     }
 
     /// <summary>
@@ -229,19 +239,6 @@ internal sealed class Quorum(
         }
 
         return (now - _membersChanged >= settle || now - _started >= 10 * settle) && majority.Count(now).Accepted == 0;
-    }
-
-    /// <summary>The seeds may be out of reach, but a member that has their table passes it on.</summary>
-    private void AskForTable()
-    {
-        if (!node.IsActive || node.Members.Live.Count == 0)
-        {
-            return;
-        }
-
-        List<MemberEntry> picked = [];
-        node.Members.PickLive(1, picked);
-        picked.ForEach(member => Joining.SendJoin(node, member.Record!.Address, member.Identity));
     }
 
     private void Accept(TimeSpan now)

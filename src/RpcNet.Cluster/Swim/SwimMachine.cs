@@ -169,7 +169,13 @@ internal sealed class SwimMachine
         }
 
         NoteInput(now);
+        var wasAlone = LiveCount == 1;
         _dispatcher.Receive(now, message);
+        if (wasAlone)
+        {
+            // The member that has found this node may be the last one with a table, and the next to restart.
+            _modules.Quorum.AskForMissingTable();
+        }
     }
 
     /// <summary>Publishes new tags of the local node under a new incarnation.</summary>

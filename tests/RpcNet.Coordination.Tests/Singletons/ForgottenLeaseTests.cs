@@ -5,7 +5,7 @@ namespace RpcNet.Coordination.Tests.Singletons;
 public sealed class ForgottenLeaseTests
 {
     public static MatrixTheoryData<int, string, int> Endings =>
-        new([1, 2], ["crashes", "stops", "sleeps"], TestRun.Seeds(fast: 2, slow: 40));
+        new([1, 2], ["crashes", "stops", "sleeps"], TestRun.Seeds(fast: 3, slow: 40));
 
     /// <summary>Without c, the member a is a majority on its own. A clock that's set back hides the suspension.</summary>
     [Theory]

@@ -148,9 +148,14 @@ internal sealed class SeedList(
 
         if (machine.LiveCount > 1)
         {
-            _silentSince = TimeSpan.MinValue;
             _joined.TrySetResult();
-            return;
+
+            // Without a table, the node still needs a seed for the quorum.
+            if (machine.KnowsMembers)
+            {
+                _silentSince = TimeSpan.MinValue;
+                return;
+            }
         }
 
         if (_silentSince == TimeSpan.MinValue)
