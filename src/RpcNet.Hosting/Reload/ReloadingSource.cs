@@ -64,15 +64,21 @@ internal sealed record ReloadingSource(IConfigurationProvider Provider, string N
 
     private bool FileMayHave(string path, string section)
     {
-        if (Provider.GetType() == typeof(JsonConfigurationProvider))
+        // In a key-per-file folder, the key is the file's name.
+        var text = Provider is FileConfigurationProvider ? File.ReadAllText(path) : Path.GetFileName(path);
+        if (!text.Contains(ConfigurationPath.GetSectionKey(section), StringComparison.OrdinalIgnoreCase))
         {
-            using var json = File.OpenRead(path);
-            return new ConfigurationBuilder().AddJsonStream(json).Build().GetSection(section).Exists();
+            return false;
         }
 
-        // Only their providers can parse other formats. In a key-per-file folder, the key is the file's name.
-        var text = Provider is FileConfigurationProvider ? File.ReadAllText(path) : Path.GetFileName(path);
-        return text.Contains(ConfigurationPath.GetSectionKey(section), StringComparison.OrdinalIgnoreCase);
+        if (Provider.GetType() != typeof(JsonConfigurationProvider))
+        {
+            // Only their providers can parse other formats.
+            return true;
+        }
+
+        using var json = File.OpenRead(path);
+        return new ConfigurationBuilder().AddJsonStream(json).Build().GetSection(section).Exists();
     }
 
     private static IFileProvider? FindReloadingFolder(IConfigurationSource source)

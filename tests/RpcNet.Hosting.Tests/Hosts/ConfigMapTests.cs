@@ -114,8 +114,10 @@ public sealed class ConfigMapTests : IDisposable
         Assert.False(reload.HasChanged);
     }
 
-    [Fact]
-    public async Task File_OfTheApplicationAlone_IsNotReloaded()
+    [Theory]
+    [InlineData("""{ "Color": "tan", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""")]
+    [InlineData("{ broken")]
+    public async Task File_OfTheApplicationAlone_IsNotReloadedOrReported(string text)
     {
         var file = new ConfigMapMount(_folder.File("file"), "file.json");
         file.Swap("""{ "Color": "red", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""");
@@ -123,7 +125,7 @@ public sealed class ConfigMapTests : IDisposable
         Add(_separate, file.FilePath);
         await using var host = await StartAsync(b => Add(b.Configuration.AddConfiguration(_separate), _mount.FilePath));
 
-        file.Swap("""{ "Color": "tan", "Logging": { "LogLevel": { "RpcNet": "Debug" } } }""");
+        file.Swap(text);
         foreach (var limit in (int[])[2, 3])
         {
             _mount.Swap(Limit(limit));
@@ -131,6 +133,7 @@ public sealed class ConfigMapTests : IDisposable
         }
 
         Assert.Equal("red", _separate["Color"]);
+        Assert.False(_log.Has(Refused));
     }
 
     [Theory]
