@@ -65,6 +65,7 @@ public static class RpcNetClusterExtensions
             p.GetRequiredService<RpcNetSettings>().Options.Cluster.WorkerFilter)
         {
             Host = p.GetRequiredService<LocalHost>(),
+            Endpoints = { ShortageAdvice = InspectedHost.IsCurrent ? $"{HostingLog.InspectedAdvice}." : null },
         });
         RpcNetCoordinationExtensions.AddParts(builder.Services);
         AdminRegistration.Add(builder.Services, registration.Server);

@@ -8,6 +8,10 @@ internal static partial class HostingLog
 {
     public const string Category = "RpcNet.Hosting";
 
+    /// <summary>A call's error repeats it, because a build in a terminal doesn't show the log.</summary>
+    public const string InspectedAdvice = "A tool only inspects this host, so RpcNet opens no port and joins no cluster. "
+        + "If startup code needs other members, skip it or turn on the AppContext switch RpcNet.StartInTools";
+
     [LoggerMessage(2000, LogLevel.Information, "RpcNet uses the transport engine {Engine}")]
     public static partial void EngineSelected(ILogger logger, string engine);
 
@@ -139,8 +143,7 @@ internal static partial class HostingLog
             + "the request that it was injected in. Name the user with WithUser. This is logged once for each client")]
     public static partial void UserNotForwarded(ILogger logger, string method);
 
-    [LoggerMessage(2068, LogLevel.Information, "A tool only inspects this host, so RpcNet opens no port and joins no cluster. "
-        + "If startup code needs other members, skip it or turn on the AppContext switch RpcNet.StartInTools")]
+    [LoggerMessage(2068, LogLevel.Information, InspectedAdvice)]
     public static partial void InspectedByTool(ILogger logger);
 
     [LoggerMessage(2069, LogLevel.Warning, "RpcNet can't start, but a tool only inspects this host, so the host goes on: {Reason}")]

@@ -12,6 +12,8 @@ namespace RpcNet.Testing.Tests.Hosting;
 [Tier(Tier.System)]
 public sealed class InspectedHostTests : IDisposable
 {
+    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(2);
+
     private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
     private readonly Dictionary<string, string> _variables = [];
 
@@ -67,6 +69,7 @@ public sealed class InspectedHostTests : IDisposable
         using var server = await StartAsync(catalog);
         _variables["DOTNET_ENVIRONMENT"] = "Development";
         _variables["NeedsMembers"] = "true";
+        _variables["StartsInTools"] = "true";
         _variables["RpcNet__Certificates__DevelopmentDirectory"] = Path.Combine(_folder, "vault");
         _variables["RpcNet__Transport__AllowTls12"] = $"{Needs.Tls12}";
         _variables["RpcNet__Listen__Address"] = "127.0.0.1:0";
@@ -77,6 +80,18 @@ public sealed class InspectedHostTests : IDisposable
 
         Assert.True(catalog.WasCalled);
         await server.StopAsync();
+    }
+
+    [Fact]
+    public async Task Build_ThatCallsAnotherMember_NamesTheSwitchInItsError()
+    {
+        _variables["NeedsMembers"] = "true";
+        _variables["RpcNet__Clients__ICatalog__Target"] = "cluster:role=catalog";
+
+        var result = await Shell.TryAsync(PrepareBuild(), BuildLimit);
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Matches("error : .*cluster:role=catalog.*RpcNet.StartInTools", result.Output);
     }
 
     private async Task<IHost> StartAsync(Catalog catalog)
@@ -93,6 +108,12 @@ public sealed class InspectedHostTests : IDisposable
 
     private async Task<string> GenerateAsync()
     {
+        await Shell.RunAsync(PrepareBuild(), BuildLimit);
+        return await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder)));
+    }
+
+    private ProcessStartInfo PrepareBuild()
+    {
         var project = Path.Combine(Repository.Root, Repository.Assets, "RpcNet.Existing.App");
 
         // Without its list of documents, the step isn't up to date.
@@ -108,8 +129,7 @@ public sealed class InspectedHostTests : IDisposable
             build.Environment[name] = value;
         }
 
-        await Shell.RunAsync(build, TimeSpan.FromMinutes(2));
-        return await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder)));
+        return build;
     }
 
     private sealed class Catalog : ICatalog

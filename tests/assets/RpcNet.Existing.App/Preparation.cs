@@ -3,7 +3,7 @@ using RpcNet.Hosting;
 
 namespace ExistingApp;
 
-/// <summary>If its settings ask for that, it fetches the certificates, and then calls the catalog and the host's own address.</summary>
+/// <summary>If its settings ask for that, it fetches the certificates, calls the catalog, and calls the host's own address.</summary>
 internal sealed class Preparation(IConfiguration settings, ICatalog catalog, IRpcChannelFactory channels) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)

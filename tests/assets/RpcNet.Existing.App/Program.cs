@@ -6,7 +6,7 @@ public sealed class Program
     public static void Main(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        AppContext.SetSwitch("RpcNet.StartInTools", builder.Configuration.GetValue<bool>("NeedsMembers"));
+        AppContext.SetSwitch("RpcNet.StartInTools", builder.Configuration.GetValue<bool>("StartsInTools"));
         builder.Services.AddOpenApi().AddHttpContextAccessor().AddHostedService<Announcer>().AddHostedService<Preparation>();
         builder.Services.AddRpcNet().AddService<IBasket, Basket>().AddCluster(static o => o.Tags["role"] = "basket")
             .AddService<IWarmUp, WarmUp>().AddClusterTopic<string>("news");

@@ -100,6 +100,9 @@ internal sealed class EndpointPool : IAsyncDisposable
     /// <summary>Returns the rule that applies now, if there is one. Set before the first selection.</summary>
     public Func<CanaryRule?>? FindCanary { get; set; }
 
+    /// <summary>What the owner knows about why endpoints may be missing, for a call's error. Set before the first selection.</summary>
+    public string? ShortageAdvice { get; set; }
+
     public TimeProvider Time { get; }
 
     public RandomSource Random { get; }
@@ -325,8 +328,11 @@ internal sealed class EndpointPool : IAsyncDisposable
     }
 
     /// <summary>Describes why no endpoint can take a call, and which endpoints there are.</summary>
-    public string DescribeShortage(EndpointSelector selector, int tried) =>
-        Shortage.Describe(selector.Name, selector.Endpoints, tried, List(), Resolved.IsCompleted, _resolution.Failure);
+    public string DescribeShortage(EndpointSelector selector, int tried)
+    {
+        var text = Shortage.Describe(selector.Name, selector.Endpoints, tried, List(), Resolved.IsCompleted, _resolution.Failure);
+        return ShortageAdvice is null ? text : $"{text} {ShortageAdvice}";
+    }
 
     public ValueTask DisposeAsync()
     {
