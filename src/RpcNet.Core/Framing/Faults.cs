@@ -94,6 +94,9 @@ internal static class Faults
         return both;
     }
 
+    /// <summary>The server's answer to a call whose caller has left.</summary>
+    public static RpcFaultException Cancelled(RpcMethod method) => new(RpcStatusCode.Cancelled, $"{method.FullName} was cancelled.");
+
     /// <summary>The request can't be serialized, so it wasn't sent.</summary>
     public static RpcFaultException RequestFailure(RpcMethod method, Exception e) => (e.IsOutOfMemory() ? OutOfMemory(atServer: false, e) : e) is RpcFaultException fault
         ? new RpcFaultException(fault.Status, fault.Message, fault.Details, fault.InnerException)

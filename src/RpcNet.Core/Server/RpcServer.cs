@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Lifetime;
+using RpcNet.Memory;
 using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
@@ -45,15 +46,23 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         _limits = options.Limits;
         _logger = SafeLogger.Create<RpcServer>(loggerFactory);
         _time = timeProvider ?? TimeProvider.System;
-        Dispatcher = new Dispatcher(options, _time, _logger);
-        LocalDoor = new LocalDoor(Dispatcher);
+        Gate = new ServerGate(options.MaxConcurrentCalls);
+        Memory = new MemoryGate(_time, _logger);
+        var callers = new CallerKeys(options.CallerKey);
+        if (options.HasChangingLimits || services.Methods.Any(static m => m.Load.Slots is not null))
+        {
+            Slots = new SlotGate(Gate, callers, _time, _logger);
+        }
+
+        Dispatcher = new Dispatcher(options, new CallAdmission(Memory, Slots, _time, _logger), _time, _logger);
+        LocalDoor = new LocalDoor(Dispatcher, Gate, Memory);
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         UnimplementedLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, options.Memory.LargestLimit / 2), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
         MemoryMetrics.Add(options.Memory);
-        LoadMetrics.Add(Dispatcher.Admission, [.. services.Methods]);
+        LoadMetrics.Add(Gate, [.. services.Methods]);
         _admissionLog = LogLimiter.ForCalls(_time);
         foreach (var serializer in options.Serializers)
         {
@@ -69,15 +78,14 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
                 ?? (options.Authorize?.Invoke(method.Descriptor) is { } check ? new CallGuard(check) : null);
             method.Compose(method.IsBuiltIn ? unfiltered : pipelines, guard);
             var isControlled = options.OverloadControl && method is { IsBuiltIn: false, Load.OwnSlots: null };
-            method.Overload = isControlled ? new OverloadGate(method, Dispatcher) : null;
+            method.Overload = isControlled ? new OverloadGate(method, callers, _time, _logger) : null;
             method.NullMemberLog = Dispatcher.NullMemberLog;
         }
 
-        if (options.HasChangingLimits || services.Methods.Any(static m => m.Load.Slots is not null))
+        if (Slots is not null)
         {
-            Dispatcher.Slots = new SlotGate(Dispatcher.Admission, Dispatcher.Callers, _time, Dispatcher.Logger);
-            Dispatcher.Slots.Announce(services.Methods);
-            foreach (var method in Dispatcher.Slots.CreateMethods())
+            Slots.Announce(services.Methods);
+            foreach (var method in Slots.CreateMethods())
             {
                 // Only an authorized call gets a ticket, so the ticket is the credential.
                 method.Compose(unfiltered, guard: null);
@@ -93,7 +101,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// The number of running calls on all connections. Calls to RpcNet's own services ("rpcnet.…"), such as streams of load reports, don't
     /// count.
     /// </summary>
-    public int CallsInFlight => Dispatcher.Admission.CallsInFlight;
+    public int CallsInFlight => Gate.CallsInFlight;
 
     /// <summary>Cancelled when the server starts to drain, so that handlers can end streams that would otherwise run forever.</summary>
     public CancellationToken DrainStarted => _drainStarted.Token;
@@ -104,6 +112,13 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     internal IEnumerable<ServerConnection> OpenConnections => _connections.Values;
 
     internal Dispatcher Dispatcher { get; }
+
+    internal ServerGate Gate { get; }
+
+    internal MemoryGate Memory { get; }
+
+    /// <summary>Null if no method can have a stated limit.</summary>
+    internal SlotGate? Slots { get; }
 
     internal LocalDoor LocalDoor { get; }
 
@@ -119,13 +134,13 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     internal RpcServerOptions Options { get; }
 
-    internal string? DrainReason => Dispatcher.Admission.DrainReason;
+    internal string? DrainReason => Gate.DrainReason;
 
     /// <summary>The host that the server belongs to; null for a server that takes everyone's calls at once.</summary>
     internal LocalHost? Host { get; init; }
 
     /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
-    internal bool SparesOwnHost => Host is not null && !Dispatcher.Admission.DrainsOwnHost;
+    internal bool SparesOwnHost => Host is not null && !Gate.DrainsOwnHost;
 
     internal SilentClients SilentClients { get; } = new();
 
@@ -143,7 +158,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         limits.Validate();
         ArgumentOutOfRangeException.ThrowIfLessThan(maxConcurrentCalls, 1);
         _limits = limits;
-        Dispatcher.Admission.MaxConcurrentCalls = maxConcurrentCalls;
+        Gate.MaxConcurrentCalls = maxConcurrentCalls;
     }
 
     /// <inheritdoc/>
@@ -192,11 +207,11 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// <summary>Follows a change of the methods' limits. Clients must know which methods have one.</summary>
     internal void OnLimitsChanged()
     {
-        if (Dispatcher.Slots!.Announce(Services.Methods))
+        if (Slots!.Announce(Services.Methods))
         {
             foreach (var connection in _connections.Values)
             {
-                connection.AnnounceLimits(Dispatcher.Slots.Settings);
+                connection.AnnounceLimits(Slots.Settings);
             }
         }
     }
@@ -249,8 +264,8 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     private async Task<bool> DrainDoorsAsync(string reason, TimeSpan timeout, bool includesOwnHost, CancellationToken cancellationToken)
     {
-        Dispatcher.Admission.StartDrain(reason, includesOwnHost);
-        Dispatcher.Slots?.OnDrainStarted();
+        Gate.StartDrain(reason, includesOwnHost);
+        Slots?.OnDrainStarted();
         await _drainStarted.CancelAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(timeout, _time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);

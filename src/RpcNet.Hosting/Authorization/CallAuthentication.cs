@@ -14,7 +14,7 @@ internal sealed class CallAuthentication(
 
     /// <summary>Whether the caller may be someone else than its certificate says.</summary>
     public bool MayHaveUser(ServerCallContext context) =>
-        MayHaveToken(context) || context.Call is { HasUser: true } or { ForwardedUser: not null } or { CallerTerms.User: not 0 };
+        MayHaveToken(context) || context.Call is { HasUser: true } or { ForwardedUser: not null } or { SlotTerms.Caller.User: not 0 };
 
     /// <summary>Sets the call's user.</summary>
     /// <param name="context">The call.</param>
@@ -58,7 +58,7 @@ internal sealed class CallAuthentication(
             return caller;
         }
 
-        if (context.Call.CallerTerms is { User: not 0 })
+        if (context.Call.SlotTerms.Caller is { User: not 0 })
         {
             return AcceptPass(context, failure);
         }
@@ -75,7 +75,7 @@ internal sealed class CallAuthentication(
     /// <summary>As <see cref="Accept"/>. A call that has waited must still be that of the user who has joined the line.</summary>
     private string? AcceptToken(ServerCallContext context, CallerIdentity caller)
     {
-        if (context.Call.CallerTerms is not { User: var joined })
+        if (context.Call.SlotTerms.Caller is not { User: var joined })
         {
             return Accept(context, caller.User, caller.Expires);
         }
@@ -89,7 +89,7 @@ internal sealed class CallAuthentication(
         var refusal = Accept(context, caller.User, caller.Expires);
         if (refusal is null)
         {
-            context.Call.TokenCaller = found;
+            context.Call.Admission.TokenCaller = found;
         }
 
         return refusal;
@@ -98,7 +98,7 @@ internal sealed class CallAuthentication(
     /// <exception cref="RpcFaultException">The call has no pass. That ends a call to an open method too.</exception>
     private CallerIdentity AcceptPass(ServerCallContext context, string? failure)
     {
-        if (context.Call.TokenCaller is { Identity: var caller } && Accept(context, caller.User, caller.Expires) is null)
+        if (context.Call.Admission.TokenCaller is { Identity: var caller } && Accept(context, caller.User, caller.Expires) is null)
         {
             return caller;
         }

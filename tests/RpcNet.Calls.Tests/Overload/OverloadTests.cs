@@ -70,7 +70,7 @@ public sealed class OverloadTests : TargetTests
 
         Assert.All(server.Services.Methods, method =>
         {
-            Assert.Equal(method.IsBuiltIn, server.Dispatcher.Admission.TryEnter(method) is null);
+            Assert.Equal(method.IsBuiltIn, server.Gate.TryEnter(method) is null);
             Assert.Equal(2, server.CallsInFlight);
         });
         await d.FinishAsync(filling);

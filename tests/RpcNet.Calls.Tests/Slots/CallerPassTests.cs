@@ -24,11 +24,11 @@ public sealed class CallerPassTests
         var first = Present(_method, pass);
         var second = Present(_method, pass);
 
-        Assert.Null(Present(CreateMethod(), pass).TokenCaller);
+        Assert.Null(Present(CreateMethod(), pass).Admission.TokenCaller);
         _passes.Use(first);
         Assert.Throws<RpcFaultException>(() => _passes.Use(second));
         _passes.Leave(first, fault: null);
-        Assert.Null(Present(_method, pass).TokenCaller);
+        Assert.Null(Present(_method, pass).Admission.TokenCaller);
     }
 
     [Theory]
@@ -44,11 +44,11 @@ public sealed class CallerPassTests
 
         for (var i = 0; i < minutes; i++)
         {
-            Assert.NotNull(Present(_method, pass).TokenCaller);
+            Assert.NotNull(Present(_method, pass).Admission.TokenCaller);
             _time.Advance(TimeSpan.FromMinutes(1));
         }
 
-        Assert.Null(Present(_method, pass).TokenCaller);
+        Assert.Null(Present(_method, pass).Admission.TokenCaller);
     }
 
     [Fact]
@@ -58,21 +58,22 @@ public sealed class CallerPassTests
 
     private long Issue()
     {
-        var call = new Call(_method, CallerTerms.None) { TokenCaller = new(new CallerIdentity(new ClaimsPrincipal())) };
+        var call = new Call(_method, CallerTerms.None);
+        call.Admission.TokenCaller = new(new CallerIdentity(new ClaimsPrincipal()));
         return _passes.AddTo(new SlotTicket(-1), call, _queue, new SlotClaim("ann", _method.Load)).Pass;
     }
 
     private Call Present(ServerMethod method, long pass)
     {
         var call = new Call(method, new CallerTerms(User: 1, pass, UsesPass: true, MayRenew: false));
-        call.TokenCaller = _passes.Find(call);
+        call.Admission.TokenCaller = _passes.Find(call);
         return call;
     }
 
     private sealed class Call : LocalCall
     {
         public Call(ServerMethod method, CallerTerms terms)
-            : base(method, metadata: null, CancellationToken.None) => CallerTerms = terms;
+            : base(method, metadata: null, CancellationToken.None) => SlotTerms = new() { Caller = terms };
 
         public override CallMemory Memory => throw new NotSupportedException();
 

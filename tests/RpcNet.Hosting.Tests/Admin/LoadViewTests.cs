@@ -42,7 +42,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         var made = _cluster["front"].Services.GetRequiredService<CallMeter>();
         served.Keep();
         made.Keep();
-        Server("a").Dispatcher.Admission.MaxConcurrentCalls = refuser == "admission" ? 0 : 100;
+        Server("a").Gate.MaxConcurrentCalls = refuser == "admission" ? 0 : 100;
 
         // The handlers that read items have begun to work before they throw.
         var kinds = refuser == "handler" ? Kinds[..3] : Kinds;
@@ -60,7 +60,7 @@ public sealed class LoadViewTests : IAsyncDisposable
         Assert.Empty(Read("rpc.server.call.duration"));
         Assert.Equal(kinds.Length, _measured.Count(static m => m is { Name: "rpc.client.call.duration", IsRefused: true }));
 
-        Server("a").Dispatcher.Admission.MaxConcurrentCalls = 100;
+        Server("a").Gate.MaxConcurrentCalls = 100;
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(31), Token);
         Assert.Equal(
             [$"a has no room for more calls of {Ask}", $"a has room for {Ask} again, after it refused 2 calls"],

@@ -175,7 +175,7 @@ public sealed class ConfigMapTests : IDisposable
 
     private static string Limit(int calls) => $$"""{ "RpcNet": { "Server": { "MaxConcurrentCalls": {{calls}} } } }""";
 
-    private static int LimitOf(RpcTestHost host) => host.Services.GetRequiredService<RpcServer>().Dispatcher.Admission.MaxConcurrentCalls;
+    private static int LimitOf(RpcTestHost host) => host.Services.GetRequiredService<RpcServer>().Gate.MaxConcurrentCalls;
 
     private static void Add(IConfigurationBuilder configuration, string path) =>
         configuration.AddJsonFile(path, optional: false, reloadOnChange: true);

@@ -5,7 +5,7 @@ namespace RpcNet.Server.Internal;
 /// <summary>Counts the calls of one connection, applies the limits on them, and reports when none is left.</summary>
 internal sealed class ConnectionCalls
 {
-    private readonly Admission _admission;
+    private readonly ServerGate _server;
     private readonly ConnectionGate _gate;
     private readonly int _limit;
     private readonly SemaphoreSlim _streams;
@@ -14,9 +14,9 @@ internal sealed class ConnectionCalls
     private int _onStreams;
     private int _builtIn;
 
-    public ConnectionCalls(Admission admission, ConnectionGate gate, int limit)
+    public ConnectionCalls(ServerGate server, ConnectionGate gate, int limit)
     {
-        _admission = admission;
+        _server = server;
         _gate = gate;
         _limit = limit;
         _streams = new SemaphoreSlim(limit);
@@ -46,7 +46,7 @@ internal sealed class ConnectionCalls
         if (_gate.Refusal is { } reason)
         {
             End();
-            return Admission.CreateClosedFault(reason);
+            return ServerGate.CreateClosedFault(reason);
         }
 
         ref var calls = ref isInLane ? ref _inLanes : ref _onStreams;
@@ -58,7 +58,7 @@ internal sealed class ConnectionCalls
                 RpcStatusCode.ResourceExhausted, $"The connection has {_limit} calls in flight, which is the server's limit.");
         }
 
-        if (_admission.TryEnter(method) is { } refusal)
+        if (_server.TryEnter(method) is { } refusal)
         {
             Interlocked.Decrement(ref calls);
             End();
@@ -82,7 +82,7 @@ internal sealed class ConnectionCalls
         }
 
         Interlocked.Decrement(ref isInLane ? ref _inLanes : ref _onStreams);
-        _admission.Leave(method);
+        _server.Leave(method);
     }
 
     /// <summary>Counts the end of a call, after its last frame was written.</summary>

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
 using RpcNet.Memory;
-using RpcNet.Queues;
 using RpcNet.Serialization;
 using RpcNet.Transports.Liveness;
 
@@ -52,8 +51,6 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override PeerStatus? CallerStatus => PeerStatus.HopsOf(Connection.Transport) is [var first, ..] ? first : null;
 
-    public sealed override bool TakesTicket => _requestFlags.HasFlag(FrameFlags.TakesTicket);
-
     /// <inheritdoc cref="ClientClock.MeasureDelay"/>
     public long Delay { get; private set; }
 
@@ -92,15 +89,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         Trace = (extension.TraceParent, extension.TraceState, extension.Baggage);
         _isForwarded = extension.IsForwarded;
         ForwardedUser = extension.User;
-        SlotTicket = extension.Ticket;
-        HeldLimits = extension.HeldLimits;
-        if (extension.Slot is [var mode, var age, ..])
-        {
-            SlotMode = (SlotMode)Math.Clamp(mode, int.MinValue, int.MaxValue);
-            AgeAtArrival = SlotMessage.ToTime(age);
-            CallerTerms = CallerTerms.Read(extension.Slot.AsSpan(2));
-        }
-
+        SlotTerms = SlotTerms.Read(extension, frame.Header.Flags);
+        Admission.HeldLimits = extension.HeldLimits;
         _requestFlags = frame.Header.Flags;
         NoteArrival(Connection.Time);
         Deadline = extension.TimeoutMicroseconds is { } timeout
@@ -412,7 +402,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             return Faults.OutOfMemory(atServer: true, e);
         }
 
-        return method.IsBuiltIn || !isInLane ? null : Connection.Server.Dispatcher.Memory.FindRefusal(Memory);
+        return method.IsBuiltIn || !isInLane ? null : Connection.Server.Memory.FindRefusal(Memory);
     }
 
     [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]

@@ -39,7 +39,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         Dispatch = new DispatchQueue(time);
         Deadlines = new DeadlineMonitor(Stalls, Expire);
         _gate = new ConnectionGate(server, _peerSettings.Task, time);
-        Calls = new ConnectionCalls(server.Dispatcher.Admission, _gate, Limits.CallsPerConnection);
+        Calls = new ConnectionCalls(server.Gate, _gate, Limits.CallsPerConnection);
         ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
         CallsEnded = _callsEnded.Token;
         _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint)
@@ -175,17 +175,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     }
 
     /// <summary>Cancels a call's token, and logs what the handler's callbacks throw.</summary>
-    public void RunCancellation(CancellationTokenSource source)
-    {
-        try
-        {
-            source.Cancel();
-        }
-        catch (AggregateException e)
-        {
-            Dispatcher.LogCancellationFailed(Logger, e);
-        }
-    }
+    public void RunCancellation(CancellationTokenSource source) => Server.Dispatcher.Cancel(source);
 
     public void OnLaneFailed(Exception error)
     {
@@ -225,11 +215,11 @@ internal sealed partial class ServerConnection : IMeasuredConnection
                 Pauses = _pauses!.Settings,
                 Member = Member,
                 AcceptsUsers = Server.Options.AcceptsUsers,
-                Slots = Server.Dispatcher.Slots?.Settings ?? SlotSettings.None,
+                Slots = Server.Slots?.Settings ?? SlotSettings.None,
                 IsUnhealthy = Server.IsUnhealthy,
             };
             _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
-            if (Server.Dispatcher.Slots?.Settings is { } slots && slots != settings.Slots)
+            if (Server.Slots?.Settings is { } slots && slots != settings.Slots)
             {
                 AnnounceLimits(slots);
             }

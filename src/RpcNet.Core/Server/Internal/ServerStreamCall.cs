@@ -37,9 +37,6 @@ internal sealed class ServerStreamCall : ServerCall
 
     public override bool HasCallerLeft => _cancellation.IsCancellationRequested || _stream.WritesClosed.IsFaulted;
 
-    /// <summary>An input can be sent only once.</summary>
-    public override bool CanWaitAtClient => base.CanWaitAtClient && !HasSentInput;
-
     public override bool HasSentInput => !_hasAllItems && !_awaitsAcceptance;
 
     protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
@@ -309,7 +306,7 @@ internal sealed class ServerStreamCall : ServerCall
             return;
         }
 
-        var gate = connection.Server.Dispatcher.Memory;
+        var gate = connection.Server.Memory;
         var hasSentInput = (reader.NextHeader.Flags & (FrameFlags.EndOfInput | FrameFlags.AwaitsAcceptance)) == 0;
         var refusal = hasSentInput && mayWait
             ? await gate.WaitForRoomAsync(memory, reader.FrameBytes, connection.CallsEnded).ConfigureAwait(false)
@@ -325,7 +322,7 @@ internal sealed class ServerStreamCall : ServerCall
     {
         if (cause.GetBaseException() is MemoryExhaustedException)
         {
-            return connection.Server.Dispatcher.Memory.Refuse(connection.Memory.Budget);
+            return connection.Server.Memory.Refuse(connection.Memory.Budget);
         }
 
         connection.Server.Dispatcher.LogOutOfMemory(cause);

@@ -25,7 +25,7 @@ internal sealed class CallerPasses(TicketBook tickets)
     /// <summary>Names the user in the first ticket of a call that has a token. The caller holds the queue's gate.</summary>
     public SlotTicket AddTo(SlotTicket issued, IncomingCall call, SlotQueue queue, SlotClaim claim)
     {
-        if (call is not { CallerTerms.User: 0, TokenCaller: { } caller })
+        if (call is not { SlotTerms.Caller.User: 0, Admission.TokenCaller: { } caller })
         {
             return issued;
         }
@@ -43,14 +43,14 @@ internal sealed class CallerPasses(TicketBook tickets)
     }
 
     /// <summary>Returns the caller that a request's pass stands for; null for none.</summary>
-    public TokenCaller? Find(IncomingCall call) => call.CallerTerms is { UsesPass: true } ? FindPass(call)?.Caller : null;
+    public TokenCaller? Find(IncomingCall call) => call.SlotTerms.Caller is { UsesPass: true } ? FindPass(call)?.Caller : null;
 
     /// <summary>Takes the pass of a call that is about to run. <see cref="Leave"/> must follow.</summary>
     /// <exception cref="RpcFaultException">Unauthenticated: the call relies on a pass that another call has used.</exception>
     public void Use(IncomingCall call)
     {
         var isTaken = FindPass(call) is { } pass && Interlocked.CompareExchange(ref pass.UsedBy, call, null) is null;
-        if (!isTaken && call.TokenCaller is { IsFromPass: true })
+        if (!isTaken && call.Admission.TokenCaller is { IsFromPass: true })
         {
             throw new RpcFaultException(RpcStatusCode.Unauthenticated, "The call's credentials have expired while it waited.");
         }
@@ -70,12 +70,12 @@ internal sealed class CallerPasses(TicketBook tickets)
         }
         else
         {
-            tickets.Drop(call.CallerTerms!.Pass);
+            tickets.Drop(call.SlotTerms.Caller!.Pass);
         }
     }
 
     private Pass? FindPass(IncomingCall call) =>
-        _passes.GetValueOrDefault(call.CallerTerms!.Pass) is { } pass && pass.Method == call.Method ? pass : null;
+        _passes.GetValueOrDefault(call.SlotTerms.Caller!.Pass) is { } pass && pass.Method == call.Method ? pass : null;
 
     private void Check(IssuedTicket ticket)
     {

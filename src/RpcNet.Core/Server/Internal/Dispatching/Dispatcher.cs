@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
-using RpcNet.Memory;
 using RpcNet.Messages;
 using RpcNet.Queues;
 using RpcNet.Threading;
@@ -10,27 +9,17 @@ using RpcNet.Threading;
 namespace RpcNet.Server.Internal;
 
 /// <summary>
-/// Runs a server's calls, through whichever door they come: scope, authorization, filters, handler and telemetry. It knows no connection.
+/// Runs a server's calls, through whichever door they come. It owns a call's scope, its pipeline, its faults and its
+/// telemetry. It knows no connection and no limit.
 /// </summary>
 /// <remarks>All members can be called concurrently.</remarks>
-internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider time, ILogger logger)
+internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission admission, TimeProvider time, ILogger logger)
 {
     private readonly LogLimiter _timeoutLog = LogLimiter.ForCalls(time);
     private readonly LogLimiter _memoryLog = LogLimiter.ForCalls(time);
-    private readonly ServerWaits _waits = new(time, logger);
     private volatile ICallObserver? _observer;
 
-    /// <summary>A door passes it before it dispatches a call.</summary>
-    public Admission Admission { get; } = new(options.MaxConcurrentCalls);
-
-    public MemoryGate Memory { get; } = new(time, logger);
-
     public NullMemberLog NullMemberLog { get; } = new(time, logger);
-
-    public CallerKeys Callers { get; } = new(options.CallerKey);
-
-    /// <summary>Null if no method can have a stated limit.</summary>
-    public SlotGate? Slots { get; set; }
 
     public TimeProvider Time => time;
 
@@ -45,7 +34,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         set => _observer = value;
     }
 
-    /// <summary>Runs an admitted call until its response is serialized. Returns the fault to send instead.</summary>
+    /// <summary>Runs a call that the <see cref="ServerGate"/> has counted, until its response is serialized. Returns the fault to send instead.</summary>
     public ValueTask<RpcFaultException?> DispatchAsync(IncomingCall call) =>
         RpcTelemetry.IsServerEnabled || Observer is not null || (call.Trace.Parent ?? call.Trace.Baggage) is not null
             ? RunMeasuredAsync(call)
@@ -83,7 +72,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
                 NullMemberLog.Report(call);
                 return fault;
             case OperationCanceledException when call.CancellationToken.IsCancellationRequested:
-                return DeadlineFault(call) ?? CancelledFault(call);
+                return DeadlineFault(call) ?? Faults.Cancelled(call.Method.Descriptor);
             case RpcSerializationException failure:
                 LogHandlerFailed(logger, method, suppressed: 0, e);
                 var summary = $"The result of {method} can't be serialized";
@@ -105,6 +94,19 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
     }
 
+    /// <summary>Cancels the token of handlers, and logs what their callbacks throw.</summary>
+    public void Cancel(CancellationTokenSource source)
+    {
+        try
+        {
+            source.Cancel();
+        }
+        catch (AggregateException e)
+        {
+            LogCancellationFailed(logger, e);
+        }
+    }
+
     /// <remarks>The stack trace of the budget's decision says nothing, and printing the first one takes megabytes.</remarks>
     public void LogOutOfMemory(Exception cause) => _memoryLog.Log(
         count => LogOutOfMemory(logger, count, cause.GetBaseException() is MemoryExhaustedException ? new MemoryExhaustedException() : cause));
@@ -112,9 +114,6 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
     /// <summary>The fault after a deadline, even if the handler ignored it and returned a result.</summary>
     private static RpcFaultException? DeadlineFault(IncomingCall call) =>
         call.CancellationToken.IsCancellationRequested && call.Deadline.HasPassed ? Faults.DeadlineExceeded(call.Method.Descriptor) : null;
-
-    private static RpcFaultException CancelledFault(IncomingCall call) =>
-        new(RpcStatusCode.Cancelled, $"{call.Method.Descriptor.FullName} was cancelled.");
 
     private static RpcFaultException? ExpirationFault(IncomingCall call) => call.Expiration is { HasExpired: true } ? CallExpiration.CreateFault() : null;
 
@@ -134,7 +133,9 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
 
         TimeSpan? duration = fault is not null && call.Progress.IsRefusal(fault, method) ? null : time.GetElapsedTime(started);
-        var unreadable = NullMemberLog.FindUnreadable(call, fault);
+
+        // The local door answers with JSON, which has no rule about null members.
+        var unreadable = call is LocalCall ? null : NullMemberLog.FindUnreadable(call, fault);
         RpcTelemetry.EndServer(activity, method, duration, unreadable ?? fault, logger);
         if (duration is not null && !call.Method.IsBuiltIn)
         {
@@ -159,66 +160,25 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         return hasTimedOut ? RpcStatusCode.DeadlineExceeded : RpcStatusCode.Cancelled;
     }
 
-    /// <summary>The fault of a call that must not start, because nobody waits for it.</summary>
-    private RpcFaultException? AbandonedFault(IncomingCall call, long now) =>
-        now >= call.Deadline.On(time) ? Faults.DeadlineExceeded(call.Method.Descriptor, mayHaveExecuted: false)
-        : call.HasCallerLeft ? CancelledFault(call)
-        : null;
-
-    /// <summary>Creates the scope and the context, authorizes the caller, runs filters and handler, and serializes the result.</summary>
+    /// <summary>Creates the scope and the context, asks for admission, runs filters and handler, and serializes the result.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RpcFaultException?> RunAsync(IncomingCall call, long now)
     {
         var method = call.Method;
-        var passes = call.CallerTerms is { Pass: not SlotTickets.None } ? Slots?.Passes : null;
-        var isArriving = false;
-        var isRunning = false;
         RpcFaultException? fault = null;
         try
         {
             try
             {
-                // An overloaded method refuses at once, so only the calls that it admits wait.
-                var isStale = call.IsStale(now);
-                if (isStale && method.Overload is not { IsActive: true })
-                {
-                    await call.CatchUpAsync().ConfigureAwait(false);
-                    isStale = false;
-                    now = time.GetTimestamp();
-                }
-
-                fault = AbandonedFault(call, now);
+                fault = await admission.BeginAsync(call, now).ConfigureAwait(false);
                 if (fault is null)
                 {
-                    isArriving = true;
-                    var context = CreateContext(call);
-                    call.TokenCaller = passes?.Find(call);
-                    if (method.Guard is { } guard)
-                    {
-                        await guard.AdmitCallerAsync(context).ConfigureAwait(false);
-                    }
-
-                    fault = await EnterBudgetAsync(call).ConfigureAwait(false);
+                    CreateContext(call);
+                    fault = await admission.EnterAsync(call).ConfigureAwait(false);
                 }
 
                 if (fault is null)
                 {
-                    await call.ReceiveRequestAsync().ConfigureAwait(false);
-                    isArriving = false;
-                    fault = await EnterLimitAsync(call).ConfigureAwait(false);
-                    if (isStale && fault is null)
-                    {
-                        await call.CatchUpAsync().ConfigureAwait(false);
-                    }
-
-                    fault ??= AbandonedFault(call, call.SlotGrant is null && call.OverloadEntry is null ? now : time.GetTimestamp());
-                }
-
-                if (fault is null)
-                {
-                    passes?.Use(call);
-                    isRunning = true;
-                    method.Load.Limit.AddRunning(call.Cohort!, 1, time);
                     call.Progress = CallProgress.Filtering;
                     await method.Pipeline(call.Context!).ConfigureAwait(false);
                     fault = DeadlineFault(call) ?? ExpirationFault(call);
@@ -253,23 +213,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         }
         finally
         {
-            if (isRunning)
-            {
-                method.Load.Limit.AddRunning(call.Cohort!, -1, time);
-            }
-
-            passes?.Leave(call, fault);
-            if (call.SlotGrant is not null)
-            {
-                Slots!.Leave(call, fault);
-            }
-        }
-
-        // A call that ends while it's being authorized or received says nothing about the method.
-        var isControlled = call.OverloadEntry is not null || method.Load.Slots is null;
-        if (!isArriving && isControlled)
-        {
-            method.Overload?.Leave(call, fault);
+            admission.Leave(call, fault);
         }
 
         fault = DeadlineFault(call) ?? ExpirationFault(call) ?? fault;
@@ -281,50 +225,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
         return fault;
     }
 
-    /// <summary>Returns null if the memory budget lets the call start.</summary>
-    private ValueTask<RpcFaultException?> EnterBudgetAsync(IncomingCall call)
-    {
-        if (call.Method.IsBuiltIn)
-        {
-            return default;
-        }
-
-        return call.HasSentInput
-            ? Memory.WaitForRoomAsync(call.Memory, arrivingBytes: 0, call.CancellationToken)
-            : new(Memory.FindRefusal(call.Memory));
-    }
-
-    /// <summary>Reads the request, and waits for the method's stated or measured limit. Returns null if the call may run.</summary>
-    private ValueTask<RpcFaultException?> EnterLimitAsync(IncomingCall call)
-    {
-        var method = call.Method;
-        if (call.SlotMode is not (null or SlotMode.Run))
-        {
-            return new(Slots?.AnswerAsk(call) ?? new(RpcStatusCode.InvalidArgument, "The server has no slots to ask for."));
-        }
-
-        method.ReadRequest(call.Context!);
-        if (call.FindQueue() is { } queue)
-        {
-            return _waits.MeasureAsync(call, Slots!.EnterAsync(queue, call));
-        }
-
-        return method.Overload is { IsActive: true } gate ? _waits.MeasureAsync(call, EnterMeasuredLimitAsync(gate, call)) : default;
-    }
-
-    private async ValueTask<RpcFaultException?> EnterMeasuredLimitAsync(OverloadGate gate, IncomingCall call)
-    {
-        var refusal = await gate.EnterAsync(call).ConfigureAwait(false);
-        if (refusal is null && call.FindQueue() is { } queue)
-        {
-            // Somebody has stated a limit meanwhile.
-            return await Slots!.EnterAsync(queue, call, hasMoved: true).ConfigureAwait(false);
-        }
-
-        return refusal;
-    }
-
-    private ServerCallContext CreateContext(IncomingCall call)
+    private void CreateContext(IncomingCall call)
     {
         call.Scope = call.BorrowScope() ?? options.CreateScope?.Invoke();
         call.Context = call.Method.CreateContext(call);
@@ -335,14 +236,13 @@ internal sealed partial class Dispatcher(RpcServerOptions options, TimeProvider 
 
         RpcContextAccessor.Current = call.Context;
         options.OnCallStarting?.Invoke(call.Context);
-        return call.Context;
     }
 
     [LoggerMessage(1101, LogLevel.Error, "The handler of {Method} failed ({Suppressed} similar messages suppressed)")]
     private static partial void LogHandlerFailed(ILogger logger, string method, long suppressed, Exception exception);
 
     [LoggerMessage(1105, LogLevel.Error, "A handler's cancellation callback failed")]
-    public static partial void LogCancellationFailed(ILogger logger, Exception exception);
+    private static partial void LogCancellationFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(1120, LogLevel.Error, "The error {Error} of {Method} can't be serialized, so the caller gets an ordinary fault")]
     private static partial void LogErrorNotSerialized(ILogger logger, string error, string method, Exception? exception);

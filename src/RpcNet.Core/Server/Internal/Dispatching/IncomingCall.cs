@@ -2,17 +2,19 @@ using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Memory;
-using RpcNet.Queues;
 using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
 /// <summary>
-/// A call as the <see cref="Dispatcher"/> sees it. A door derives from this class: it turns bytes into a caller and messages, and decides
+/// A call as the dispatcher sees it. A door derives from this class: it turns bytes into a caller and messages, and decides
 /// nothing.
 /// </summary>
 internal abstract class IncomingCall
 {
+    /// <summary>It belongs to the steps of admission. A door only fills in what the request says.</summary>
+    public AdmissionState Admission;
+
     private IDisposable? _deadlineWatch;
     private object? _service;
 
@@ -41,16 +43,11 @@ internal abstract class IncomingCall
     /// <summary>A timestamp; <see cref="long.MaxValue"/> until the call is cancelled.</summary>
     public long CancelledAt { get; private set; } = long.MaxValue;
 
-    /// <summary><see cref="MethodLoad.Answers"/> when the call arrived.</summary>
-    public long AnswersBefore { get; private set; }
-
     /// <summary>Whether the handler has streamed a message.</summary>
     public bool HasSentItem { get; protected set; }
 
     /// <summary>A member that was sent as null although it's declared without "?".</summary>
     public string? NullMember { get; set; }
-
-    public OverloadEntry? OverloadEntry { get; set; }
 
     public abstract IPEndPoint RemoteEndPoint { get; }
 
@@ -63,39 +60,10 @@ internal abstract class IncomingCall
     /// <summary>Whether the caller answers; null if the door can't tell.</summary>
     public virtual PeerStatus? CallerStatus => null;
 
-    /// <summary>Whether the call could take a slot of another server, so that even a client of RpcNet 0.4 takes a ticket.</summary>
-    public virtual bool TakesTicket => false;
-
-    public long SlotTicket { get; protected set; }
-
-    /// <summary>Null unless the client keeps its waiting calls in a line, and takes offers for them.</summary>
-    public SlotMode? SlotMode { get; protected set; }
-
-    /// <summary>Null unless the method is limited, and the client can use a pass.</summary>
-    public CallerTerms? CallerTerms { get; protected set; }
-
-    /// <summary>The caller of the request's pass, until its token is accepted. Null without <see cref="CallerTerms"/>.</summary>
-    public TokenCaller? TokenCaller { get; set; }
-
-    /// <summary>Whether the call can be answered with a ticket.</summary>
-    public virtual bool CanWaitAtClient => TakesTicket || SlotMode is not null;
+    public SlotTerms SlotTerms { get; protected set; }
 
     /// <summary>Whether an RpcNet client has begun to send the call's input, so that it can't send the call again.</summary>
     public virtual bool HasSentInput => false;
-
-    /// <summary>How long the call had waited or run elsewhere before it came here.</summary>
-    public TimeSpan AgeAtArrival { get; protected set; }
-
-    /// <summary>Whether the call asks for a ticket without its arguments.</summary>
-    public bool LacksArguments { get; set; }
-
-    public SlotGrant? SlotGrant { get; set; }
-
-    /// <summary>Null until <see cref="FindQueue"/> has been called.</summary>
-    public MethodSlots.Cohort? Cohort { get; private set; }
-
-    /// <inheritdoc cref="RpcCallContext.HeldLimits"/>
-    public long[]? HeldLimits { get; set; }
 
     /// <summary>The caller's own certificate, which the server's authorities have validated. It identifies the caller.</summary>
     public virtual X509Certificate2? PeerCertificate => null;
@@ -135,13 +103,6 @@ internal abstract class IncomingCall
 
     /// <summary>Null unless the call ends with the caller's credentials.</summary>
     public CallExpiration? Expiration { get; private set; }
-
-    /// <summary>Returns the queue in which the call gets its slot; null without a stated limit.</summary>
-    public SlotQueue? FindQueue()
-    {
-        Cohort = Method.Load.Limit.Current;
-        return Method.FindOwnSlots?.Invoke(Context!) ?? Cohort.Queue;
-    }
 
     /// <summary>Ends the call with Unauthenticated at that time. Called at most once, while the caller is authorized.</summary>
     public void ExpireAt(DateTimeOffset expires, TimeProvider time) => Expiration = new CallExpiration(this, expires, time);
@@ -213,7 +174,7 @@ internal abstract class IncomingCall
     protected void NoteArrival(TimeProvider time)
     {
         ArrivedAt = time.GetTimestamp();
-        AnswersBefore = Method.Load.Answers;
+        Admission.AnswersBefore = Method.Load.Answers;
     }
 
     protected void NoteCancellation(TimeProvider time) => CancelledAt = Math.Min(CancelledAt, time.GetTimestamp());
@@ -235,15 +196,8 @@ internal abstract class IncomingCall
         Expiration = null;
         HasSentItem = false;
         NullMember = null;
-        OverloadEntry = null;
-        SlotMode = null;
-        CallerTerms = null;
-        TokenCaller = null;
-        AgeAtArrival = default;
-        LacksArguments = false;
-        SlotGrant = null;
-        Cohort = null;
-        HeldLimits = null;
+        SlotTerms = default;
+        Admission = default;
         Method = null!;
         Serializer = null!;
         Metadata = null;

@@ -8,7 +8,7 @@ namespace RpcNet.Server.Internal;
 internal static class LoadMetrics
 {
     // Nobody disposes a server, so this table must not keep it alive.
-    private static readonly ConditionalWeakTable<Admission, IEnumerable<ServerMethod>> s_servers = [];
+    private static readonly ConditionalWeakTable<ServerGate, IEnumerable<ServerMethod>> s_servers = [];
 
     static LoadMetrics()
     {
@@ -19,7 +19,7 @@ internal static class LoadMetrics
     }
 
     /// <summary>Measures a server until it has drained.</summary>
-    public static void Add(Admission server, IEnumerable<ServerMethod> methods) => s_servers.Add(server, methods);
+    public static void Add(ServerGate server, IEnumerable<ServerMethod> methods) => s_servers.Add(server, methods);
 
     private static void Create(string name, string unit, string description, Func<MethodLoad, int?> read) =>
         RpcTelemetry.Meter.CreateObservableUpDownCounter($"rpcnet.server.method.{name}", () => Measure(read), unit, description);

@@ -1,3 +1,4 @@
+using RpcNet.Memory;
 using RpcNet.Serialization;
 
 namespace RpcNet.Server.Internal;
@@ -9,6 +10,8 @@ internal abstract class LocalCall : IncomingCall
     private readonly CancellationTokenSource _cancellation = new();
     private readonly CancellationToken _callerLeft;
     private Dispatcher _dispatcher = null!;
+    private ServerGate _server = null!;
+    private MemoryGate _memory = null!;
     private CancellationTokenRegistration _onCallerLeft;
     private CancellationTokenRegistration _onDrainTimedOut;
     private bool _isAdmitted;
@@ -23,9 +26,11 @@ internal abstract class LocalCall : IncomingCall
     public sealed override bool IsForwarded => true;
 
     /// <summary>Starts the call, or returns why there's no room for it. Only a call that has started needs <see cref="End"/>.</summary>
-    public RpcFaultException? TryBegin(Dispatcher dispatcher, CancellationToken drainTimedOut)
+    public RpcFaultException? TryBegin(Dispatcher dispatcher, ServerGate server, MemoryGate memory, CancellationToken drainTimedOut)
     {
         _dispatcher = dispatcher;
+        _server = server;
+        _memory = memory;
         if (TryEnter() is { } refusal)
         {
             return refusal;
@@ -50,7 +55,7 @@ internal abstract class LocalCall : IncomingCall
 
         Leave();
         await receiving.ConfigureAwait(false);
-        if ((_dispatcher.Memory.FindRefusal(Memory) ?? TryEnter()) is { } refusal)
+        if ((_memory.FindRefusal(Memory) ?? TryEnter()) is { } refusal)
         {
             throw refusal.Restate(refusal.Message, mayHaveExecuted: false);
         }
@@ -69,20 +74,13 @@ internal abstract class LocalCall : IncomingCall
 
     protected sealed override void Cancel()
     {
-        try
-        {
-            NoteCancellation(_dispatcher.Time);
-            _cancellation.Cancel();
-        }
-        catch (AggregateException e)
-        {
-            Dispatcher.LogCancellationFailed(_dispatcher.Logger, e);
-        }
+        NoteCancellation(_dispatcher.Time);
+        _dispatcher.Cancel(_cancellation);
     }
 
     private RpcFaultException? TryEnter()
     {
-        var refusal = _dispatcher.Admission.TryEnter(Method);
+        var refusal = _server.TryEnter(Method);
         _isAdmitted = refusal is null;
         NoteArrival(_dispatcher.Time);
         if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
@@ -101,7 +99,7 @@ internal abstract class LocalCall : IncomingCall
         if (_isAdmitted)
         {
             _isAdmitted = false;
-            _dispatcher.Admission.Leave(Method);
+            _server.Leave(Method);
         }
     }
 }

@@ -1,10 +1,11 @@
+using RpcNet.Memory;
 using RpcNet.Threading;
 
 namespace RpcNet.Server.Internal;
 
 /// <summary>Takes the calls that another server of the same host has received, such as its web server. They count as the host's own.</summary>
 /// <remarks>All members can be called concurrently.</remarks>
-internal sealed class LocalDoor(Dispatcher dispatcher)
+internal sealed class LocalDoor(Dispatcher dispatcher, ServerGate server, MemoryGate memory)
 {
     private readonly RunningCalls _running = new();
     private readonly DispatchQueue _turns = new(dispatcher.Time);
@@ -16,9 +17,9 @@ internal sealed class LocalDoor(Dispatcher dispatcher)
         _running.Start();
         try
         {
-            var refusal = dispatcher.Admission is { DrainReason: { } reason, DrainsOwnHost: true }
-                ? Admission.CreateClosedFault(reason)
-                : call.TryBegin(dispatcher, _drainTimedOut.Token);
+            var refusal = server is { DrainReason: { } reason, DrainsOwnHost: true }
+                ? ServerGate.CreateClosedFault(reason)
+                : call.TryBegin(dispatcher, server, memory, _drainTimedOut.Token);
             if (refusal is not null)
             {
                 dispatcher.CountRefusal(call.Method, call, refusal);

@@ -18,8 +18,7 @@ internal sealed partial class NullMemberLog(TimeProvider time, ILogger logger)
     /// <param name="sent">The fault that the caller gets.</param>
     public static RpcFaultException? FindUnreadable(IncomingCall call, RpcFaultException? sent)
     {
-        // The local door answers with JSON, which has no such rule.
-        if (call.NullMember is null || call is LocalCall)
+        if (call.NullMember is null)
         {
             return null;
         }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RpcNet.Queues;
 using RpcNet.Threading;
 
@@ -9,7 +10,8 @@ internal sealed class OverloadGate
 {
     private readonly Lock _gate = new();
     private readonly ServerMethod _method;
-    private readonly Dispatcher _dispatcher;
+    private readonly CallerKeys _callers;
+    private readonly StallMonitor _stalls;
     private readonly TimeProvider _time;
     private readonly OverloadLog _log;
     private readonly OverloadController _controller;
@@ -19,13 +21,14 @@ internal sealed class OverloadGate
     private DispatchQueue? _turns;
     private LivenessTimer? _timer;
 
-    public OverloadGate(ServerMethod method, Dispatcher dispatcher)
+    public OverloadGate(ServerMethod method, CallerKeys callers, TimeProvider time, ILogger logger)
     {
         _method = method;
-        _dispatcher = dispatcher;
-        _time = dispatcher.Time;
+        _callers = callers;
+        _stalls = StallMonitor.For(time);
+        _time = time;
         _epoch = _time.GetUtcNow() - DateTimeOffset.UnixEpoch - _time.GetElapsedTime(0);
-        _log = new OverloadLog(method.Descriptor.FullName, _time, dispatcher.Logger);
+        _log = new OverloadLog(method.Descriptor.FullName, _time, logger);
         var isStream = method.Descriptor.Kind != RpcMethodKind.Unary;
         _controller = new OverloadController(method.Load, isStream, _log, OverloadRules.All);
     }
@@ -40,10 +43,10 @@ internal sealed class OverloadGate
     {
         var decided = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         var span = new CallSpan(_epoch + _time.GetElapsedTime(0, call.ArrivedAt), TimeoutOf(call));
-        call.OverloadEntry = new OverloadEntry(_dispatcher.Callers.Of(call.Context!), span, decided.SetResult);
+        call.Admission.OverloadEntry = new OverloadEntry(_callers.Of(call.Context!), span, decided.SetResult);
         lock (_gate)
         {
-            _controller.Enter(call.OverloadEntry, Now);
+            _controller.Enter(call.Admission.OverloadEntry, Now);
             Publish();
         }
 
@@ -70,7 +73,7 @@ internal sealed class OverloadGate
     public void Leave(IncomingCall call, RpcFaultException? fault)
     {
         var age = _time.GetElapsedTime(call.ArrivedAt);
-        if (age < OverloadController.ShortestCall && call.OverloadEntry is null)
+        if (age < OverloadController.ShortestCall && call.Admission.OverloadEntry is null)
         {
             if (!call.HasCallerLeft && !IsRefusal(call, fault))
             {
@@ -83,7 +86,7 @@ internal sealed class OverloadGate
         var end = Describe(call, age, fault);
         lock (_gate)
         {
-            _controller.Leave(call.OverloadEntry, end, Now);
+            _controller.Leave(call.Admission.OverloadEntry, end, Now);
             Publish();
         }
     }
@@ -115,7 +118,7 @@ internal sealed class OverloadGate
             outcome = CallOutcome.Refused;
         }
 
-        return new CallEnd(outcome, waited, timeout, call.AnswersBefore) { PoolDelay = _dispatcher.Stalls.MeasurePoolDelay() };
+        return new CallEnd(outcome, waited, timeout, call.Admission.AnswersBefore) { PoolDelay = _stalls.MeasurePoolDelay() };
     }
 
     private TimeSpan AgeOf(IncomingCall call, long timestamp) =>
@@ -149,7 +152,7 @@ internal sealed class OverloadGate
         else if (_timer is null)
         {
             _turns ??= new DispatchQueue(_time);
-            _timer = _dispatcher.Stalls.CreateUrgentTimer(Tick);
+            _timer = _stalls.CreateUrgentTimer(Tick);
             _timer.Set(interval);
         }
     }

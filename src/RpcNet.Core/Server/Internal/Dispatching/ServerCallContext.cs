@@ -62,7 +62,7 @@ internal abstract class ServerCallContext(IncomingCall call) : RpcCallContext
 
     internal override bool HasEnded => _call is null;
 
-    internal override long[]? HeldLimits => RunningCall?.HeldLimits;
+    internal override long[]? HeldLimits => RunningCall?.Admission.HeldLimits;
 
     internal override TimeSpan? StartNestedCall()
     {
@@ -112,7 +112,7 @@ internal sealed class ServerCallContext<TRequest, TResponse>(IncomingCall call, 
 
     public override object? Request
     {
-        get => RunningCall is { LacksArguments: true }
+        get => RunningCall is { Admission.LacksArguments: true }
             ? throw SlotTickets.CreateFault("The server needs the call's arguments.", new(SlotTickets.NeedsArguments))
             : TypedRequest;
         set => TypedRequest = (TRequest)value!;

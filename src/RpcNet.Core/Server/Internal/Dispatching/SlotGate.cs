@@ -13,16 +13,16 @@ internal sealed class SlotGate
 {
     private readonly CancellationTokenSource _othersDrain = new();
     private readonly CancellationTokenSource _ownHostDrains = new();
-    private readonly Admission _admission;
+    private readonly ServerGate _server;
     private readonly CallerKeys _callers;
     private readonly TimeProvider _time;
     private readonly TicketBook _tickets;
     private readonly SlotWarnings _warnings;
     private readonly long _serverId = IssuedTicket.CreateId();
 
-    public SlotGate(Admission admission, CallerKeys callers, TimeProvider time, ILogger logger)
+    public SlotGate(ServerGate server, CallerKeys callers, TimeProvider time, ILogger logger)
     {
-        _admission = admission;
+        _server = server;
         _callers = callers;
         _time = time;
         _tickets = new TicketBook(time);
@@ -38,8 +38,16 @@ internal sealed class SlotGate
 
     /// <summary>Whether a filter has rejected credentials from before a wait, so that the client comes again with new ones.</summary>
     public static bool AwaitsRenewal(IncomingCall call, RpcFaultException? fault) =>
-        call is { CallerTerms.MayRenew: true, Progress: CallProgress.Filtering }
+        call is { SlotTerms.Caller.MayRenew: true, Progress: CallProgress.Filtering }
         && fault is { Origin: FaultOrigin.Application, Status: RpcStatusCode.Unauthenticated or RpcStatusCode.PermissionDenied };
+
+    /// <summary>Returns the queue in which the call gets its slot; null without a stated limit.</summary>
+    public static SlotQueue? FindQueue(IncomingCall call)
+    {
+        var cohort = call.Method.Load.Limit.Current;
+        call.Admission.Cohort = cohort;
+        return call.Method.FindOwnSlots?.Invoke(call.Context!) ?? cohort.Queue;
+    }
 
     public ServerMethod[] CreateMethods() => new SlotService(_tickets, FindDrain).CreateMethods();
 
@@ -62,7 +70,7 @@ internal sealed class SlotGate
     public void OnDrainStarted()
     {
         _ = _othersDrain.CancelAsync();
-        if (_admission.DrainsOwnHost)
+        if (_server.DrainsOwnHost)
         {
             _ = _ownHostDrains.CancelAsync();
         }
@@ -72,13 +80,13 @@ internal sealed class SlotGate
     public RpcFaultException AnswerAsk(IncomingCall call)
     {
         var context = call.Context!;
-        call.LacksArguments = call.SlotMode != SlotMode.AskWithArguments;
-        if (!call.LacksArguments)
+        call.Admission.LacksArguments = call.SlotTerms.Mode != SlotMode.AskWithArguments;
+        if (!call.Admission.LacksArguments)
         {
             call.Method.ReadRequest(context);
         }
 
-        if (call.FindQueue() is not { } queue)
+        if (FindQueue(call) is not { } queue)
         {
             return SlotTickets.CreateFault("The call needs no slot.", new SlotTicket(SlotTickets.NeedsArguments));
         }
@@ -93,7 +101,7 @@ internal sealed class SlotGate
             }
         }
 
-        return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
+        return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTerms.Ticket == SlotTickets.None);
     }
 
     /// <summary>
@@ -103,25 +111,25 @@ internal sealed class SlotGate
     public async ValueTask<RpcFaultException?> EnterAsync(SlotQueue queue, IncomingCall call, bool hasMoved = false)
     {
         var caller = _callers.Of(call.Context!);
-        var offer = _tickets.Find(call.SlotTicket);
-        call.SlotGrant = FindGrant(queue, offer, caller);
-        if (call.SlotGrant is null)
+        var offer = _tickets.Find(call.SlotTerms.Ticket);
+        call.Admission.Grant = FindGrant(queue, offer, caller);
+        if (call.Admission.Grant is null)
         {
             // A request that comes too late for its offer stays here. It could be too late each time.
-            var hadOffer = call.SlotTicket < 0;
-            if (!hadOffer && !hasMoved && call.CanWaitAtClient)
+            var hadOffer = call.SlotTerms.Ticket < 0;
+            if (!hadOffer && !hasMoved && CanWaitAtClient(call))
             {
-                return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTicket == SlotTickets.None);
+                return IssueOrRefuse(queue, call, caller, isCounted: call.SlotTerms.Ticket == SlotTickets.None);
             }
 
             var isCounted = offer?.Grant is null && !hasMoved;
-            call.SlotGrant = await WaitForGrantAsync(queue, call, caller, isCounted).ConfigureAwait(false);
+            call.Admission.Grant = await WaitForGrantAsync(queue, call, caller, isCounted).ConfigureAwait(false);
         }
 
-        if (call.SlotGrant is null)
+        if (call.Admission.Grant is null)
         {
             // The method's limit may have changed during the wait.
-            var current = call.FindQueue();
+            var current = FindQueue(call);
             if (current == queue)
             {
                 return SendAway(queue, call, caller);
@@ -142,7 +150,7 @@ internal sealed class SlotGate
     /// <summary>Frees the slot of a call that has a grant.</summary>
     public void Leave(IncomingCall call, RpcFaultException? fault)
     {
-        var grant = call.SlotGrant!;
+        var grant = call.Admission.Grant!;
         var result = fault is null ? RunResult.Answered : RunResult.Failed;
 
         // In a chain of services, the deadline can pass at the next server first.
@@ -154,18 +162,22 @@ internal sealed class SlotGate
         TimeSpan? cancelledAt = call.CancelledAt == long.MaxValue ? null : _time.GetElapsedTime(0, call.CancelledAt);
         lock (grant.Queue.Gate)
         {
-            var hasUsedOffer = call.SlotTicket < 0 && _tickets.Find(call.SlotTicket) is null;
+            var hasUsedOffer = call.SlotTerms.Ticket < 0 && _tickets.Find(call.SlotTerms.Ticket) is null;
             if (hasUsedOffer && AwaitsRenewal(call, fault))
             {
                 // Without its slot, the call would wait again, and its new credentials would expire too.
                 grant.Queue.UndoStart(grant, Now);
-                _tickets.Issue(new IssuedTicket(grant.Queue) { Id = call.SlotTicket, Grant = grant }, TicketBook.LongestOffer);
+                _tickets.Issue(new IssuedTicket(grant.Queue) { Id = call.SlotTerms.Ticket, Grant = grant }, TicketBook.LongestOffer);
                 return;
             }
 
             grant.Queue.Release(grant, Now, new RunEnd(call.Method.Load, SpanOf(call), result, cancelledAt));
         }
     }
+
+    /// <summary>Whether the call can be answered with a ticket. An input can be sent only once.</summary>
+    private static bool CanWaitAtClient(IncomingCall call) =>
+        call.SlotTerms is { TakesTicket: true } or { Mode: not null } && !call.HasSentInput;
 
     private static string Describe(SlotQueue queue) => $"{queue.Name} is busy (slots: {queue.Slots}, queue: {queue.MaxWaiting}).";
 
@@ -196,7 +208,7 @@ internal sealed class SlotGate
         var claim = CreateClaim(call, caller);
         SingleWait wait;
         _warnings.OnWaiting(queue, call);
-        _admission.AddWaiting(1);
+        _server.AddWaiting(1);
         lock (queue.Gate)
         {
             wait = new SingleWait(queue, claim, isCounted, Now);
@@ -204,7 +216,7 @@ internal sealed class SlotGate
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, FindDrain(call));
         await wait.Ended.WaitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _admission.AddWaiting(-1);
+        _server.AddWaiting(-1);
         lock (queue.Gate)
         {
             queue.Leave(claim);
@@ -220,30 +232,30 @@ internal sealed class SlotGate
         TimeSpan window;
         lock (queue.Gate)
         {
-            if (queue.TryStart(call.SlotGrant!, caller, Now))
+            if (queue.TryStart(call.Admission.Grant!, caller, Now))
             {
                 return true;
             }
 
             started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            queue.StartLater(call.SlotGrant!, started.SetResult);
+            queue.StartLater(call.Admission.Grant!, started.SetResult);
             window = queue.Lookahead.Window;
         }
 
         // A call that has no other server sends its input meanwhile, so that the slot doesn't wait for it.
-        if (call is { SlotMode: not null, TakesTicket: false, CallerTerms: not { MayRenew: true } })
+        if (call.SlotTerms is { Mode: not null, TakesTicket: false, Caller: not { MayRenew: true } })
         {
             await call.AcceptAsync().ConfigureAwait(false);
         }
 
         // If the calls ahead turn out to be long, the call goes back to its client. A drain lets it run.
-        var limit = call.CanWaitAtClient ? window : Timeout.InfiniteTimeSpan;
+        var limit = CanWaitAtClient(call) ? window : Timeout.InfiniteTimeSpan;
         _warnings.OnWaiting(queue, call);
-        _admission.AddWaiting(1);
+        _server.AddWaiting(1);
         call.Method.Load.AddWaiting(1);
         await started.Task.WaitAsync(limit, _time, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         call.Method.Load.AddWaiting(-1);
-        _admission.AddWaiting(-1);
+        _server.AddWaiting(-1);
         return started.Task.IsCompleted;
     }
 
@@ -256,12 +268,12 @@ internal sealed class SlotGate
         }
 
         call.CancellationToken.ThrowIfCancellationRequested();
-        if (call.CanWaitAtClient)
+        if (CanWaitAtClient(call))
         {
             return IssueOrRefuse(queue, call, caller, isCounted: false);
         }
 
-        return FindDrain(call).IsCancellationRequested ? Admission.CreateClosedFault(_admission.DrainReason!) : Refuse(queue);
+        return FindDrain(call).IsCancellationRequested ? ServerGate.CreateClosedFault(_server.DrainReason!) : Refuse(queue);
     }
 
     private RpcFaultException IssueOrRefuse(SlotQueue queue, IncomingCall call, object caller, bool isCounted)
@@ -273,7 +285,7 @@ internal sealed class SlotGate
             isCounted &= queue.Limits(claim);
 
             // A client with single tickets may start the call elsewhere without telling, so those hold nothing yet.
-            var entersNow = isCounted && call.SlotMode is not null;
+            var entersNow = isCounted && call.SlotTerms.Mode is not null;
             var hasRoom = entersNow ? queue.TryEnter(claim, isCounted) : queue.CanEnter(claim, isCounted);
             if (hasRoom)
             {
@@ -288,7 +300,7 @@ internal sealed class SlotGate
     {
         var id = _tickets.Issue(ticket, TicketBook.TicketLifetime);
         var issued = new SlotTicket(id);
-        if (call.SlotMode is not null)
+        if (call.SlotTerms.Mode is not null)
         {
             var caller = CallerKeys.HashOf(ticket.Claim!.CallerKey);
             issued = new SlotTicket(id, _serverId, ticket.Queue.Id, caller, offer);
@@ -308,20 +320,20 @@ internal sealed class SlotGate
     private SlotClaim CreateClaim(IncomingCall call, object caller)
     {
         var span = SpanOf(call);
-        return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span, Stated = call.Cohort!.Queue };
+        return new SlotClaim(caller, call.Method.Load) { Since = span.Start, Freshest = span, Stated = call.Admission.Cohort!.Queue };
     }
 
     /// <summary>An outside caller waits at a gateway, and a single ticket takes a call of this server.</summary>
     private SlotClaim CreateTicketClaim(IncomingCall call, object caller)
     {
         var claim = CreateClaim(call, caller);
-        claim.WaitsAtOwnClient = call is { SlotMode: not null, IsForwarded: false };
+        claim.WaitsAtOwnClient = call is { SlotTerms.Mode: not null, IsForwarded: false };
         return claim;
     }
 
     private CallSpan SpanOf(IncomingCall call)
     {
-        var start = _time.GetElapsedTime(0, call.ArrivedAt) - call.AgeAtArrival;
+        var start = _time.GetElapsedTime(0, call.ArrivedAt) - call.SlotTerms.Age;
         TimeSpan? end = call.Deadline.Exists ? _time.GetElapsedTime(0, call.Deadline.On(_time)) : null;
         return new CallSpan(start, CallSpan.Limit(end - start));
     }

@@ -14,12 +14,13 @@ internal sealed partial class SlotWarnings(long serverId, TimeProvider time, ILo
     public void OnStarted(SlotQueue queue, IncomingCall call)
     {
         var names = NamesOf(queue, call);
-        call.HeldLimits = call.HeldLimits is { } held ? [.. names.Union(held).Take(NumberList.MaxCount)] : names;
+        ref var state = ref call.Admission;
+        state.HeldLimits = state.HeldLimits is { } held ? [.. names.Union(held).Take(NumberList.MaxCount)] : names;
     }
 
     public void OnWaiting(SlotQueue queue, IncomingCall call)
     {
-        if (call.HeldLimits?.Intersect(NamesOf(queue, call)).Any() == true && _nestedLog.ShouldLog(out var suppressed))
+        if (call.Admission.HeldLimits?.Intersect(NamesOf(queue, call)).Any() == true && _nestedLog.ShouldLog(out var suppressed))
         {
             LogNestedWait(logger, call.Method.Descriptor.FullName, queue.Name, queue.Slots, suppressed);
         }

@@ -4,7 +4,7 @@ namespace RpcNet.Server.Internal;
 
 /// <summary>Decides whether a server takes another call: it counts the calls of all doors, and knows whether the server drains.</summary>
 /// <remarks>All members can be called concurrently.</remarks>
-internal sealed class Admission(int maxConcurrentCalls)
+internal sealed class ServerGate(int maxConcurrentCalls)
 {
     /// <summary>RpcNet's own calls have their own room, so they neither take nor lose the application's.</summary>
     private const int MinBuiltInCalls = 65_536;
