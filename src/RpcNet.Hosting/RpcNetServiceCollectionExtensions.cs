@@ -256,7 +256,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 HasChangingLimits = true,
                 CallerKey = options.Server.CallerKey,
                 AcceptsUsers = registration.AcceptsUsers,
-                IsMember = connection => peers.RefuseMember(connection) is null,
+                IsMember = caller => peers.RefuseMember(caller) is null,
                 IsAgent = connection => AgentName.IsOfAgent(connection.RemoteCertificate, options.Cluster.ClusterName),
                 AllowsAgents = options.Authorization.AllowAgents,
                 CreateGuard = authorization.CreateGuard,

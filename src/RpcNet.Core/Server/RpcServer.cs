@@ -6,7 +6,6 @@ using RpcNet.Diagnostics;
 using RpcNet.Framing;
 using RpcNet.Lifetime;
 using RpcNet.Memory;
-using RpcNet.Serialization;
 using RpcNet.Server.Internal;
 using RpcNet.Transports;
 using RpcNet.Transports.Liveness;
@@ -24,7 +23,6 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     private readonly ConcurrentDictionary<ITransportConnection, ServerConnection> _connections = new();
     private readonly ClientLimit _admission;
     private readonly LogLimiter _admissionLog;
-    private readonly IRpcSerializer?[] _serializers = new IRpcSerializer?[256];
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _drainStarted = new();
@@ -57,17 +55,13 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         Dispatcher = new Dispatcher(options, new CallAdmission(Memory, Slots, _time, _logger), _time, _logger);
         LocalDoor = new LocalDoor(Dispatcher, Gate, Memory);
         ViolationLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
-        UnimplementedLog = new LogLimiter(_time, TimeSpan.FromSeconds(1));
+        Methods = new MethodFinder(services, options.Serializers, _time, _logger);
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         Arriving = new ArrivingMessages(Math.Min(options.MaxArrivingBytes, options.Memory.LargestLimit / 2), _time, _logger);
         _admission = new ClientLimit(options.MaxConnections ?? (int)Math.Min(memory / ConnectionBytes, int.MaxValue));
         MemoryMetrics.Add(options.Memory);
         LoadMetrics.Add(Gate, [.. services.Methods]);
         _admissionLog = LogLimiter.ForCalls(_time);
-        foreach (var serializer in options.Serializers)
-        {
-            _serializers[serializer.CodecId] = serializer;
-        }
 
         services.CreateValidators?.Invoke();
         var pipelines = new FilterPipelines(options.Filters);
@@ -134,19 +128,14 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     internal RpcServerOptions Options { get; }
 
-    internal string? DrainReason => Gate.DrainReason;
-
     /// <summary>The host that the server belongs to; null for a server that takes everyone's calls at once.</summary>
     internal LocalHost? Host { get; init; }
-
-    /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
-    internal bool SparesOwnHost => Host is not null && !Gate.DrainsOwnHost;
 
     internal SilentClients SilentClients { get; } = new();
 
     internal LogLimiter ViolationLog { get; }
 
-    internal LogLimiter UnimplementedLog { get; }
+    internal MethodFinder Methods { get; }
 
     /// <summary>
     /// Changes the limits. <paramref name="maxConcurrentCalls"/> applies immediately, the other limits to new connections.
@@ -230,18 +219,6 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
 
     void IRenewingHandler.AskToReconnect(ITransportConnection connection, string reason) =>
         _connections.GetValueOrDefault(connection)?.AskToReconnect(reason);
-
-    /// <summary>
-    /// The serializer for a codec; null without one. RpcNet's own services always have theirs. So do methods with a format of their own, which
-    /// also take the MessagePack of tools.
-    /// </summary>
-    internal IRpcSerializer? FindSerializer(byte codec, ServerMethod method) => method.Descriptor.Serializer switch
-    {
-        { } own when codec == own.CodecId => own,
-        var own when (own is not null || method.IsBuiltIn) && codec == MessagePackRpcSerializer.Default.CodecId => MessagePackRpcSerializer.Default,
-        null => _serializers[codec],
-        _ => null,
-    };
 
     /// <returns>Why there's no room for a client, or null.</returns>
     private async ValueTask<string?> TryAdmitAsync(IPAddress address)

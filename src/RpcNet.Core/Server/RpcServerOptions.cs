@@ -92,7 +92,7 @@ public sealed class RpcServerOptions
     internal bool AcceptsUsers { get; init; }
 
     /// <summary>Whether the client of a connection is the member that it says it is.</summary>
-    internal Func<Internal.ServerConnection, bool>? IsMember { get; init; }
+    internal Func<Internal.ConnectionCaller, bool>? IsMember { get; init; }
 
     /// <summary>Returns the key by which callers share a full server; null for the caller's identity.</summary>
     internal Func<RpcCallContext, string?>? CallerKey { get; init; }

@@ -119,7 +119,7 @@ internal sealed class CallAuthentication(
             return null;
         }
 
-        var refusal = forwarders is null ? "this server accepts none" : forwarders.RefuseMember(call.Connection);
+        var refusal = forwarders is null ? "this server accepts none" : forwarders.RefuseMember(call.Peer);
         try
         {
             return refusal is null ? ForwardedUser.Read(bytes) : throw Refuse(refusal);
@@ -157,7 +157,7 @@ internal sealed class CallAuthentication(
     /// <summary>Why a caller without invalid credentials has no identity.</summary>
     public string ExplainAnonymous(RpcCallContext context) =>
         context.PeerCertificate is not null ? "The caller has no authenticated identity."
-        : context is ServerCallContext { Call: ServerCall { Connection.IsOfAgent: true } }
+        : context is ServerCallContext { Call: ServerCall { Peer.IsAgent: true } }
             ? "The client has an agent's certificate. To let agents call your services, set RpcNet:Authorization:AllowAgents."
         : context is ServerCallContext { Call.ForwardedUser: not null }
             ? "The client has ForwardUser, but it wasn't handling a call or request of a user. The call doesn't get the member's rights."

@@ -44,7 +44,7 @@ internal sealed class ControlRequirement(PeerVerdicts peers, bool admitsOperator
             return "The caller is known by a token, and only certificates count here";
         }
 
-        var verdict = peers.Identify(((ServerCall)((ServerCallContext)call).Call).Connection.Transport);
+        var verdict = peers.Identify(((ServerCall)((ServerCallContext)call).Call).Peer.Transport);
         return AdmitsOperators && verdict.Role == PeerRole.Operator ? null : verdict.Refusal;
     }
 }

@@ -24,16 +24,16 @@ internal sealed class PeerVerdicts(IRpcCertificates certificates)
         Identify(connection).Role == PeerRole.Member || (certificates as RpcCertificates)?.FindLapse(connection) is not null;
 
     /// <summary>Returns null if the client has a member's certificate and names itself as a member of this cluster, or why not.</summary>
-    public string? RefuseMember(ServerConnection connection)
+    public string? RefuseMember(ConnectionCaller caller)
     {
-        var stated = connection.Peer;
+        var stated = caller.Stated;
         if (stated.MemberId is not { } id || !NodeId.TryParse(id, provider: null, out _))
         {
             return "it doesn't name itself as a member";
         }
 
-        var peer = Find(connection.Transport);
-        return connection.Member == default(MemberHashes) || stated.Member.Cluster != connection.Member.Cluster ? "it's in another cluster"
+        var peer = Find(caller.Transport);
+        return caller.ServerMember == default(MemberHashes) || stated.Member.Cluster != caller.ServerMember.Cluster ? "it's in another cluster"
             : peer.Verdict.Refusal ?? (peer.NodeId is { } named && named != id ? $"its certificate is that of the node '{named}'" : null);
     }
 

@@ -128,7 +128,7 @@ internal sealed class ContextForwarder(
         var user = call.User ?? call.CreateUser();
         var caller = call.Caller?.User == user ? call.Caller : new CallerIdentity(user, Expires: call.Caller?.Expires);
         var isMember = caller.Schemes.Contains(CertificateIdentity.Type) && call is ServerCall { PeerCertificate: not null } remote
-            && peers.MayBeMember(remote.Connection.Transport);
+            && peers.MayBeMember(remote.Peer.Transport);
         return isMember ? null : caller;
     }
 }

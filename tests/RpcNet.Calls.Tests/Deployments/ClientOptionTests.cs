@@ -71,7 +71,7 @@ public sealed class ClientOptionTests : TargetTests
     {
         await using var d = await Deployment.StartAsync(1);
         var connections = new ConcurrentDictionary<object, bool>();
-        d.OnJob = async (_, _, _) => connections[((ServerCall)((ServerCallContext)Context).Call).Connection] = true;
+        d.OnJob = async (_, _, _) => connections[((ServerCall)((ServerCallContext)Context).Call).Peer] = true;
         var client = d.Client(kind, static o => o.Connections = 3);
         await d.FinishAsync(await d.BeginAsync(client, new Job(), 30));
         Assert.Equal(3, connections.Count);

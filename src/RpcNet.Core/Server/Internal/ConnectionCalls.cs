@@ -7,20 +7,27 @@ internal sealed class ConnectionCalls
 {
     private readonly ServerGate _server;
     private readonly ConnectionGate _gate;
+    private readonly Dispatcher _dispatcher;
     private readonly int _limit;
     private readonly SemaphoreSlim _streams;
     private readonly RunningCalls _running = new();
+    private readonly CancellationTokenSource _ended = new();
     private int _inLanes;
     private int _onStreams;
     private int _builtIn;
 
-    public ConnectionCalls(ServerGate server, ConnectionGate gate, int limit)
+    public ConnectionCalls(ServerGate server, ConnectionGate gate, Dispatcher dispatcher, int limit)
     {
         _server = server;
         _gate = gate;
+        _dispatcher = dispatcher;
         _limit = limit;
         _streams = new SemaphoreSlim(limit);
+        Ended = _ended.Token;
     }
+
+    /// <summary>Cancelled when the connection ends or a drain has run out of time, so that all handlers stop.</summary>
+    public CancellationToken Ended { get; }
 
     /// <summary>Calls that count against the limits: their last frame isn't written yet.</summary>
     public int InFlight => Volatile.Read(ref _inLanes) + Volatile.Read(ref _onStreams);
@@ -94,14 +101,14 @@ internal sealed class ConnectionCalls
     /// The request stays unread meanwhile, under flow control.
     /// </summary>
     /// <exception cref="OperationCanceledException">The client cancelled the call, or the connection ended.</exception>
-    public async ValueTask WaitForStreamAsync(ITransportStream stream, CancellationToken connectionEnded)
+    public async ValueTask WaitForStreamAsync(ITransportStream stream)
     {
         if (_streams.Wait(0, CancellationToken.None))
         {
             return;
         }
 
-        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(connectionEnded);
+        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(Ended);
         var waiting = _streams.WaitAsync(cancelled.Token);
         if (await Task.WhenAny(waiting, stream.WritesClosed).ConfigureAwait(false) != waiting)
         {
@@ -116,6 +123,9 @@ internal sealed class ConnectionCalls
 
     /// <summary>Ends all waits for a stream, since a draining server refuses those calls.</summary>
     public void ReleaseWaitingStreams() => _streams.Release(ushort.MaxValue);
+
+    /// <summary>Cancels <see cref="Ended"/>.</summary>
+    public void CancelAll() => _dispatcher.Cancel(_ended);
 
     /// <summary>Waits until no call is running.</summary>
     public Task WaitUntilIdleAsync(CancellationToken cancellationToken) => _running.WaitUntilIdleAsync(cancellationToken);

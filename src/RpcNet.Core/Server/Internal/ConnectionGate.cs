@@ -1,20 +1,23 @@
-using RpcNet.Framing;
+using RpcNet.Lifetime;
 
 namespace RpcNet.Server.Internal;
 
 /// <summary>Decides when a connection may make calls, by the phase of the server's host and by whether the client belongs to that host.</summary>
-internal sealed class ConnectionGate(RpcServer server, Task<PeerSettings> peer, TimeProvider time)
+internal sealed class ConnectionGate(
+    ServerGate server, LocalHost? host, ConnectionCaller caller, TimeProvider time, CancellationToken drainStarted)
 {
-    private volatile bool _isOpen = server.Host is not { Ready.IsCompleted: false };
+    private volatile bool _isOpen = host is not { Ready.IsCompleted: false };
 
     /// <summary>Why new calls are refused; null while they're accepted.</summary>
     public string? Refusal => server.DrainReason is { } reason ? IsSpared ? null : reason : _isOpen ? null : "the application is starting";
 
-    public int HostId => peer.IsCompletedSuccessfully ? peer.Result.HostId : 0;
+    /// <inheritdoc cref="ServerGate.DrainReason"/>
+    public string? DrainReason => server.DrainReason;
 
-    public bool IsOwn => HostId == server.Host?.Id;
+    /// <summary>Whether a drain leaves the connections of the server's own host open.</summary>
+    private bool SparesOwnHost => host is not null && !server.DrainsOwnHost;
 
-    private bool IsSpared => server.SparesOwnHost && IsOwn;
+    private bool IsSpared => SparesOwnHost && caller.IsOfOwnHost;
 
     /// <summary>
     /// Waits until the server may send its SETTINGS. Until then the client is still connecting, so it sends its calls to other servers or
@@ -24,10 +27,10 @@ internal sealed class ConnectionGate(RpcServer server, Task<PeerSettings> peer, 
     {
         if (!_isOpen)
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.DrainStarted);
-            var ready = server.Host!.Ready.WaitAsync(ended.Token);
-            await Task.WhenAny(peer, ready).ConfigureAwait(false);
-            if (!IsOwn)
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, drainStarted);
+            var ready = host!.Ready.WaitAsync(ended.Token);
+            await Task.WhenAny(caller.Introduced, ready).ConfigureAwait(false);
+            if (!caller.IsOfOwnHost)
             {
                 await ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -45,9 +48,9 @@ internal sealed class ConnectionGate(RpcServer server, Task<PeerSettings> peer, 
             return false;
         }
 
-        if (server.SparesOwnHost)
+        if (SparesOwnHost)
         {
-            await ((Task)peer).WaitAsync(ServerTimeouts.ClientIdentity, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await caller.Introduced.WaitAsync(ServerTimeouts.ClientIdentity, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return !IsSpared;

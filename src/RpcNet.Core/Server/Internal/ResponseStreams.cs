@@ -7,18 +7,17 @@ namespace RpcNet.Server.Internal;
 /// The streams on which a server answers calls that came in a lane. Large responses always need one. Small responses
 /// get one while this direction loses packets, which the client can't measure.
 /// </summary>
-internal sealed class ResponseStreams(LaneChoice choice)
+/// <param name="allowed">How many the client allows at a time.</param>
+internal sealed class ResponseStreams(ITransportConnection connection, int allowed, TimeProvider time)
 {
+    private readonly LaneChoice _choice = new(connection as IMeasuredPath, time);
     private int _open;
 
-    /// <summary>How many the client allows at a time.</summary>
-    public int Allowed { get; set; }
-
     /// <summary>Whether a small response should get a stream. It must never have to wait for one.</summary>
-    public bool ShouldTakeSmallResponse() => choice.ShouldAvoidLanes() && Volatile.Read(ref _open) < Allowed / 2;
+    public bool ShouldTakeSmallResponse() => _choice.ShouldAvoidLanes() && Volatile.Read(ref _open) < allowed / 2;
 
     /// <summary>Opens a stream, which counts until the client has acknowledged it.</summary>
-    public async ValueTask<ITransportStream> OpenAsync(ITransportConnection connection, CancellationToken cancellationToken)
+    public async ValueTask<ITransportStream> OpenAsync(CancellationToken cancellationToken)
     {
         var closed = Task.CompletedTask;
         Interlocked.Increment(ref _open);

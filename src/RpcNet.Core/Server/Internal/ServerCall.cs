@@ -28,28 +28,26 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     private bool _holdsLimits;
     private volatile bool _hasReturned;
 
-    public ServerConnection Connection { get; protected set; } = null!;
+    /// <summary>The client of the call's connection.</summary>
+    public ConnectionCaller Peer => Parts.Caller;
 
-    public sealed override IPEndPoint RemoteEndPoint => Connection.Transport.RemoteEndPoint;
+    public sealed override IPEndPoint RemoteEndPoint => Peer.Transport.RemoteEndPoint;
 
     /// <remarks>The certificate of a gateway says nothing about those who call through it.</remarks>
-    public sealed override X509Certificate2? PeerCertificate => IgnoresCertificate ? null : Connection.Transport.RemoteCertificate;
+    public sealed override X509Certificate2? PeerCertificate => IgnoresCertificate ? null : Peer.Transport.RemoteCertificate;
 
-    /// <summary>An agent's certificate is for serving. It never opens RpcNet's own services, which describe the cluster.</summary>
-    private bool IgnoresCertificate =>
-        IsForAnother || (Connection.IsOfAgent && (!Connection.Server.Options.AllowsAgents || Method.IsBuiltIn));
+    private bool IgnoresCertificate => IsForAnother || !Peer.MayUseCertificate(Method);
 
-    public sealed override string? CallingMember =>
-        !IsForAnother && Connection.Server.Options.IsMember?.Invoke(Connection) == true ? Connection.Peer.MemberId : null;
+    public sealed override string? CallingMember => IsForAnother ? null : Peer.MemberId;
 
     public sealed override bool IsForwarded => _isForwarded;
 
     public sealed override object Sender =>
-        _isForwarded && IPAddress.TryParse(Metadata?["x-forwarded-for"], out var outside) ? outside : Connection.Sender;
+        _isForwarded && IPAddress.TryParse(Metadata?["x-forwarded-for"], out var outside) ? outside : Peer.Sender;
 
-    public sealed override bool IsOfOwnHost => Connection.IsOfOwnHost;
+    public sealed override bool IsOfOwnHost => Peer.IsOfOwnHost;
 
-    public sealed override PeerStatus? CallerStatus => PeerStatus.HopsOf(Connection.Transport) is [var first, ..] ? first : null;
+    public sealed override PeerStatus? CallerStatus => PeerStatus.HopsOf(Peer.Transport) is [var first, ..] ? first : null;
 
     /// <inheritdoc cref="ClientClock.MeasureDelay"/>
     public long Delay { get; private set; }
@@ -61,6 +59,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     /// <summary>Whether the client has given up its own rights for this call.</summary>
     private bool IsForAnother => _isForwarded || ForwardedUser is not null;
+
+    protected ConnectionParts Parts { get; set; } = null!;
 
     /// <summary>The largest message of this call after decompression.</summary>
     protected abstract int MaxDecompressedBytes { get; }
@@ -92,22 +92,22 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         SlotTerms = SlotTerms.Read(extension, frame.Header.Flags);
         Admission.HeldLimits = extension.HeldLimits;
         _requestFlags = frame.Header.Flags;
-        NoteArrival(Connection.Time);
+        NoteArrival(Parts.Dispatcher.Time);
         Deadline = extension.TimeoutMicroseconds is { } timeout
-            ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Connection.Time, ArrivedAt)
+            ? CallDeadline.After(TimeSpan.FromMicroseconds(timeout), Parts.Dispatcher.Time, ArrivedAt)
             : default;
-        Delay = extension.Sent is { } sent ? Connection.ClientClock?.MeasureDelay(sent, ArrivedAt) ?? 0 : 0;
+        Delay = extension.Sent is { } sent ? Parts.Clock?.MeasureDelay(sent, ArrivedAt) ?? 0 : 0;
         _holdsLimits = true;
         _hasReturned = false;
         Progress = CallProgress.Admitting;
         return true;
     }
 
-    public sealed override bool IsStale(long now) => Connection.ClientClock?.IsStale(this, now) ?? false;
+    public sealed override bool IsStale(long now) => Parts.Clock?.IsStale(this, now) ?? false;
 
-    public sealed override Task CatchUpAsync() => Connection.ClientClock!.CatchUpAsync(this);
+    public sealed override Task CatchUpAsync() => Parts.Clock!.CatchUpAsync(this);
 
-    public sealed override ClaimsPrincipal CreateUser() => IgnoresCertificate ? base.CreateUser() : Connection.CreateUser();
+    public sealed override ClaimsPrincipal CreateUser() => IgnoresCertificate ? base.CreateUser() : Peer.CreateUser();
 
     public sealed override void OnRestricted()
     {
@@ -120,7 +120,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     /// <summary>Answers with a fault before the handler has run. The client can send the call to another server.</summary>
     protected void Refuse(RpcFaultException refusal, ServerMethod? method = null)
     {
-        Connection.Server.Dispatcher.CountRefusal(method, this, refusal);
+        Parts.Dispatcher.CountRefusal(method, this, refusal);
         WriteFault(refusal, FindFlagsOfRefusal(refusal));
     }
 
@@ -129,33 +129,13 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     private RpcFaultException? GetRefusal(ServerMethod? method, string name, byte codec, out IRpcSerializer? serializer)
     {
-        serializer = null;
-        if (method is null)
+        serializer = method is null ? null : Parts.Methods.FindSerializer(codec, method);
+        if (serializer is null)
         {
-            return CreateUnimplementedFault(Connection.Server.Services.DescribeMissing(name, codec));
+            return Parts.Methods.Refuse(method, name, codec, RemoteEndPoint);
         }
 
-        serializer = Connection.Server.FindSerializer(codec, method);
-        return serializer is not null ? Connection.Calls.TryStart(method, isInLane)
-            : codec == Codecs.Grpc ? CreateUnimplementedFault($"{name} isn't a gRPC method at this server. Call it with its C# contract.")
-            : CreateUnimplementedFault($"The server can't read the call to {name}: it has no serializer for codec {codec}. Add one with AddSerializer.");
-    }
-
-    private RpcFaultException CreateUnimplementedFault(string reason)
-    {
-        if (Connection.Server.UnimplementedLog.ShouldLog(out var suppressed))
-        {
-            _ = LogAsync(Connection);
-        }
-
-        return new RpcFaultException(RpcStatusCode.Unimplemented, reason);
-
-        // A logger is user code, which may block.
-        async Task LogAsync(ServerConnection connection)
-        {
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            LogUnimplemented(connection.Logger, connection.Transport.RemoteEndPoint, reason, suppressed);
-        }
+        return Parts.Calls.TryStart(method!, isInLane);
     }
 
     /// <summary>Runs an accepted call: handles it, sends the response or a fault, and releases the call.</summary>
@@ -167,12 +147,12 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             try
             {
                 OnStarting();
-                fault = await Connection.Server.Dispatcher.DispatchAsync(this).ConfigureAwait(false);
+                fault = await Parts.Dispatcher.DispatchAsync(this).ConfigureAwait(false);
             }
             catch (Exception e) when (e.IsOutOfMemory())
             {
                 // The dispatcher needs a buffer to turn a declared error into a fault.
-                fault = Connection.Server.Dispatcher.ToFault(this, Faults.OutOfMemory(atServer: true, e));
+                fault = Parts.Dispatcher.ToFault(this, Faults.OutOfMemory(atServer: true, e));
             }
 
             _hasReturned = true;
@@ -184,7 +164,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
                 }
                 catch (Exception e)
                 {
-                    fault = Connection.Server.Dispatcher.ToFault(this, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
+                    fault = Parts.Dispatcher.ToFault(this, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
                 }
             }
 
@@ -199,7 +179,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         }
         finally
         {
-            Connection.Calls.End();
+            Parts.Calls.End();
             Free();
         }
     }
@@ -220,8 +200,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         {
             var buffer = Scratch.Rent();
             _response = new SerializedMessage(buffer, Start: 0, FrameFlags.None);
-            var (bytes, flags) = Context!.WriteResponse(Serializer, buffer, Connection.Compression, Connection.MessageLimit.Bytes);
-            Connection.MessageLimit.Check(bytes);
+            var settings = Parts.Settings;
+            var (bytes, flags) = Context!.WriteResponse(Serializer, buffer, settings.Compression, settings.MessageLimit.Bytes);
+            settings.MessageLimit.Check(bytes);
             _response = _response with { Flags = flags };
             _responseBytes = bytes;
         }
@@ -239,7 +220,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         {
             var extension = new FrameExtension { Metadata = Context!.ResponseExtension.Metadata };
             extension.Write(buffer);
-            Connection.CheckMetadata(extension, buffer.Count);
+            Parts.Settings.CheckMetadata(extension, buffer.Count);
             WriteFrame(FrameType.Headers, FrameFlags.None, 0, buffer.WrittenSpan, []);
         }
         catch (OutOfMemoryException e)
@@ -260,10 +241,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         if (extension is not null)
         {
             context.ResponseExtension.Write(extension);
-            Connection.CheckMetadata(context.ResponseExtension, extension.Count);
+            Parts.Settings.CheckMetadata(context.ResponseExtension, extension.Count);
         }
 
-        if (_responseBytes > Connection.MaxInlineBytes)
+        if (_responseBytes > Parts.Settings.MaxInlineBytes)
         {
             context.DropMessages();
             Memory.Set(ref _requestBytes, 0);
@@ -288,9 +269,10 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         var buffer = Scratch.Rent();
         try
         {
-            if (!Faults.WriteExtension(fault, Context?.ResponseExtension ?? default, Connection.MaxMetadataBytes, buffer) && fault.ErrorName is { } error)
+            var maxBytes = Parts.Settings.MaxMetadataBytes;
+            if (!Faults.WriteExtension(fault, Context?.ResponseExtension ?? default, maxBytes, buffer) && fault.ErrorName is { } error)
             {
-                LogErrorTooLarge(Connection.Logger, error, Method.Descriptor.FullName, Connection.MaxMetadataBytes);
+                LogErrorTooLarge(Parts.Dispatcher.Logger, error, Method.Descriptor.FullName, maxBytes);
             }
 
             WriteFrame(FrameType.Fault, flags, (uint)fault.Status, buffer.WrittenSpan, []);
@@ -300,7 +282,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             WriteOutOfMemory(flags & FrameFlags.NotExecuted);
 
             // A refusal is written on the engine's thread, where a logger must not run.
-            ThreadPool.UnsafeQueueUserWorkItem(Connection.Server.Dispatcher.LogOutOfMemory, e, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(Parts.Dispatcher.LogOutOfMemory, e, preferLocal: false);
         }
         finally
         {
@@ -317,7 +299,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         if (_holdsLimits)
         {
             _holdsLimits = false;
-            Connection.Calls.Release(Method, isInLane);
+            Parts.Calls.Release(Method, isInLane);
         }
     }
 
@@ -335,7 +317,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
         try
         {
             var size = new ObjectSize(payload.Length, flags.HasFlag(FrameFlags.Compressed));
-            var message = Connection.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
+            var message = Parts.Settings.Compression.Read(marshaller, Serializer, payload, flags, MaxDecompressedBytes);
             var bytes = size.Of(message);
             if (bytes > 0 && PayloadCompression.CopiesPayload(marshaller, Serializer))
             {
@@ -402,12 +384,9 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             return Faults.OutOfMemory(atServer: true, e);
         }
 
-        return method.IsBuiltIn || !isInLane ? null : Connection.Server.Memory.FindRefusal(Memory);
+        return method.IsBuiltIn || !isInLane ? null : Parts.Memory.FindRefusal(Memory);
     }
 
     [LoggerMessage(1121, LogLevel.Warning, "The error {Error} of {Method} exceeds the limit of {Limit} bytes for metadata, so the caller gets an ordinary fault")]
     private static partial void LogErrorTooLarge(ILogger logger, string error, string method, int limit);
-
-    [LoggerMessage(1109, LogLevel.Warning, "Refused a call from {RemoteEndPoint}: {Reason} ({Suppressed} similar messages suppressed)")]
-    private static partial void LogUnimplemented(ILogger logger, IPEndPoint remoteEndPoint, string reason, long suppressed);
 }

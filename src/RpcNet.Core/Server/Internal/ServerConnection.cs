@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Net;
-using System.Security.Claims;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
 using RpcNet.Framing;
@@ -12,314 +10,221 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Server.Internal;
 
-/// <summary>One connection of a server, from its control stream to its end.</summary>
+/// <summary>One connection of a server. It creates the connection's parts, and owns its lifetime and its drain.</summary>
+/// <remarks><see cref="RunAsync"/> is called once. Any thread may call the other members meanwhile.</remarks>
 internal sealed partial class ServerConnection : IMeasuredConnection
 {
-    // Small, since every idle connection has them.
-    private readonly ConcurrentDictionary<long, ServerLane> _lanes = new(concurrencyLevel: 1, capacity: 3);
-    private readonly BackgroundTasks _streams = new();
-    private readonly CancellationTokenSource _callsEnded = new();
-    private readonly ConnectionArrivals _arrivals;
-    private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly BackgroundTasks _tasks = new();
+    private readonly RpcServer _server;
+    private readonly ITransportConnection _transport;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly RpcLimits _limits;
+    private readonly ConnectionCaller _caller;
     private readonly ConnectionGate _gate;
+    private readonly ConnectionCalls _calls;
+    private readonly ConnectionMemory _memory;
+    private readonly ServerControl _control;
+    private readonly ServerLanes _lanes;
+    private readonly InboundStreams _streams;
     private PauseTolerance? _pauses;
-    private ControlStream? _control;
-    private ClaimsIdentity? _identity;
+    private volatile bool _hasTimedOut;
 
     public ServerConnection(RpcServer server, ITransportConnection transport, TimeProvider time, ILogger logger)
     {
-        Server = server;
-        Memory = new MemoryAccount(server.Options.Memory);
-        Limits = server.Limits;
-        Member = MemberHashes.Of(server.Host?.ClusterName, server.Host?.MemberId);
-        Transport = transport;
-        IsOfAgent = server.Options.IsAgent?.Invoke(transport) == true;
-        Time = time;
-        Logger = logger;
-        Dispatch = new DispatchQueue(time);
-        Deadlines = new DeadlineMonitor(Stalls, Expire);
-        _gate = new ConnectionGate(server, _peerSettings.Task, time);
-        Calls = new ConnectionCalls(server.Gate, _gate, Limits.CallsPerConnection);
-        ResponseStreams = new ResponseStreams(new LaneChoice(transport as IMeasuredPath, time));
-        CallsEnded = _callsEnded.Token;
-        _arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint)
+        _server = server;
+        _transport = transport;
+        _time = time;
+        _logger = logger;
+        _limits = server.Limits;
+
+        var options = server.Options;
+        var errors = new ConnectionErrors(transport, server.Dispatcher, server.ViolationLog);
+        var arrivals = new ConnectionArrivals(server.Arriving, transport.RemoteEndPoint)
         {
-            Pauses = PauseAllowance.For(transport, server.Options.PauseTimeout),
+            Pauses = PauseAllowance.For(transport, options.PauseTimeout),
         };
+        _caller = new ConnectionCaller(transport, options, server.Host);
+        _gate = new ConnectionGate(server.Gate, server.Host, _caller, time, server.DrainStarted);
+        _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _limits.CallsPerConnection);
+        _memory = new ConnectionMemory(options.Memory, server.Memory, arrivals);
+        _control = new ServerControl(transport, _gate, errors, DescribeServer);
+        _lanes = new ServerLanes(server.Dispatcher.Stalls, errors);
+        _streams = new InboundStreams(transport, _limits, _memory, _lanes, errors, Negotiate, options.PauseTimeout, time);
     }
 
-    public RpcServer Server { get; }
-
-    public ITransportConnection Transport { get; }
-
-    public TimeProvider Time { get; }
-
-    public StallMonitor Stalls => Server.Dispatcher.Stalls;
-
-    public ILogger Logger { get; }
-
-    public DeadlineMonitor Deadlines { get; }
-
-    /// <summary>Runs the calls.</summary>
-    public DispatchQueue Dispatch { get; }
-
-    /// <summary>Null unless <see cref="StallMonitor.IsEnabled"/>.</summary>
-    public ClientClock? ClientClock { get; private set; }
-
-    public ConnectionCalls Calls { get; }
-
-    /// <summary>It's never closed, because handlers can outlive the connection. Each call closes its own part.</summary>
-    public MemoryAccount Memory { get; }
-
-    public ResponseStreams ResponseStreams { get; }
-
-    public RpcLimits Limits { get; }
-
-    /// <summary>Which member the server is.</summary>
-    public MemberHashes Member { get; }
-
-    /// <summary>The client's SETTINGS. Known once the client can make calls.</summary>
-    public PeerSettings Peer => _peerSettings.Task is { IsCompletedSuccessfully: true } known ? known.Result : default;
+    public MemoryAccount Memory => _memory.Account;
 
     /// <summary>Completes when the connection no longer counts against the server's limit.</summary>
     public TaskCompletionSource Left { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public bool IsOfAgent { get; }
+    /// <inheritdoc cref="ServerLanes.BufferBytes"/>
+    public long LaneBufferBytes => _lanes.BufferBytes;
 
-    public bool IsOfOwnHost => _gate.IsOwn;
+    int IMeasuredConnection.Calls => _calls.InFlight;
 
-    /// <summary>Equal for the connections of one client. Known once the client can make calls.</summary>
-    public object Sender => field ??= _gate.HostId == 0 ? Transport.RemoteEndPoint : (Transport.RemoteEndPoint.Address, _gate.HostId);
+    TransportPath IMeasuredConnection.Path => _transport.Path;
 
-    /// <summary>Cancelled when the connection ends or a drain has run out of time, so that all handlers stop.</summary>
-    public CancellationToken CallsEnded { get; }
+    int IMeasuredConnection.Lanes => _lanes.Count;
 
-    /// <summary>Memory in use by the lanes' queues.</summary>
-    public long LaneBufferBytes => _lanes.Values.Sum(static l => (long)l.Writer.BufferBytes);
-
-    int IMeasuredConnection.Calls => Calls.InFlight;
-
-    TransportPath IMeasuredConnection.Path => Transport.Path;
-
-    public int Lanes => _lanes.Count;
-
-    /// <summary>Bytes of responses that wait in the lanes for the client.</summary>
-    public long QueuedBytes => _lanes.Values.Sum(static l => (long)l.Writer.QueuedBytes);
-
-    /// <summary>The largest response that is sent in a lane.</summary>
-    public int MaxInlineBytes { get; private set; }
-
-    /// <summary>The largest message that the client accepts.</summary>
-    public MessageLimit MessageLimit { get; private set; }
-
-    public int MaxMetadataBytes { get; private set; }
-
-    public PayloadCompression Compression { get; private set; } = PayloadCompression.None;
+    long IMeasuredConnection.QueuedBytes => _lanes.QueuedBytes;
 
     /// <summary>Accepts the client's streams until the connection ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        _pauses = new PauseTolerance(Transport, Server.Options.PauseTimeout, Time);
+        _pauses = new PauseTolerance(_transport, _server.Options.PauseTimeout, _time);
         using var closed = new CancellationTokenSource();
         var following = PeerStatus.FollowAsync(
-            PeerStatus.HopsOf(Transport), state => Server.SilentClients.Set(Transport, state == PeerState.Silent), closed.Token);
+            PeerStatus.HopsOf(_transport), state => _server.SilentClients.Set(_transport, state == PeerState.Silent), closed.Token);
         try
         {
-            Track(OpenControlAsync());
-            Track(IStreamLossReporter.WatchAsync(Transport, () => AskToReconnect(IStreamLossReporter.Reason)));
+            _tasks.Add(_control.OpenAsync(_calls.Ended));
+            _tasks.Add(IStreamLossReporter.WatchAsync(_transport, () => AskToReconnect(IStreamLossReporter.Reason)));
             while (true)
             {
-                var stream = await Transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);
-                Track(ServeStreamAsync(stream, cancellationToken));
+                var stream = await _transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);
+                _tasks.Add(_streams.ServeAsync(stream, _calls.Ended, cancellationToken));
             }
         }
         catch (TransportException e)
         {
-            LogConnectionEnded(Logger, Transport.RemoteEndPoint, e.Error, e.ApplicationErrorCode);
+            LogConnectionEnded(_logger, _transport.RemoteEndPoint, e.Error, e.ApplicationErrorCode);
         }
         catch (OperationCanceledException)
         {
-            await Transport.CloseAsync(RpcErrorCode.Draining, CancellationToken.None).ConfigureAwait(false);
+            await _transport.CloseAsync(RpcErrorCode.Draining, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
             await closed.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
-            Server.SilentClients.Set(Transport, isSilent: false);
+            _server.SilentClients.Set(_transport, isSilent: false);
             await _pauses.DisposeAsync().ConfigureAwait(false);
             await EndAsync().ConfigureAwait(false);
         }
     }
 
-    /// <summary>Creates the user of one call from the client's certificate, whose claims are read once.</summary>
-    public ClaimsPrincipal CreateUser()
-    {
-        _identity ??= Transport.RemoteCertificate is { } certificate ? CertificateIdentity.Create(certificate) : new ClaimsIdentity();
-        return new ClaimsPrincipal(_identity.Clone());
-    }
-
     /// <summary>Closes the connection, then cancels its handlers. In this order the callers get the reason and not the cancellation.</summary>
     public async Task CloseAsync(long errorCode)
     {
-        await Transport.CloseAsync(errorCode).ConfigureAwait(false);
-        RunCancellation(_callsEnded);
+        await _transport.CloseAsync(errorCode).ConfigureAwait(false);
+        _calls.CancelAll();
     }
 
-    /// <exception cref="RpcFaultException">ResourceExhausted: the metadata exceeds the client's limit.</exception>
-    public void CheckMetadata(in FrameExtension extension, int length)
+    /// <summary>
+    /// Asks the client to make no new calls on this connection, and waits for the running ones. Then the client closes the connection.
+    /// </summary>
+    /// <returns>Whether all calls ended before the token was cancelled.</returns>
+    public async Task<bool> DrainAsync(string reason, CancellationToken cancellationToken)
     {
-        if (length > MaxMetadataBytes)
+        // Handlers that outlived an earlier drain don't get the time again.
+        if (_hasTimedOut || !await _gate.DrainsAsync(cancellationToken).ConfigureAwait(false))
         {
-            throw LargeMetadata.CreateFault(extension, length, MaxMetadataBytes, receiver: "client");
-        }
-    }
-
-    /// <summary>Cancels a call's token, and logs what the handler's callbacks throw.</summary>
-    public void RunCancellation(CancellationTokenSource source) => Server.Dispatcher.Cancel(source);
-
-    public void OnLaneFailed(Exception error)
-    {
-        if (error.IsOutOfMemory())
-        {
-            _ = CloseForLackOfMemoryAsync(error);
-            return;
+            return true;
         }
 
-        if (error is not TransportException)
-        {
-            LogLaneFailed(Logger, Transport.RemoteEndPoint, error);
-        }
-
-        _ = Transport.CloseAsync(RpcErrorCode.InternalError).AsTask();
-    }
-
-    /// <summary>Sends SETTINGS when the client may call, and GOAWAY if the server drains.</summary>
-    private async Task OpenControlAsync()
-    {
+        var drained = false;
+        var hadCalls = _calls.HasApplicationCalls || !_memory.Arrivals.IsEmpty;
         try
         {
-            await _gate.WaitAsync(CallsEnded).ConfigureAwait(false);
-            if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
-            {
-                // The drain doesn't wait for this connection. A call sent between SETTINGS and GOAWAY could be left without an answer.
-                await Transport.CloseAsync(RpcErrorCode.Draining, CancellationToken.None).ConfigureAwait(false);
-                return;
-            }
+            // Calls that wait for a stream are refused from now on.
+            _calls.ReleaseWaitingStreams();
+            await _control.SendGoAwayAsync(reason, cancellationToken).ConfigureAwait(false);
+            await _calls.WaitUntilIdleAsync(cancellationToken).ConfigureAwait(false);
+            drained = true;
 
-            var settings = PeerSettings.From(Limits, Server.Options.Compression) with
-            {
-                SendsAccepted = true,
-                ReadsArgumentForms = true,
-                ReadsForwarded = true,
-                Clock = new WireClock(Stalls).Now,
-                Pauses = _pauses!.Settings,
-                Member = Member,
-                AcceptsUsers = Server.Options.AcceptsUsers,
-                Slots = Server.Slots?.Settings ?? SlotSettings.None,
-                IsUnhealthy = Server.IsUnhealthy,
-            };
-            _control = await ControlStream.OpenAsync(Transport, settings, CallsEnded).ConfigureAwait(false);
-            if (Server.Slots?.Settings is { } slots && slots != settings.Slots)
-            {
-                AnnounceLimits(slots);
-            }
-
-            if (Server.IsUnhealthy != settings.IsUnhealthy)
-            {
-                AnnounceHealth();
-            }
-
-            if (await _gate.DrainsAsync(CallsEnded).ConfigureAwait(false))
-            {
-                await _control.SendGoAwayAsync(Server.DrainReason!, CallsEnded).ConfigureAwait(false);
-            }
+            // The handlers have ended, but the client may still be reading their responses, or sending a request that will be refused.
+            var patience = _calls.HasCalledApplication || !_memory.Arrivals.IsEmpty ? Timeout.InfiniteTimeSpan : ServerTimeouts.ClientClose;
+            await WaitForCloseAsync(patience, givesUpOnSilence: !hadCalls, cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
-            // The connection has ended.
+            _hasTimedOut = true;
+            await CloseAsync(RpcErrorCode.Draining).ConfigureAwait(false);
         }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            await CloseForLackOfMemoryAsync(e).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            if (e is not TransportException)
-            {
-                LogStreamFailed(Logger, Transport.RemoteEndPoint, e);
-            }
 
-            await Transport.CloseAsync(RpcErrorCode.InternalError, CancellationToken.None).ConfigureAwait(false);
-        }
+        return drained;
     }
 
-    /// <summary>A lane or a control stream has lost data, and nobody knows which calls wait for it.</summary>
-    private async Task CloseForLackOfMemoryAsync(Exception cause)
+    /// <summary>Asks the client to make its next calls on a new connection. Calls on this one are still served.</summary>
+    public void AskToReconnect(string reason) => _tasks.Add(_control.SendGoAwayAsync(reason, CancellationToken.None));
+
+    public void AnnounceLimits(SlotSettings slots) => _tasks.Add(_control.SendLimitsAsync(slots));
+
+    public void AnnounceHealth() => _tasks.Add(_control.SendHealthAsync());
+
+    private PeerSettings DescribeServer() => PeerSettings.From(_limits, _server.Options.Compression) with
     {
-        await Transport.CloseAsync(RpcErrorCode.LimitExceeded, CancellationToken.None).ConfigureAwait(false);
-        LogStreamFailed(Logger, Transport.RemoteEndPoint, cause);
+        SendsAccepted = true,
+        ReadsArgumentForms = true,
+        ReadsForwarded = true,
+        Clock = new WireClock(_server.Dispatcher.Stalls).Now,
+        Pauses = _pauses!.Settings,
+        Member = _caller.ServerMember,
+        AcceptsUsers = _server.Options.AcceptsUsers,
+        Slots = _server.Slots?.Settings ?? SlotSettings.None,
+        IsUnhealthy = _server.IsUnhealthy,
+    };
+
+    private ConnectionParts Negotiate(PeerSettings client)
+    {
+        var stalls = _server.Dispatcher.Stalls;
+        var settings = new NegotiatedSettings(_limits, _server.Options.Compression, client, peerIsServer: false, _logger);
+        var responses = new ResponseStreams(_transport, WireLimits.MaxResponseStreams(client.MaxCallsPerConnection), _time);
+        var queue = new DispatchQueue(_time);
+        var clock = stalls.IsEnabled ? new ClientClock(client.Clock, stalls, queue) : null;
+        _pauses!.Apply(client.Pauses);
+        _caller.Introduce(client);
+        return new ConnectionParts(_server.Dispatcher, _server.Methods, _caller, settings, _calls, _memory, responses, queue, clock);
     }
 
-    private void Track(Task serving) => _streams.Add(serving);
+    /// <param name="givesUpOnSilence">
+    /// True for a client that waits for no answer. If its machine is lost, it must not hold up the stop.
+    /// </param>
+    /// <exception cref="TimeoutException">The client hasn't closed the connection.</exception>
+    private async Task WaitForCloseAsync(TimeSpan patience, bool givesUpOnSilence, CancellationToken cancellationToken)
+    {
+        Task ended = _transport.Closed;
+        if (givesUpOnSilence && PeerWatch.Of(_transport) is { } watch)
+        {
+            ended = Task.WhenAny(ended, watch.Status.WhenSilentAsync(cancellationToken));
+        }
+
+        await ended.WaitAsync(patience, _time, cancellationToken).ConfigureAwait(false);
+        if (!_transport.Closed.IsCompleted)
+        {
+            throw new TimeoutException();
+        }
+    }
 
     private async Task EndAsync()
     {
-        RunCancellation(_callsEnded);
-        _peerSettings.TrySetCanceled();
-        CancelLanes();
-        using (var limit = new CancellationTokenSource(Server.Options.HandlerExitTimeout, Time))
+        _calls.CancelAll();
+        _caller.OnConnectionEnded();
+        _streams.OnConnectionEnded();
+        _lanes.CancelAll();
+        using (var limit = new CancellationTokenSource(_server.Options.HandlerExitTimeout, _time))
         {
             try
             {
-                await _streams.WhenDoneAsync().WaitAsync(limit.Token).ConfigureAwait(false);
+                await _tasks.WhenDoneAsync().WaitAsync(limit.Token).ConfigureAwait(false);
 
                 // Again, since a lane may have started calls that arrived right before the end.
-                CancelLanes();
-                await Calls.WaitUntilIdleAsync(limit.Token).ConfigureAwait(false);
+                _lanes.CancelAll();
+                await _calls.WaitUntilIdleAsync(limit.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
-                LogHandlersAbandoned(Logger, Transport.RemoteEndPoint, Calls.Running, Server.Options.HandlerExitTimeout);
+                LogHandlersAbandoned(_logger, _transport.RemoteEndPoint, _calls.Running, _server.Options.HandlerExitTimeout);
             }
         }
 
-        foreach (var lane in _lanes.Values)
-        {
-            await lane.DisposeAsync().ConfigureAwait(false);
-        }
-
-        if (_control is not null)
-        {
-            await _control.DisposeAsync().ConfigureAwait(false);
-        }
-
-        Deadlines.Dispose();
-    }
-
-    private void CancelLanes()
-    {
-        foreach (var lane in _lanes.Values)
-        {
-            lane.CancelAll();
-        }
-    }
-
-    private long Expire(long now)
-    {
-        var next = long.MaxValue;
-        foreach (var (_, lane) in _lanes)
-        {
-            next = Math.Min(next, lane.Expire(now));
-        }
-
-        return next;
+        await _lanes.DisposeAsync().ConfigureAwait(false);
+        await _control.DisposeAsync().ConfigureAwait(false);
     }
 
     [LoggerMessage(1102, LogLevel.Debug, "The connection from {RemoteEndPoint} ended: {Error}, code {Code}")]
     private static partial void LogConnectionEnded(ILogger logger, IPEndPoint remoteEndPoint, TransportError error, long? code);
-
-    [LoggerMessage(1106, LogLevel.Error, "A lane of the connection from {RemoteEndPoint} failed")]
-    private static partial void LogLaneFailed(ILogger logger, IPEndPoint remoteEndPoint, Exception exception);
 
     [LoggerMessage(1107, LogLevel.Warning, "The connection from {RemoteEndPoint} ended, but {Count} handlers are still running {Timeout} after they were cancelled")]
     private static partial void LogHandlersAbandoned(ILogger logger, IPEndPoint remoteEndPoint, int count, TimeSpan timeout);

@@ -12,29 +12,32 @@ internal sealed class ServerLane : IAsyncDisposable
     private readonly Dictionary<uint, ServerLaneCall> _active = [];
     private readonly Lock _gate = new();
     private readonly ITransportStream _stream;
+    private readonly DeadlineMonitor _deadlines;
     private uint? _lastSent;
 
-    private ServerLane(ServerConnection connection, ITransportStream stream, LaneWriter writer)
+    private ServerLane(ConnectionParts parts, DeadlineMonitor deadlines, ITransportStream stream, LaneWriter writer)
     {
         _stream = stream;
-        Connection = connection;
+        _deadlines = deadlines;
+        Parts = parts;
         Writer = writer;
     }
 
-    public ServerConnection Connection { get; }
+    public ConnectionParts Parts { get; }
 
     public LaneWriter Writer { get; }
 
-    public static async Task<ServerLane> OpenAsync(ServerConnection connection, long laneId, CancellationToken cancellationToken)
+    public static async Task<ServerLane> OpenAsync(
+        ConnectionParts parts, DeadlineMonitor deadlines, long laneId, Action<Exception> onFailed, CancellationToken cancellationToken)
     {
-        var stream = await connection.Transport
+        var stream = await parts.Caller.Transport
             .OpenStreamAsync(TransportStreamDirection.Unidirectional, cancellationToken).ConfigureAwait(false);
         var preface = new byte[2 * VarInt.MaxLength];
         var length = VarInt.Write(preface, StreamType.Lane);
         length += VarInt.Write(preface.AsSpan(length), laneId);
         await stream.WriteAsync(preface.AsMemory(0, length), endStream: false, cancellationToken).ConfigureAwait(false);
-        var writer = new LaneWriter(stream, connection.Limits.LaneQueueBytes, connection.Memory, connection.OnLaneFailed);
-        return new ServerLane(connection, stream, writer);
+        var writer = new LaneWriter(stream, parts.Settings.Limits.LaneQueueBytes, parts.Memory.Account, onFailed);
+        return new ServerLane(parts, deadlines, stream, writer);
     }
 
     /// <summary>Reads frames until the stream ends. Pauses while the client is slow to take its responses.</summary>
@@ -80,7 +83,7 @@ internal sealed class ServerLane : IAsyncDisposable
         {
             foreach (var call in _active.Values)
             {
-                var deadline = call.Deadline.On(Connection.Time);
+                var deadline = call.Deadline.On(Parts.Dispatcher.Time);
                 if (deadline > now)
                 {
                     next = Math.Min(next, deadline);
@@ -154,7 +157,7 @@ internal sealed class ServerLane : IAsyncDisposable
         }
 
         var name = Encoding.UTF8.GetString(frame.Payload.Span);
-        Connection.Server.Services.TryGet(name, out var method);
+        var method = Parts.Methods.Find(name);
         if (!_methods.TryAdd(frame.Header.Argument, method))
         {
             throw new RpcProtocolException($"The method id {frame.Header.Argument} was defined twice.");
@@ -174,10 +177,10 @@ internal sealed class ServerLane : IAsyncDisposable
             throw new RpcProtocolException($"A request has the method id {frame.Header.Argument}, which wasn't defined.");
         }
 
-        if (frame.Payload.Length > Connection.Limits.InlinePayloadBytes)
+        if (frame.Payload.Length > Parts.Settings.Limits.InlinePayloadBytes)
         {
             throw new RpcProtocolException(
-                $"A request in a lane has {frame.Payload.Length} bytes, but the limit is {Connection.Limits.InlinePayloadBytes}.",
+                $"A request in a lane has {frame.Payload.Length} bytes, but the limit is {Parts.Settings.Limits.InlinePayloadBytes}.",
                 RpcErrorCode.LimitExceeded);
         }
 
@@ -205,8 +208,8 @@ internal sealed class ServerLane : IAsyncDisposable
             _active.Add(callId, call);
         }
 
-        Connection.Deadlines.Arm(call.Deadline.On(Connection.Time));
-        Connection.Dispatch.Enqueue(call);
+        _deadlines.Arm(call.Deadline.On(Parts.Dispatcher.Time));
+        Parts.Queue.Enqueue(call);
     }
 
     public void Cancel(uint callId)

@@ -28,17 +28,17 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     public bool CancelRequested { get; set; }
 
     public override bool HasCallerLeft =>
-        CancelRequested || Connection.CallsEnded.IsCancellationRequested || Connection.Transport.Closed.IsCompleted;
+        CancelRequested || Parts.Calls.Ended.IsCancellationRequested || Peer.Transport.Closed.IsCompleted;
 
-    protected override int MaxDecompressedBytes => Connection.Limits.InlinePayloadBytes;
+    protected override int MaxDecompressedBytes => Parts.Settings.Limits.InlinePayloadBytes;
 
     public static ServerLaneCall Rent(ServerLane lane, uint callId)
     {
         var call = Pool.Rent();
         call._lane = lane;
         call._callId = callId;
-        call.Connection = lane.Connection;
-        call.Memory.Open(lane.Connection.Memory);
+        call.Parts = lane.Parts;
+        call.Memory.Open(lane.Parts.Memory.Account);
         return call;
     }
 
@@ -59,7 +59,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         }
 
         _lane = null!;
-        Connection = null!;
+        Parts = null!;
         Pool.Return(this);
     }
 
@@ -68,8 +68,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     /// <summary>Cancels the handler's token on another thread, since that runs user code.</summary>
     public void QueueCancel()
     {
-        NoteCancellation(Connection.Time);
-        Connection.Stalls.QueueUrgent(Cancel);
+        NoteCancellation(Parts.Dispatcher.Time);
+        Parts.Dispatcher.Stalls.QueueUrgent(Cancel);
     }
 
     public override void RequestCancel() => _lane.Cancel(_callId);
@@ -110,7 +110,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
         }
     }
 
-    protected override void Cancel() => Connection.RunCancellation(_cancellation);
+    protected override void Cancel() => Parts.Dispatcher.Cancel(_cancellation);
 
     protected override void OnStarting()
     {
@@ -118,8 +118,8 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
-        var isSmall = messageBytes <= Connection.MaxInlineBytes;
-        if (isSmall && !Connection.ResponseStreams.ShouldTakeSmallResponse())
+        var isSmall = messageBytes <= Parts.Settings.MaxInlineBytes;
+        if (isSmall && !Parts.ResponseStreams.ShouldTakeSmallResponse())
         {
             // A client that doesn't read still gets the answers of the calls that it has started.
             if (messageBytes > KeptBytes && _lane.Writer.QueuedBytes > BufferPool.MaxSmallBytes)
@@ -145,7 +145,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
     protected override void WriteFrame(FrameType type, FrameFlags flags, uint argument, ReadOnlySpan<byte> extension, ReadOnlySpan<byte> payload)
     {
         // The last call in flight sends its response at once. With others in flight, their responses can join the batch.
-        var sendNow = type == FrameType.Response && Connection.Calls.InFlight == 0;
+        var sendNow = type == FrameType.Response && Parts.Calls.InFlight == 0;
         _lane.Writer.Append(FrameHeader.Create(type, flags, extension.Length, payload.Length, _callId, argument), extension, payload, sendNow, out _);
     }
 
@@ -166,7 +166,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
             try
             {
                 Memory.ThrowIfExhausted();
-                var stream = await Connection.ResponseStreams.OpenAsync(Connection.Transport, CancellationToken).ConfigureAwait(false);
+                var stream = await Parts.ResponseStreams.OpenAsync(CancellationToken).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
                     if (isSmall)
@@ -174,7 +174,7 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
                         stream.Prioritize();
                     }
 
-                    using var writer = new StreamFrameWriter(stream, Connection.Compression, Memory);
+                    using var writer = new StreamFrameWriter(stream, Parts.Settings.Compression, Memory);
                     writer.AppendVarInt(StreamType.LargeResponse);
                     writer.AppendVarInt(_callId);
                     writer.AppendLast(FrameType.Response, FrameFlags.None, extension, message);

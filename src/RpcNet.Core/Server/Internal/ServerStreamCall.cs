@@ -8,9 +8,6 @@ namespace RpcNet.Server.Internal;
 /// <summary>A call with a stream of its own: it streams messages, or its request is large or has avoided the lanes.</summary>
 internal sealed class ServerStreamCall : ServerCall
 {
-    /// <summary>A smaller request fits into the stream's first window, so refusing it unread would save nothing.</summary>
-    private const int LargeRequestBytes = 64 << 10;
-
     private readonly ITransportStream _stream;
     private readonly FrameReader _reader;
     private readonly StreamFrameWriter _writer;
@@ -20,15 +17,15 @@ internal sealed class ServerStreamCall : ServerCall
     private bool _isEnumerated;
     private bool _awaitsAcceptance;
 
-    private ServerStreamCall(ServerConnection connection, ITransportStream stream, FrameReader reader, CallMemory memory)
+    private ServerStreamCall(ConnectionParts parts, ITransportStream stream, FrameReader reader, CallMemory memory)
         : base(isInLane: false)
     {
         _stream = stream;
         _reader = reader;
-        _writer = new StreamFrameWriter(stream, connection.Compression, memory, GetAbortCode);
+        _writer = new StreamFrameWriter(stream, parts.Settings.Compression, memory, GetAbortCode);
         Memory = memory;
-        _cancellation = CancellationTokenSource.CreateLinkedTokenSource(connection.CallsEnded);
-        Connection = connection;
+        _cancellation = CancellationTokenSource.CreateLinkedTokenSource(parts.Calls.Ended);
+        Parts = parts;
     }
 
     public override CallMemory Memory { get; }
@@ -39,32 +36,27 @@ internal sealed class ServerStreamCall : ServerCall
 
     public override bool HasSentInput => !_hasAllItems && !_awaitsAcceptance;
 
-    protected override int MaxDecompressedBytes => Connection.Limits.MessageBytes;
+    protected override int MaxDecompressedBytes => Parts.Settings.Limits.MessageBytes;
 
-    // The timer counts whole milliseconds, so it can fire slightly before the deadline.
     private bool HasResponseStream => Method.Descriptor.Kind is RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional;
 
     /// <summary>Reads the request from a stream that the client has opened for a call, and runs the call.</summary>
     /// <exception cref="RpcProtocolException">The stream doesn't begin with a valid REQUEST.</exception>
-    public static async Task ServeAsync(ServerConnection connection, ITransportStream stream, FrameReader reader, CallMemory memory)
+    public static async Task ServeAsync(ConnectionParts parts, ITransportStream stream, FrameReader reader, CallMemory memory)
     {
-        var began = connection.Time.GetTimestamp();
+        var began = parts.Dispatcher.Time.GetTimestamp();
         Frame frame;
         try
         {
-            // A large request is refused before its bytes are read. The budget can fill while it waits for its turn.
-            await reader.WaitForHeaderAsync(connection.CallsEnded).ConfigureAwait(false);
-            await EnterBudgetAsync(connection, reader, memory, mayWait: true).ConfigureAwait(false);
-            await reader.WaitForRequestTurnAsync(connection.CallsEnded).ConfigureAwait(false);
-            await EnterBudgetAsync(connection, reader, memory, mayWait: false).ConfigureAwait(false);
-
-            frame = await reader.ReadAsync(connection.CallsEnded).ConfigureAwait(false)
+            await reader.WaitForHeaderAsync(parts.Calls.Ended).ConfigureAwait(false);
+            await parts.Memory.WaitForRequestAsync(reader, memory, parts.Calls.Ended).ConfigureAwait(false);
+            frame = await reader.ReadAsync(parts.Calls.Ended).ConfigureAwait(false)
                 ?? throw new RpcProtocolException("A call's stream ended before its request.");
         }
         catch (Exception e) when (e is RpcFaultException || e.IsOutOfMemory())
         {
-            var refused = new ServerStreamCall(connection, stream, reader, memory);
-            refused.Refuse(e as RpcFaultException ?? RefuseForMemory(connection, e));
+            var refused = new ServerStreamCall(parts, stream, reader, memory);
+            refused.Refuse(e as RpcFaultException ?? RefuseForMemory(parts, e));
             await refused.FlushAsync().ConfigureAwait(false);
             refused.Free();
             return;
@@ -77,8 +69,8 @@ internal sealed class ServerStreamCall : ServerCall
 
         var extension = FrameExtension.Read(frame.Extension);
         var name = extension.Method ?? "";
-        connection.Server.Services.TryGet(name, out var method);
-        var call = new ServerStreamCall(connection, stream, reader, memory);
+        var method = parts.Methods.Find(name);
+        var call = new ServerStreamCall(parts, stream, reader, memory);
         if (!call.TryAccept(method, name, frame, extension))
         {
             await call.FlushAsync().ConfigureAwait(false);
@@ -87,8 +79,8 @@ internal sealed class ServerStreamCall : ServerCall
         }
 
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
-        await connection.Dispatch;
-        call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * connection.Stalls.Millisecond);
+        await parts.Queue;
+        call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * parts.Dispatcher.Stalls.Millisecond);
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
         call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
 
@@ -106,7 +98,7 @@ internal sealed class ServerStreamCall : ServerCall
         {
             _awaitsAcceptance = false;
             WriteFrame(FrameType.Accepted, FrameFlags.None, 0, [], []);
-            await _writer.FlushAsync(endStream: false, Connection.CallsEnded).ConfigureAwait(false);
+            await _writer.FlushAsync(endStream: false, Parts.Calls.Ended).ConfigureAwait(false);
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
@@ -163,7 +155,7 @@ internal sealed class ServerStreamCall : ServerCall
         try
         {
             await _writer.WriteItemsAsync(
-                UntilExpired(items), marshaller, Serializer, Connection.MessageLimit, abandonSource: false, CancellationToken,
+                UntilExpired(items), marshaller, Serializer, Parts.Settings.MessageLimit, abandonSource: false, CancellationToken,
                 beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
         }
         catch (Exception e) when (e.IsOutOfMemory())
@@ -226,7 +218,7 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)
     {
-        if (Method.Descriptor.Kind == RpcMethodKind.Unary && messageBytes <= Connection.MaxInlineBytes)
+        if (Method.Descriptor.Kind == RpcMethodKind.Unary && messageBytes <= Parts.Settings.MaxInlineBytes)
         {
             _stream.Prioritize();
         }
@@ -247,7 +239,7 @@ internal sealed class ServerStreamCall : ServerCall
         try
         {
             // The input is dropped at once, because the flush can take as long as the client likes.
-            var flushing = _writer.FlushAsync(endStream: true, Connection.CallsEnded);
+            var flushing = _writer.FlushAsync(endStream: true, Parts.Calls.Ended);
             if (!_hasAllItems)
             {
                 _stream.AbortRead(RpcErrorCode.NoError);
@@ -299,33 +291,15 @@ internal sealed class ServerStreamCall : ServerCall
         }
     }
 
-    private static async ValueTask EnterBudgetAsync(ServerConnection connection, FrameReader reader, CallMemory memory, bool mayWait)
-    {
-        if (reader.FrameBytes <= LargeRequestBytes)
-        {
-            return;
-        }
-
-        var gate = connection.Server.Memory;
-        var hasSentInput = (reader.NextHeader.Flags & (FrameFlags.EndOfInput | FrameFlags.AwaitsAcceptance)) == 0;
-        var refusal = hasSentInput && mayWait
-            ? await gate.WaitForRoomAsync(memory, reader.FrameBytes, connection.CallsEnded).ConfigureAwait(false)
-            : gate.FindRefusal(memory, reader.FrameBytes);
-        if (refusal is not null)
-        {
-            throw refusal;
-        }
-    }
-
     /// <summary>A full budget passes, so the client should try again. A failed allocation may fail each time.</summary>
-    private static RpcFaultException RefuseForMemory(ServerConnection connection, Exception cause)
+    private static RpcFaultException RefuseForMemory(ConnectionParts parts, Exception cause)
     {
         if (cause.GetBaseException() is MemoryExhaustedException)
         {
-            return connection.Server.Memory.Refuse(connection.Memory.Budget);
+            return parts.Memory.Refuse();
         }
 
-        connection.Server.Dispatcher.LogOutOfMemory(cause);
+        parts.Dispatcher.LogOutOfMemory(cause);
         return Faults.OutOfMemory(atServer: true, cause);
     }
 
@@ -353,8 +327,8 @@ internal sealed class ServerStreamCall : ServerCall
     {
         try
         {
-            NoteCancellation(Connection.Time);
-            Connection.RunCancellation(_cancellation);
+            NoteCancellation(Parts.Dispatcher.Time);
+            Parts.Dispatcher.Cancel(_cancellation);
         }
         catch (ObjectDisposedException)
         {
