@@ -65,10 +65,6 @@ internal sealed class LocalHttpCall(HttpExchange exchange, ServerMethod method, 
 
             exchange.Response.SetResult(payload.WrittenMemory);
         }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
-        }
         finally
         {
             Scratch.Return(payload);

@@ -152,7 +152,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             catch (Exception e) when (e.IsOutOfMemory())
             {
                 // The dispatcher needs a buffer to turn a declared error into a fault.
-                fault = Parts.Dispatcher.ToFault(this, Faults.OutOfMemory(atServer: true, e));
+                fault = Parts.Dispatcher.ToFaultOfResponse(this, e);
             }
 
             _hasReturned = true;
@@ -164,7 +164,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
                 }
                 catch (Exception e)
                 {
-                    fault = Parts.Dispatcher.ToFault(this, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
+                    fault = Parts.Dispatcher.ToFaultOfResponse(this, e);
                 }
             }
 
@@ -196,20 +196,13 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override void SerializeResponse()
     {
-        try
-        {
-            var buffer = Scratch.Rent();
-            _response = new SerializedMessage(buffer, Start: 0, FrameFlags.None);
-            var settings = Parts.Settings;
-            var (bytes, flags) = Context!.WriteResponse(Serializer, buffer, settings.Compression, settings.MessageLimit.Bytes);
-            settings.MessageLimit.Check(bytes);
-            _response = _response with { Flags = flags };
-            _responseBytes = bytes;
-        }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
-        }
+        var buffer = Scratch.Rent();
+        _response = new SerializedMessage(buffer, Start: 0, FrameFlags.None);
+        var settings = Parts.Settings;
+        var (bytes, flags) = Context!.WriteResponse(Serializer, buffer, settings.Compression, settings.MessageLimit.Bytes);
+        settings.MessageLimit.Check(bytes);
+        _response = _response with { Flags = flags };
+        _responseBytes = bytes;
     }
 
     /// <summary>Writes a HEADERS frame with the response metadata.</summary>

@@ -102,7 +102,7 @@ internal sealed class ServerStreamCall : ServerCall
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
-            throw Faults.OutOfMemory(atServer: true, e);
+            throw TranslateForHandler(e);
         }
         catch (Exception e) when (e is TransportException or OperationCanceledException)
         {
@@ -158,15 +158,9 @@ internal sealed class ServerStreamCall : ServerCall
                 UntilExpired(items), marshaller, Serializer, Parts.Settings.MessageLimit, abandonSource: false, CancellationToken,
                 beforeFirstItem: () => BeginItems(context)).ConfigureAwait(false);
         }
-        catch (Exception e) when (e.IsOutOfMemory())
+        catch (Exception e) when (e is TransportException { Error: not TransportError.Internal } || e.IsOutOfMemory())
         {
-            throw Faults.OutOfMemory(atServer: true, e);
-        }
-        catch (TransportException e) when (e.Error != TransportError.Internal)
-        {
-            // The client cancelled the call or has gone. That isn't a failure of the handler.
-            Cancel();
-            throw new OperationCanceledException(CancellationToken);
+            throw TranslateForHandler(e);
         }
     }
 
@@ -178,14 +172,9 @@ internal sealed class ServerStreamCall : ServerCall
             Context!.ResponseMetadata = new RpcMetadata();
             await _writer.FlushAsync(endStream: false, CancellationToken).ConfigureAwait(false);
         }
-        catch (TransportException e) when (e.IsOutOfMemory())
+        catch (TransportException e) when (e.Error != TransportError.Internal || e.IsOutOfMemory())
         {
-            throw Faults.OutOfMemory(atServer: true, e);
-        }
-        catch (TransportException e) when (e.Error != TransportError.Internal)
-        {
-            Cancel();
-            throw new OperationCanceledException(CancellationToken);
+            throw TranslateForHandler(e);
         }
     }
 
@@ -264,19 +253,27 @@ internal sealed class ServerStreamCall : ServerCall
             return await _reader.ReadAsync(linked?.Token ?? CancellationToken).ConfigureAwait(false)
                 ?? throw new RpcFaultException(RpcStatusCode.InvalidArgument, $"The client's stream for {Method.Descriptor.FullName} ended without END.");
         }
-        catch (TransportException e) when (!e.IsOutOfMemory())
+        catch (Exception e) when (e is TransportException || e.IsOutOfMemory())
         {
-            Cancel();
-            throw new OperationCanceledException(CancellationToken);
-        }
-        catch (Exception e) when (e.IsOutOfMemory())
-        {
-            throw Faults.OutOfMemory(atServer: true, e);
+            throw TranslateForHandler(e);
         }
         catch (RpcProtocolException e)
         {
             throw ToInputFault(e);
         }
+    }
+
+    /// <summary>What filters and the handler get when the stream fails under them.</summary>
+    private Exception TranslateForHandler(Exception failure)
+    {
+        if (failure.IsOutOfMemory())
+        {
+            return Faults.OutOfMemory(atServer: true, failure);
+        }
+
+        // The client cancelled the call or has gone. That isn't a failure of the handler.
+        Cancel();
+        return new OperationCanceledException(CancellationToken);
     }
 
     private bool TryReadFrame(out Frame frame)

@@ -94,6 +94,12 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         }
     }
 
+    /// <summary>
+    /// As <see cref="ToFault"/>, for the steps after the handler. A failed allocation there isn't a failure of the handler.
+    /// </summary>
+    public RpcFaultException ToFaultOfResponse(IncomingCall call, Exception e) =>
+        ToFault(call, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
+
     /// <summary>Cancels the token of handlers, and logs what their callbacks throw.</summary>
     public void Cancel(CancellationTokenSource source)
     {
@@ -185,12 +191,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                 }
 
                 // A result or a declared error may read scoped services while it's serialized, as a lazy query does.
-                if (fault is null)
-                {
-                    NullMembers.Clear();
-                    call.SerializeResponse();
-                    NullMemberLog.Report(call);
-                }
+                fault ??= SerializeResponse(call);
             }
             catch (Exception e)
             {
@@ -209,7 +210,7 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         catch (Exception e)
         {
             // The scope ends before the caller gets its answer, so a failure there still fails the call.
-            fault = ToFault(call, e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: true, e) : e);
+            fault = ToFaultOfResponse(call, e);
         }
         finally
         {
@@ -223,6 +224,22 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
         }
 
         return fault;
+    }
+
+    private RpcFaultException? SerializeResponse(IncomingCall call)
+    {
+        try
+        {
+            NullMembers.Clear();
+            call.SerializeResponse();
+        }
+        catch (Exception e) when (e.IsOutOfMemory())
+        {
+            return ToFaultOfResponse(call, e);
+        }
+
+        NullMemberLog.Report(call);
+        return null;
     }
 
     private void CreateContext(IncomingCall call)
