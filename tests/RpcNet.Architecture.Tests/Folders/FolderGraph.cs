@@ -1,6 +1,4 @@
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RpcNet.Architecture.Tests.Folders;
 
@@ -16,20 +14,6 @@ internal sealed class FolderGraph
 {
     private const string Compatibility = "Compatibility";
 
-    private const string ImplicitUsings =
-        """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
-    private static readonly Lazy<PortableExecutableReference[]> References = new(static () =>
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(static p => MetadataReference.CreateFromFile(p))]);
-
     private readonly SortedDictionary<string, SortedDictionary<string, SortedSet<string>>> _uses = new(StringComparer.Ordinal);
 
     /// <summary>Reads the sources of a project.</summary>
@@ -37,17 +21,9 @@ internal sealed class FolderGraph
     /// <param name="files">The text of each source file, by its path within the project.</param>
     public FolderGraph(string project, IEnumerable<(string Path, string Text)> files)
     {
-        // Names resolve the same without the analysis of nullability, which would take most of the time.
-        var options = new CSharpParseOptions(LanguageVersion.Preview).WithFeatures([new("run-nullable-analysis", "never")]);
-        var trees = files.Select(f => CSharpSyntaxTree.ParseText(f.Text, options, f.Path)).ToList();
-        var compilation = CSharpCompilation.Create(
-            project,
-            [.. trees, CSharpSyntaxTree.ParseText(ImplicitUsings, options)],
-            References.Value.Where(r => Path.GetFileNameWithoutExtension(r.FilePath) != project),
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
-        foreach (var tree in trees)
+        foreach (var model in ProjectSources.Compile(project, files))
         {
-            AddUses(compilation.GetSemanticModel(tree));
+            AddUses(model);
         }
     }
 
@@ -66,12 +42,9 @@ internal sealed class FolderGraph
 
     private void AddUses(SemanticModel model)
     {
-        foreach (var node in model.SyntaxTree.GetRoot().DescendantNodes().Where(static n => n is SimpleNameSyntax or BaseObjectCreationExpressionSyntax))
+        foreach (var (symbol, type) in ProjectSources.FindUses(model, model.SyntaxTree.GetRoot()))
         {
-            var info = model.GetSymbolInfo(node);
-            var symbol = info.Symbol ?? info.CandidateSymbols.FirstOrDefault();
-            var type = (symbol as INamedTypeSymbol ?? symbol?.ContainingType)?.OriginalDefinition;
-            if (type is null || FindDeclaration(symbol, type) is not { } declaration)
+            if (FindDeclaration(symbol, type) is not { } declaration)
             {
                 continue;
             }

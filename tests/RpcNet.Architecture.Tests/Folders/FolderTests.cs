@@ -58,7 +58,7 @@ public sealed class FolderTests
     [Fact]
     public void Use_InOneDirection_IsNoCycle() => Assert.Empty(Graph("class Server;").Cycles);
 
-    private static FolderGraph GraphOf(string project) => Graphs.GetOrAdd(project, static name => new(name, Sources(name)));
+    private static FolderGraph GraphOf(string project) => Graphs.GetOrAdd(project, static name => new(name, ProjectSources.Read(name)));
 
     private static FolderGraph Graph(string server) => new("Sample",
     [
@@ -67,13 +67,4 @@ public sealed class FolderTests
         ("Calls/Extensions.cs", "namespace Sample.Calls; static class Extensions { public static int Limit(this int value) => value; }"),
         ("Factory.cs", "namespace Sample; using Sample.Calls; static class Factory { public static Limits Create() => new(); public static int Use(Limits l) => 0; }"),
     ]);
-
-    private static IEnumerable<(string Path, string Text)> Sources(string project)
-    {
-        var root = Path.Combine(Repository.Root, "src", project);
-        return Directory.GetFiles(root, "*.cs", SearchOption.AllDirectories)
-            .Select(file => (Path: Path.GetRelativePath(root, file), File: file))
-            .Where(static f => !f.Path.StartsWith("obj", StringComparison.Ordinal) && !f.Path.StartsWith("bin", StringComparison.Ordinal))
-            .Select(static f => (f.Path, File.ReadAllText(f.File)));
-    }
 }

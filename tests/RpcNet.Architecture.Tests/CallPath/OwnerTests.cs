@@ -1,0 +1,111 @@
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using RpcNet.Architecture.Tests.Folders;
+
+namespace RpcNet.Architecture.Tests.CallPath;
+
+/// <summary>
+/// The call path only moves a call along. Each mechanism owns its state, and a part doesn't know the type that holds it.
+/// </summary>
+[Tier(Tier.System)]
+public sealed class OwnerTests
+{
+    /// <summary>Without comments and empty lines.</summary>
+    private const int MaxCodeLines = 450;
+
+    private static readonly Lazy<List<Declaration>> Types = new(static () =>
+        [.. Read("RpcNet.Core"), .. Read("RpcNet.Transports.Ngtcp2")]);
+
+    [Theory]
+    [InlineData("Dispatcher|IncomingCall", @"Slot(Gate|Grant|Queue|Mode)|MethodSlots|Overload\w+|MemoryGate")]
+    [InlineData("ClientCall|AttemptLoop|Subchannel", "Slot(Lines|Turns|Tickets?)|FilterRun|OpenCall|WaitRecorder")]
+    public void CallPath_DoesNotKnowMechanisms(string path, string mechanisms) =>
+        Assert.Empty(FindUses(Types.Value, path, mechanisms));
+
+    [Theory]
+    [InlineData(@"Server(Lanes?|\w*Call|Control)|InboundStreams|Connection(Parts|Caller|Gate)", "ServerConnection|RpcServer")]
+    [InlineData("CallAdmission|SlotGate|OverloadGate", "Dispatcher")]
+    [InlineData(@"\w+Attempt|RequestWriter|ResponseReader|LaneCalls|LargeResponses|StreamCalls", "ClientConnection")]
+    [InlineData("SlotWait", "AttemptLoop")]
+    [InlineData("TcpStream|FrameSender|FrameReceiver|StreamTable|TcpLiveness", "TcpConnection")]
+    [InlineData("DatagramReceiver|Poller|LoopInbox", "EndpointLoop")]
+    public void Part_DoesNotKnowItsParent(string parts, string parent) => Assert.Empty(FindUses(Types.Value, parts, parent));
+
+    /// <summary>Partial files would hide the size of a type.</summary>
+    [Fact]
+    public void Type_HasOneFile() => Assert.Empty(FindSplitTypes(Types.Value.Where(static type => type.IsOfCallPath)));
+
+    [Fact]
+    public void Type_CanBeReadAtOnce() =>
+        Assert.Empty(Types.Value.Where(static type => type.CodeLines > MaxCodeLines).Select(static type => type.Name));
+
+    [Theory]
+    [InlineData("Parent? _parent;")]
+    [InlineData("int Size => Parent.Max;")]
+    [InlineData("int Size => Factory.Create().Size;")]
+    [InlineData("void Run() { var parent = Factory.Create(); }")]
+    [InlineData("class Nested(Parent parent);")]
+    public void Use_HoweverWritten_IsReported(string member)
+    {
+        var types = Read(
+            "Sample",
+            ("Part.cs", $"class Part {{ {member} }}"),
+            ("Parent.cs", "class Parent { public const int Max = 1; public int Size; }"),
+            ("Factory.cs", "static class Factory { public static Parent Create() => new(); }"));
+        Assert.Equal(["Part uses Parent"], FindUses([.. types], "Part", "Parent"));
+    }
+
+    [Fact]
+    public void Wall_OfARenamedType_IsReported() =>
+        Assert.Equal(["No type matches Part"], FindUses([.. Read("Sample", ("A.cs", "class Piece;"))], "Part", "Parent"));
+
+    [Fact]
+    public void Type_InTwoFiles_IsReported() =>
+        Assert.Equal(["Part"], FindSplitTypes(Read("Sample", ("A.cs", "partial class Part;"), ("B.cs", "partial class Part;"))));
+
+    private static IEnumerable<Declaration> Read(string project) => Read(project, [.. ProjectSources.Read(project)]);
+
+    private static IEnumerable<Declaration> Read(string project, params (string Path, string Text)[] files) =>
+        from model in ProjectSources.Compile(project, files)
+        from type in model.SyntaxTree.GetRoot().DescendantNodes(static n => n is not TypeDeclarationSyntax).OfType<TypeDeclarationSyntax>()
+        select new Declaration(model, type);
+
+    private static IEnumerable<string> FindSplitTypes(IEnumerable<Declaration> types) => types
+        .Where(static type => type.Model.GetDeclaredSymbol(type.Syntax)!.DeclaringSyntaxReferences.Length > 1)
+        .Select(static type => type.Name)
+        .Distinct();
+
+    /// <param name="users">Patterns of type names, separated by "|". Each must match a type, so that a wall survives a rename.</param>
+    private static IEnumerable<string> FindUses(List<Declaration> types, string users, string forbidden)
+    {
+        var findings = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var pattern in Regex.Split(users, @"\|(?![^(]*\))"))
+        {
+            var matching = types.FindAll(type => Matches(type.Name, pattern));
+            if (matching.Count == 0)
+            {
+                findings.Add($"No type matches {pattern}");
+            }
+
+            findings.UnionWith(
+                from user in matching
+                from use in ProjectSources.FindUses(user.Model, user.Syntax)
+                where Matches(use.Type.Name, forbidden)
+                select $"{user.Name} uses {use.Type.Name}");
+        }
+
+        return findings;
+    }
+
+    private static bool Matches(string name, string pattern) => Regex.IsMatch(name, $"^({pattern})$");
+
+    private sealed record Declaration(SemanticModel Model, TypeDeclarationSyntax Syntax)
+    {
+        public string Name => Syntax.Identifier.Text;
+
+        public bool IsOfCallPath => Regex.IsMatch(Syntax.SyntaxTree.FilePath, "Internal|Transports");
+
+        public int CodeLines => Syntax.DescendantTokens().DistinctBy(static t => t.GetLocation().GetLineSpan().StartLinePosition.Line).Count();
+    }
+}
