@@ -40,7 +40,7 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
     private static bool IsShared(Workload workload, string place)
     {
         // The readers of lanes call these methods, whose buffers belong to one call.
-        if (place.Contains("KeepRequest") || place.Contains("CompleteWith") || place.Contains("ReadLargeResponseAsync"))
+        if (place.Contains("KeepRequest") || place.Contains("CompleteWith") || place.Contains("LargeResponses.ReadAsync"))
         {
             return false;
         }

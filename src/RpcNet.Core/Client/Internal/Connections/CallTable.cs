@@ -16,11 +16,20 @@ internal sealed class CallTable
     private const long Active = 1;
     private const long Taken = 2;
 
-    private readonly Slot[] _slots;
+    private Slot[] _slots = [];
     private long _head;
     private int _used;
 
-    public CallTable(int capacity)
+    /// <summary>The number of slots in use.</summary>
+    public int Used => Volatile.Read(ref _used);
+
+    public bool HasActive => Array.Exists(_slots, static slot => (slot.State & StateMask) == Active);
+
+    /// <summary>The number of slots.</summary>
+    public int Capacity => _slots.Length;
+
+    /// <summary>Creates the slots, once the server has stated its limit. Until then, no call id is found and no slot can be rented.</summary>
+    public void Open(int capacity)
     {
         // Links hold index + 1; 0 marks the end of the list.
         _slots = new Slot[capacity];
@@ -31,14 +40,6 @@ internal sealed class CallTable
 
         _head = 1;
     }
-
-    /// <summary>The number of slots in use.</summary>
-    public int Used => Volatile.Read(ref _used);
-
-    public bool HasActive => Array.Exists(_slots, static slot => (slot.State & StateMask) == Active);
-
-    /// <summary>The number of slots.</summary>
-    public int Capacity => _slots.Length;
 
     /// <summary>Rents a free slot. Returns false when all are in use.</summary>
     public bool TryRent(out int index)

@@ -11,7 +11,10 @@ using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>One connection of a channel: its lanes, calls in flight and control streams.</summary>
+/// <summary>
+/// One connection of a channel. It opens the connection, reads the server's streams, and handles GOAWAY and failure.
+/// <see cref="LaneCalls"/> and <see cref="StreamCalls"/> own the calls. Any thread may use it.
+/// </summary>
 internal sealed partial class ClientConnection : IMeasuredConnection
 {
     private readonly ITransportConnection _transport;
@@ -19,34 +22,31 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly StallMonitor _stalls;
-    private readonly DeadlineMonitor _deadlines;
-    private readonly LaneChoice _laneChoice;
+    private readonly MemoryAccount _memory;
+    private readonly ConnectionStatus _status;
+    private readonly DrainWatch _drain;
+    private readonly LateFrameCounter _lateFrames;
+    private readonly CallTable _table = new();
+    private readonly YieldingCalls _yielding;
+    private readonly ClientLanes _lanes;
+    private readonly LaneRoom _room;
+    private readonly LargeResponses _largeResponses;
+    private readonly LaneCalls _laneCalls;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource<PeerSettings> _peerSettings = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly RoomWaiters _roomWaiters = new();
     private readonly ConcurrentDictionary<Task, byte> _readers = new();
-    private readonly Lock _largeGate = new();
-    private readonly Dictionary<uint, LaneAttempt> _largeResponses = [];
-    private readonly Dictionary<uint, ITransportStream> _responseStreams = [];
-    private CallTable _calls = new(1);
-    private ClientLane[] _lanes = [];
     private ControlStream? _control;
-    private PeerSettings _peer = PeerSettings.Default;
     private Task _accepting = Task.CompletedTask;
     private Task _following = Task.CompletedTask;
-    private volatile string? _goAway;
-    private volatile bool _lost;
     private volatile bool _isServerUnhealthy;
-    private bool _mayHaveYieldingCalls;
-    private RpcFaultException? _failure;
-    private bool _hasTimedOut;
-    private long _lateFrames;
     private long _closeCode = RpcErrorCode.NoError;
-    private int _streamCalls;
-    private int _slotsOnStreams;
-    private TaskCompletionSource? _drained;
+
+    // These need the server's SETTINGS. They exist before any call, but a failure or GOAWAY can come earlier.
+    private AgreedSettings _settings = null!;
+    private StreamCalls _streamCalls = null!;
+    private UnarySender _unarySender = null!;
 
     private ClientConnection(ITransportConnection transport, RpcChannelOptions options, TimeProvider time, ILogger logger)
     {
@@ -55,12 +55,17 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _time = time;
         _logger = logger;
         _stalls = StallMonitor.For(time);
-        _deadlines = new DeadlineMonitor(_stalls, Expire);
+        _memory = new MemoryAccount(options.Memory);
         Silence = new Silence(time, MoveCalls);
-        _laneChoice = new LaneChoice(transport as IMeasuredPath, time);
         Pauses = new PauseTolerance(transport, options.PauseTimeout, time);
-        Ended = _ended.Token;
-        Memory = new MemoryAccount(options.Memory);
+        _status = new ConnectionStatus(options.EndPoint, Silence, _ended.Token);
+        _drain = new DrainWatch(IsDrained);
+        _lateFrames = new LateFrameCounter(logger);
+        _yielding = new YieldingCalls(_table, Recall);
+        _lanes = new ClientLanes(transport, time);
+        _room = new LaneRoom(_table, _status, _drain);
+        _largeResponses = new LargeResponses(_table, _memory, _drain, _lateFrames, time);
+        _laneCalls = new LaneCalls(_table, _room, _largeResponses, _yielding, _status, _drain, _lateFrames, _stalls);
     }
 
     public ITransportConnection Transport => _transport;
@@ -69,64 +74,46 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     public Silence Silence { get; }
 
-    public MemoryAccount Memory { get; }
+    public PeerSettings Peer => _settings.Peer;
 
-    public RpcLimits Limits => _options.Limits;
+    /// <inheritdoc cref="ConnectionStatus.Ended"/>
+    public CancellationToken Ended => _status.Ended;
 
-    public PeerSettings Peer => _peer;
+    /// <inheritdoc cref="ConnectionStatus.IsUsable"/>
+    public bool IsUsable => _status.IsUsable;
 
-    /// <summary>Runs the completions of calls and their continuations.</summary>
-    public DispatchQueue Dispatch { get; } = new();
+    /// <inheritdoc cref="ConnectionStatus.IsReady"/>
+    public bool IsReady => _status.IsReady;
 
-    /// <summary>Cancelled when the connection has ended.</summary>
-    public CancellationToken Ended { get; }
+    /// <inheritdoc cref="ConnectionStatus.HasCrashed"/>
+    public bool HasCrashed => _status.HasCrashed;
 
-    /// <summary>Whether new calls may start on this connection, now or after a silence.</summary>
-    public bool IsUsable => _goAway is null && !_lost && Volatile.Read(ref _failure) is null;
+    /// <inheritdoc cref="ConnectionStatus.GoAwayReason"/>
+    public string? GoAwayReason => _status.GoAwayReason;
 
-    /// <summary>Whether new calls may start now.</summary>
-    public bool IsReady => IsUsable && Silence.Changed is null;
-
-    public RequestExtension Extension { get; private set; } = null!;
-
-    public OpenStreams Streams { get; } = new();
-
-    public ServerParameters Parameters { get; } = new();
-
-    /// <summary>The server's reason for GOAWAY, or null.</summary>
-    public string? GoAwayReason => _goAway;
+    /// <inheritdoc cref="LaneRoom.CallsInFlight"/>
+    public int CallsInFlight => _room.CallsInFlight;
 
     /// <summary>Calls in flight, including those on their own streams.</summary>
-    public int AllCallsInFlight => CallsInFlight + Volatile.Read(ref _streamCalls);
+    public int AllCallsInFlight => CallsInFlight + _streamCalls.Count;
+
+    /// <inheritdoc cref="AgreedSettings.CallCapacity"/>
+    public int CallCapacity => _settings.CallCapacity;
 
     int IMeasuredConnection.Calls => AllCallsInFlight;
 
     TransportPath IMeasuredConnection.Path => _transport.Path;
 
-    /// <summary>The limit for calls on lanes, and also for calls on their own streams.</summary>
-    public int CallCapacity => _calls.Capacity;
-
-    public int Lanes => _lanes.Length;
+    public int Lanes => _lanes.Count;
 
     /// <summary>Bytes of requests that are queued in the lanes.</summary>
-    public long QueuedBytes => _lanes.Sum(static l => (long)l.Writer.QueuedBytes);
-
-    /// <summary>Calls on lanes whose terminal frame hasn't arrived yet.</summary>
-    public int CallsInFlight => Math.Max(0, _calls.Used - Volatile.Read(ref _slotsOnStreams));
-
-    /// <summary>The largest payload that is sent on a lane.</summary>
-    public int MaxInlineBytes { get; private set; }
-
-    /// <summary>The largest message that the server accepts.</summary>
-    public MessageLimit MessageLimit { get; private set; }
-
-    public PayloadCompression Compression { get; private set; } = PayloadCompression.None;
+    public long QueuedBytes => _lanes.QueuedBytes;
 
     /// <summary>Frames received for calls that had already ended.</summary>
-    public long LateFrames => Interlocked.Read(ref _lateFrames);
+    public long LateFrames => _lateFrames.Count;
 
     /// <summary>The memory used by the lanes' queues.</summary>
-    public long LaneBufferBytes => _lanes.Sum(static l => (long)l.Writer.BufferBytes);
+    public long LaneBufferBytes => _lanes.BufferBytes;
 
     /// <summary>Called once when the connection accepts no more calls: it has ended, or the server sent GOAWAY.</summary>
     public Action<ClientConnection>? Retired { get; set; }
@@ -164,6 +151,30 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
     }
 
+    /// <inheritdoc cref="UnarySender.TryStart"/>
+    public bool TryStart<TRequest, TResponse>(
+        RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, TimeSpan? timeout,
+        CancellationToken cancellationToken, out ValueTask<TResponse> response, out bool tookSlot) =>
+        _unarySender.TryStart(method, request, setup, timeout, cancellationToken, out response, out tookSlot);
+
+    /// <inheritdoc cref="UnarySender.WaitForCapacityAsync"/>
+    public ValueTask WaitForCapacityAsync(CancellationToken cancellationToken) => _unarySender.WaitForCapacityAsync(cancellationToken);
+
+    /// <inheritdoc cref="LaneRoom.WakeNextWaiter"/>
+    public void WakeNextWaiter() => _room.WakeNextWaiter();
+
+    /// <inheritdoc cref="StreamCalls.OpenAsync"/>
+    public ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
+        _streamCalls.OpenAsync(method, setup, cancellationToken);
+
+    /// <summary>Ends the calls that a filter chooses with Unavailable, and cancels them at the server. The connection stays open.</summary>
+    public void Recall(Func<ICallOwner, bool> filter, string message)
+    {
+        _laneCalls.Recall(filter, message);
+        _streamCalls.Recall(filter, message);
+        _drain.OnCallEnded();
+    }
+
     /// <summary>Closes the connection. Calls in flight fail with <paramref name="message"/>.</summary>
     public async ValueTask CloseAsync(string message)
     {
@@ -175,124 +186,48 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         await _accepting.ConfigureAwait(false);
         await _following.ConfigureAwait(false);
         await Task.WhenAll(_readers.Keys).ConfigureAwait(false);
-        foreach (var lane in _lanes)
-        {
-            await lane.DisposeAsync().ConfigureAwait(false);
-        }
-
+        await _lanes.DisposeAsync().ConfigureAwait(false);
         if (_control is not null)
         {
             await _control.DisposeAsync().ConfigureAwait(false);
         }
 
-        _deadlines.Dispose();
+        _laneCalls.Dispose();
         await _transport.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops accepting calls because there's a better connection, as if the server had sent GOAWAY.</summary>
     public void StandDown()
     {
-        _goAway = "another connection has replaced this one";
+        _status.GoAway("another connection has replaced this one");
         Retire();
     }
 
     /// <summary>Waits until all calls have ended or the connection is lost. Call it after the connection stopped accepting calls.</summary>
-    public Task WaitUntilDrainedAsync(CancellationToken cancellationToken)
-    {
-        Interlocked.CompareExchange(ref _drained, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
-        OnCallEnded();
-        return _drained.Task.WaitAsync(cancellationToken);
-    }
+    public Task WaitUntilDrainedAsync(CancellationToken cancellationToken) => _drain.WaitAsync(cancellationToken);
 
     /// <summary>Whether a caller still waits. An abandoned call keeps its slot until the server confirms its end.</summary>
-    public bool HasWaitingCalls()
-    {
-        lock (_largeGate)
-        {
-            return _largeResponses.Count > 0 || Volatile.Read(ref _streamCalls) > 0 || _calls.HasActive;
-        }
-    }
+    public bool HasWaitingCalls() => _streamCalls.Count > 0 || _largeResponses.HasWaitingCalls();
 
-    /// <summary>Counts a call on its own stream. Returns false when no new calls may start.</summary>
-    public bool TryEnterStreamCall()
-    {
-        Interlocked.Increment(ref _streamCalls);
-        MakeRoom();
-        if (IsReady)
-        {
-            return true;
-        }
+    // No more terminal frames arrive on a lost connection, so its slots never become free.
+    private bool IsDrained() => _status.Failure is not null || (_table.Used == 0 && _streamCalls.Count == 0 && _largeResponses.IsEmpty);
 
-        ExitStreamCall();
-        return false;
-    }
-
-    public void ExitStreamCall()
-    {
-        Interlocked.Decrement(ref _streamCalls);
-        OnCallEnded();
-    }
-
-    private void OnCallEnded()
-    {
-        if (Volatile.Read(ref _drained) is not { } drained)
-        {
-            return;
-        }
-
-        // No more terminal frames arrive on a lost connection, so its slots never become free.
-        if (Volatile.Read(ref _failure) is not null)
-        {
-            drained.TrySetResult();
-            return;
-        }
-
-        if (_calls.Used > 0 || Volatile.Read(ref _streamCalls) > 0)
-        {
-            return;
-        }
-
-        lock (_largeGate)
-        {
-            if (_largeResponses.Count > 0)
-            {
-                return;
-            }
-        }
-
-        drained.TrySetResult();
-    }
+    private void FailTransport(Exception error) => Fail(Faults.Unavailable(_status.DescribeLoss(error), mayHaveExecuted: true, error));
 
     /// <summary>Ends the connection and fails all of its calls.</summary>
     private void Fail(RpcFaultException failure)
     {
-        if (Interlocked.CompareExchange(ref _failure, failure, null) is not null)
+        if (!_status.TryFail(failure))
         {
             return;
         }
 
         // First stop sending, so that requests that are unsent now are certain not to run.
-        foreach (var lane in _lanes)
-        {
-            lane.Writer.Abort(failure);
-        }
-
+        _lanes.Abort(failure);
         Silence.Close();
-        Memory.Dispose();
+        _memory.Dispose();
         _peerSettings.TrySetException(failure);
-        _calls.TakeAll(call => CompleteFailed(call, failure));
-        List<LaneAttempt> large;
-        lock (_largeGate)
-        {
-            large = [.. _largeResponses.Values];
-            _largeResponses.Clear();
-        }
-
-        foreach (var call in large)
-        {
-            CompleteFailed(call, failure);
-        }
-
+        _laneCalls.FailAll(failure);
         Retire();
         try
         {
@@ -308,17 +243,39 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private void Retire()
     {
         WakeAllWaiters();
-        OnCallEnded();
+        _drain.OnCallEnded();
         Retired?.Invoke(this);
         Silence.Wake();
     }
 
-    public IRpcSerializer SerializerOf(RpcMethod method) => _options.SerializerOf(method);
+    private void WakeAllWaiters()
+    {
+        _streamCalls?.Interrupt();
+        _room.WakeAllWaiters();
+    }
+
+    private void OnPeerChanged(PeerState state)
+    {
+        Silence.Set(state);
+        if (!IsReady)
+        {
+            WakeAllWaiters();
+        }
+    }
+
+    private void MoveCalls()
+    {
+        if (Silence.IsSilent)
+        {
+            WakeAllWaiters();
+            Recall(static call => call.CanMove(), $"The server at {_options.EndPoint} has stopped answering.");
+        }
+    }
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _accepting = AcceptStreamsAsync();
-        var settings = PeerSettings.From(Limits, _options.Compression) with
+        var settings = PeerSettings.From(_options.Limits, _options.Compression) with
         {
             HostId = _options.HostId,
             Member = MemberHashes.Of(_options.Host?.ClusterName, nodeId: null),
@@ -327,25 +284,19 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             Clock = new WireClock(_stalls).Now,
         };
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
-        _peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        Extension = new RequestExtension(_peer, _options, _stalls);
-        Parameters.ReadsArgumentForms = _peer.ReadsArgumentForms;
-        await Pauses.AttachAsync(_peer.Pauses, cancellationToken).ConfigureAwait(false);
-        _calls = new CallTable(Math.Clamp(Math.Min(Limits.CallsPerConnection, _peer.MaxCallsPerConnection), 1, 65_536));
-        MaxInlineBytes = Math.Min(Limits.InlinePayloadBytes, _peer.MaxInlinePayloadBytes);
-        MessageLimit = new MessageLimit(_peer.MaxMessageBytes, OfServer: true);
-        Compression = PayloadCompression.Negotiate(_options.Compression, _peer, _logger);
-        var lanes = new ClientLane[Math.Clamp(Limits.Lanes, 1, _peer.MaxLanes)];
-        for (var i = 0; i < lanes.Length; i++)
-        {
-            lanes[i] = await ClientLane.OpenAsync(_transport, i, Limits.LaneQueueBytes, Memory, FailTransport, cancellationToken)
-                .ConfigureAwait(false);
-        }
-
-        _lanes = lanes;
+        var peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Pauses.AttachAsync(peer.Pauses, cancellationToken).ConfigureAwait(false);
+        _settings = new AgreedSettings(_options, peer, _logger);
+        _table.Open(_settings.CallCapacity);
+        await _lanes.OpenAsync(_settings.Lanes, _options.Limits.LaneQueueBytes, _memory, FailTransport, cancellationToken)
+            .ConfigureAwait(false);
+        var requests = new RequestWriter(_settings, _options, _stalls);
+        var responses = new ResponseReader(_settings, _options, _memory);
+        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, requests, responses);
+        _unarySender = new UnarySender(_lanes, _room, _laneCalls, _streamCalls, _yielding, _settings, requests, responses);
         _following = PeerStatus.FollowAsync(PeerStatus.HopsOf(_transport), OnPeerChanged, Ended);
         ConnectionMetrics.Client.Add(this);
-        if (_failure is { } failure)
+        if (_status.Failure is { } failure)
         {
             throw failure;
         }
@@ -388,20 +339,20 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                     throw new RpcProtocolException("The server opened a bidirectional stream; only clients do.");
                 }
 
-                using var reader = new FrameReader(stream, Limits.MetadataBytes, PeerSettings.MaxBytes) { Memory = Memory };
+                using var reader = new FrameReader(stream, _options.Limits.MetadataBytes, PeerSettings.MaxBytes) { Memory = _memory };
                 switch (await ReadTypeAsync(reader).ConfigureAwait(false))
                 {
                     case StreamType.Control:
                         await ReadControlAsync(reader).ConfigureAwait(false);
                         break;
                     case StreamType.Lane:
-                        reader.MaxPayloadBytes = Limits.InlinePayloadBytes;
+                        reader.MaxPayloadBytes = _options.Limits.InlinePayloadBytes;
                         await reader.ReadVarIntAsync(CancellationToken.None).ConfigureAwait(false);
                         await ReadLaneAsync(reader).ConfigureAwait(false);
                         break;
                     case StreamType.LargeResponse:
-                        reader.MaxPayloadBytes = Limits.MessageBytes;
-                        await ReadLargeResponseAsync(stream, reader).ConfigureAwait(false);
+                        reader.MaxPayloadBytes = _options.Limits.MessageBytes;
+                        await _largeResponses.ReadAsync(stream, reader).ConfigureAwait(false);
                         break;
                     default:
                         stream.AbortRead(RpcErrorCode.NoError);
@@ -454,7 +405,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                 case FrameType.Settings:
                     var settings = PeerSettings.Read(frame.Payload);
                     _isServerUnhealthy = settings.IsUnhealthy;
-                    if (!_peerSettings.TrySetResult(settings) && _failure is null)
+                    if (!_peerSettings.TrySetResult(settings) && _status.Failure is null)
                     {
                         throw new RpcProtocolException("The server sent SETTINGS twice.");
                     }
@@ -467,9 +418,10 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                     _isServerUnhealthy = PeerSettings.Read(frame.Payload).IsUnhealthy;
                     HealthChanged?.Invoke();
                     break;
-                case FrameType.GoAway when _goAway is null:
-                    _goAway = Encoding.UTF8.GetString(frame.Payload.Span);
-                    LogGoAway(_logger, _options.EndPoint.ToString()!, _goAway);
+                case FrameType.GoAway when GoAwayReason is null:
+                    var reason = Encoding.UTF8.GetString(frame.Payload.Span);
+                    _status.GoAway(reason);
+                    LogGoAway(_logger, _options.EndPoint.ToString()!, reason);
                     Retire();
                     break;
             }
@@ -488,7 +440,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
                 var receivedAt = _time.GetTimestamp();
                 while (reader.TryRead(out var frame))
                 {
-                    OnLaneFrame(frame, receivedAt);
+                    _laneCalls.OnFrame(frame, receivedAt);
                 }
             }
             while (await reader.FillAsync(CancellationToken.None).ConfigureAwait(false));

@@ -10,6 +10,8 @@ internal abstract class LaneAttempt : IQueuedWork
     /// <summary>The largest buffer that a pooled call keeps. Larger responses use rented memory.</summary>
     private const int KeptBytes = 1024;
 
+    private LaneCalls _calls = null!;
+    private CancellationToken _cancellationToken;
     private byte[] _buffer = [];
     private int _start;
     private int _extensionLength;
@@ -33,13 +35,11 @@ internal abstract class LaneAttempt : IQueuedWork
 
     public ReceivedMetadata? Received => Setup.Received;
 
-    public DispatchQueue Queue => Connection.Dispatch;
+    public DispatchQueue Queue => _calls.Dispatch;
 
-    protected ClientConnection Connection { get; private set; } = null!;
+    protected ResponseReader Responses { get; private set; } = null!;
 
     protected CallSetup Setup { get; private set; }
-
-    protected CancellationToken CancellationToken { get; private set; }
 
     /// <summary>Set before completion when the call didn't end with a response from the server.</summary>
     protected Exception? Error { get; private set; }
@@ -53,13 +53,14 @@ internal abstract class LaneAttempt : IQueuedWork
     private long Generation { get; set; }
 
     public void Attach(
-        ClientConnection connection, ClientLane lane, in CallSetup setup, long deadline, CancellationToken cancellationToken)
+        LaneCalls calls, ResponseReader responses, ClientLane lane, in CallSetup setup, CancellationToken cancellationToken)
     {
-        Deadline = deadline;
-        Connection = connection;
+        Deadline = setup.Deadline.On(calls.Time);
+        _calls = calls;
+        Responses = responses;
         Lane = lane;
         Setup = setup;
-        CancellationToken = cancellationToken;
+        _cancellationToken = cancellationToken;
         Ticket = FrameTicket.None;
     }
 
@@ -72,9 +73,9 @@ internal abstract class LaneAttempt : IQueuedWork
     /// <summary>Registers for the caller's cancellation. Called after the request has been queued.</summary>
     public void RegisterCancellation()
     {
-        if (CancellationToken.CanBeCanceled)
+        if (_cancellationToken.CanBeCanceled)
         {
-            _registration = CancellationToken.UnsafeRegister(static state => ((LaneAttempt)state!).Cancel(), this);
+            _registration = _cancellationToken.UnsafeRegister(static state => ((LaneAttempt)state!).Cancel(), this);
         }
     }
 
@@ -97,7 +98,7 @@ internal abstract class LaneAttempt : IQueuedWork
         var size = _extensionLength + _payloadLength;
         if (ownReader is not null && size > KeptBytes)
         {
-            _buffer = ownReader.Detach(Connection.Memory, out var end);
+            _buffer = ownReader.Detach(Responses.Memory, out var end);
             _start = end - size;
             Queue.Enqueue(this);
             return;
@@ -109,7 +110,7 @@ internal abstract class LaneAttempt : IQueuedWork
             {
                 _buffer = size <= KeptBytes
                     ? new byte[Math.Max(128, BitOperations.RoundUpToPowerOf2((uint)size))]
-                    : Connection.Memory.Rent(size);
+                    : Responses.Memory.Rent(size);
             }
         }
         catch (OutOfMemoryException e)
@@ -139,14 +140,15 @@ internal abstract class LaneAttempt : IQueuedWork
         _registration = default;
         if (_buffer.Length > KeptBytes)
         {
-            Connection.Memory.Return(_buffer);
+            Responses.Memory.Return(_buffer);
             _buffer = [];
         }
 
-        Connection = null!;
+        _calls = null!;
+        Responses = null!;
         Lane = null!;
         Setup = default;
-        CancellationToken = default;
+        _cancellationToken = default;
         Error = null;
         Header = default;
         _start = 0;
@@ -154,12 +156,5 @@ internal abstract class LaneAttempt : IQueuedWork
         _payloadLength = 0;
     }
 
-    private void Cancel()
-    {
-        if (Connection.TryTake(this, CallId, Generation))
-        {
-            Connection.Withdraw(this, CancelReason.Cancelled);
-            CompleteWith(new OperationCanceledException(CancellationToken));
-        }
-    }
+    private void Cancel() => _calls.Cancel(this, Generation, _cancellationToken);
 }

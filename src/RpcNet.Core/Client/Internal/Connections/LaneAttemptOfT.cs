@@ -70,7 +70,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
             ReadExtension();
         }
 
-        return ResponseReader.ReadMessage(_method.Response, Connection, Header.Flags, Payload, _method);
+        return Responses.ReadMessage(_method.Response, Header.Flags, Payload, _method);
     }
 
     /// <summary>Delivers the server's metadata, and throws if the frame is a fault.</summary>
@@ -80,7 +80,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
         Setup.Deliver(extension);
         if (Header.Type != FrameType.Response)
         {
-            throw DeclaredErrors.Restore(_method, Faults.ToException(Header, extension), Connection.SerializerOf(_method));
+            throw Responses.ReadFault(_method, Header, extension);
         }
     }
 

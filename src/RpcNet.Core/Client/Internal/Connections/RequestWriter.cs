@@ -1,58 +1,99 @@
 using RpcNet.Framing;
+using RpcNet.Memory;
 using RpcNet.Queues;
+using RpcNet.Threading;
+using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Writes the payload of a request.</summary>
-internal static class RequestWriter
+/// <summary>
+/// Writes requests and their items in the form that a connection's server reads, and owns what probes have shown about that form.
+/// Any thread may use it.
+/// </summary>
+internal sealed class RequestWriter(AgreedSettings settings, RpcChannelOptions options, StallMonitor stalls)
 {
     /// <summary>Above this size, sending a request in vain costs more than the round trip for asking.</summary>
     private const int MaxUninvitedBytes = 64 * 1024;
 
+    public ServerParameters Parameters { get; } = new(settings.Peer.ReadsArgumentForms);
+
+    public RequestExtension Extension { get; } = new(settings.Peer, options, stalls);
+
+    public IRpcSerializer SerializerOf(RpcMethod method) => options.SerializerOf(method);
+
+    public StreamFrameWriter CreateFrameWriter(ITransportStream stream, CallMemory? memory) => new(stream, settings.Compression, memory);
+
     /// <summary>Appends a call's arguments, in the form that the server reads.</summary>
     /// <inheritdoc cref="PayloadCompression.Write"/>
-    public static (int Length, FrameFlags Flags) Write<T>(
-        ClientConnection connection, RpcMethod method, RpcMarshaller<T> marshaller, in T request,
-        in CallSetup setup, PooledBufferWriter buffer, int maxBytes)
+    public (int Length, FrameFlags Flags) Write<T>(
+        RpcMethod method, RpcMarshaller<T> marshaller, in T request, in CallSetup setup, PooledBufferWriter buffer, int maxBytes)
     {
         if (setup.Slot is { Mode: SlotMode.Ask })
         {
             return default;
         }
 
-        var fitted = connection.Parameters.Fit(method, marshaller);
-        var serializer = connection.SerializerOf(method);
+        var fitted = Parameters.Fit(method, marshaller);
+        var serializer = SerializerOf(method);
         if (setup.Arguments is not MessageSnapshot<T> snapshot)
         {
-            return connection.Compression.Write(fitted, serializer, buffer, request, maxBytes);
+            return settings.Compression.Write(fitted, serializer, buffer, request, maxBytes);
         }
 
-        return snapshot.TryAppend(fitted, serializer, connection.Compression, buffer, maxBytes, out var written)
+        return snapshot.TryAppend(fitted, serializer, settings.Compression, buffer, maxBytes, out var written)
             ? written
-            : connection.Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
+            : settings.Compression.Write(fitted, serializer, buffer, snapshot.Copy, maxBytes);
     }
 
+    /// <summary>Serializes the arguments of a call that has its own stream.</summary>
+    /// <exception cref="RpcFaultException">The arguments can't be serialized, or are too large for the server.</exception>
+    public SerializedMessage Serialize<T>(RpcMethod method, RpcMarshaller<T> marshaller, T request, in CallSetup setup, PooledBufferWriter buffer)
+    {
+        try
+        {
+            var (length, flags) = Write(method, marshaller, request, setup, buffer, settings.MessageLimit.Bytes);
+            settings.MessageLimit.Check(length);
+            return new SerializedMessage(buffer, 0, flags);
+        }
+        catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
+        {
+            throw Faults.RequestFailure(method, e);
+        }
+    }
+
+    /// <summary>Sends the input of a streaming call until it ends.</summary>
+    public Task WriteItemsAsync<T>(
+        StreamFrameWriter writer, RpcMethod method, RpcMarshaller<T> marshaller, IAsyncEnumerable<T> input, CancellationToken token) =>
+        writer.WriteItemsAsync(input, marshaller, SerializerOf(method), settings.MessageLimit, abandonSource: true, token);
+
+    /// <summary>Whether a call's input waits until the server has accepted the call.</summary>
+    public bool AwaitsAcceptance(RpcMethod method, ICallOwner owner) =>
+        settings.Peer.SendsAccepted && (owner.SurvivesRefusal || settings.Peer.Slots?.Limits(method) == true);
+
+    /// <summary>Whether the request is serialized already, and would fit a lane.</summary>
+    public bool IsSmall(SerializedMessage? request) => request?.Payload.Length <= settings.MaxInlineBytes;
+
     /// <summary>Whether the request is sure to need a stream.</summary>
-    public static bool IsLarge(ClientConnection connection, in CallSetup setup) =>
-        setup.Arguments?.Bytes > connection.MaxInlineBytes && setup.Slot is not { Mode: SlotMode.Ask };
+    public bool IsLarge(in CallSetup setup) =>
+        setup.Arguments?.Bytes > settings.MaxInlineBytes && setup.Slot is not { Mode: SlotMode.Ask };
 
     /// <summary>Returns the bytes that a large call already has, so that it doesn't hold them twice; null if they don't fit.</summary>
-    public static SerializedMessage? TryBorrow<T>(ClientConnection connection, RpcMethod method, RpcMarshaller<T> marshaller, in CallSetup setup)
+    public SerializedMessage? TryBorrow<T>(RpcMethod method, RpcMarshaller<T> marshaller, in CallSetup setup)
     {
-        if (!IsLarge(connection, setup) || setup.Arguments is not MessageSnapshot<T> snapshot)
+        if (!IsLarge(setup) || setup.Arguments is not MessageSnapshot<T> snapshot)
         {
             return null;
         }
 
-        var fitted = connection.Parameters.Fit(method, marshaller);
-        return snapshot.TryLend(fitted, connection.SerializerOf(method), connection.Compression, connection.MessageLimit.Bytes);
+        var fitted = Parameters.Fit(method, marshaller);
+        return snapshot.TryLend(fitted, SerializerOf(method), settings.Compression, settings.MessageLimit.Bytes);
     }
 
     /// <exception cref="RpcFaultException">The call must ask for a slot before it sends this many bytes.</exception>
-    public static void ThrowIfUninvited(ClientConnection connection, RpcMethod method, in CallSetup setup, int bytes)
+    public void ThrowIfUninvited(RpcMethod method, in CallSetup setup, int bytes)
     {
         var isUninvited = setup.Slot is null or { OnlyAsks: false, IsInvited: false };
-        if (bytes > MaxUninvitedBytes && isUninvited && connection.Peer.Slots?.Limits(method) == true)
+        if (bytes > MaxUninvitedBytes && isUninvited && settings.Peer.Slots?.Limits(method) == true)
         {
             throw SlotTickets.CreateFault("The call asks for a slot before it's sent.", new SlotTicket(SlotTickets.AskFirst));
         }

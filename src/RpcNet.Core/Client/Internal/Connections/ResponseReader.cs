@@ -4,9 +4,15 @@ using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
-/// <summary>Reads the parts of a response that all kinds of calls have.</summary>
-internal static class ResponseReader
+/// <summary>Reads the parts of a response that all kinds of calls have, within the client's limits. Immutable, so any thread may use it.</summary>
+internal sealed class ResponseReader(AgreedSettings settings, RpcChannelOptions options, MemoryAccount memory)
 {
+    /// <summary>The account that the buffers of responses count against.</summary>
+    public MemoryAccount Memory => memory;
+
+    public FrameReader CreateFrameReader(ITransportStream stream, CallMemory callMemory) =>
+        new(stream, options.Limits.MetadataBytes, options.Limits.MessageBytes) { Memory = callMemory };
+
     /// <exception cref="RpcFaultException">Internal; the server's extension can't be read.</exception>
     public static FrameExtension ReadExtension(ReadOnlyMemory<byte> extension)
     {
@@ -20,15 +26,18 @@ internal static class ResponseReader
         }
     }
 
+    /// <summary>Returns what the caller gets for a FAULT.</summary>
+    public RpcFaultException ReadFault(RpcMethod method, in FrameHeader header, in FrameExtension extension) =>
+        DeclaredErrors.Restore(method, Faults.ToException(header, extension), options.SerializerOf(method));
+
     /// <summary>Reads an item of a stream. Its objects count instead of its frame, which is invalid afterwards.</summary>
     /// <inheritdoc cref="ReadMessage"/>
-    public static T ReadItem<T>(
-        RpcMarshaller<T> marshaller, ClientConnection connection, FrameReader reader, in Frame frame, RpcMethod method, ref long itemBytes)
+    public T ReadItem<T>(RpcMarshaller<T> marshaller, FrameReader reader, in Frame frame, RpcMethod method, ref long itemBytes)
     {
         var size = new ObjectSize(frame.Payload.Length, frame.Header.Flags.HasFlag(FrameFlags.Compressed));
-        var item = ReadMessage(marshaller, connection, frame.Header.Flags, frame.Payload, method);
+        var item = ReadMessage(marshaller, frame.Header.Flags, frame.Payload, method);
         reader.Memory!.Set(ref itemBytes, size.Of(item));
-        if (itemBytes > 0 && PayloadCompression.CopiesPayload(marshaller, connection.SerializerOf(method)))
+        if (itemBytes > 0 && PayloadCompression.CopiesPayload(marshaller, options.SerializerOf(method)))
         {
             reader.Trim();
         }
@@ -39,12 +48,11 @@ internal static class ResponseReader
     /// <exception cref="RpcFaultException">
     /// Internal: the server's response can't be read. ResourceExhausted: it decompresses to more than this side allows, or memory runs out.
     /// </exception>
-    public static T ReadMessage<T>(
-        RpcMarshaller<T> marshaller, ClientConnection connection, FrameFlags flags, ReadOnlyMemory<byte> payload, RpcMethod method)
+    public T ReadMessage<T>(RpcMarshaller<T> marshaller, FrameFlags flags, ReadOnlyMemory<byte> payload, RpcMethod method)
     {
         try
         {
-            return connection.Compression.Read(marshaller, connection.SerializerOf(method), payload, flags, connection.Limits.MessageBytes);
+            return settings.Compression.Read(marshaller, options.SerializerOf(method), payload, flags, options.Limits.MessageBytes);
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {

@@ -7,7 +7,8 @@ namespace RpcNet.Client.Internal;
 /// Fits a call's arguments to the server of a connection. A current server is told their form. One of 0.1 or 0.2 reads only the form of its
 /// own contract, which its answer to <see cref="Probe"/> shows: design/decisions/0031-requests-state-the-form-of-their-arguments.md.
 /// </summary>
-internal sealed class ServerParameters
+/// <param name="readsArgumentForms">From the server's SETTINGS.</param>
+internal sealed class ServerParameters(bool readsArgumentForms)
 {
     private const int Several = 2;
 
@@ -16,15 +17,12 @@ internal sealed class ServerParameters
     /// <summary>An empty list, then a byte that MessagePack never uses. No contract can read it, so no filter or handler runs.</summary>
     public static ReadOnlyMemory<byte> Probe { get; } = new byte[] { 0x90, 0xc1 };
 
-    /// <summary>Set from the server's SETTINGS, before the first call.</summary>
-    public bool ReadsArgumentForms { get; set; }
-
     public bool NeedsProbe(RpcMethod method) =>
-        !ReadsArgumentForms
+        !readsArgumentForms
         && method.ArgumentForm is ArgumentForm.OptionalValue or ArgumentForm.OptionalList or ArgumentForm.ListWithOneRequired
         && _counts?.ContainsKey(method.FullName) != true;
 
-    public FrameFlags FlagsOf(RpcMethod method) => ReadsArgumentForms ? method.ArgumentForm.ToFlags() : FrameFlags.None;
+    public FrameFlags FlagsOf(RpcMethod method) => readsArgumentForms ? method.ArgumentForm.ToFlags() : FrameFlags.None;
 
     public RpcMarshaller<T> Fit<T>(RpcMethod method, RpcMarshaller<T> request) =>
         _counts is { } counts && counts.TryGetValue(method.FullName, out var count) ? request.ForServer(count) : request;

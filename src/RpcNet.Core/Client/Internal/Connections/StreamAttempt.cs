@@ -9,7 +9,10 @@ namespace RpcNet.Client.Internal;
 /// <summary>An attempt on its own stream: of every streaming call, and of unary calls that are large or avoid the lanes.</summary>
 internal sealed class StreamAttempt : IAsyncDisposable
 {
-    private readonly ClientConnection _connection;
+    private readonly StreamCalls _calls;
+    private readonly ConnectionStatus _status;
+    private readonly RequestWriter _requests;
+    private readonly ResponseReader _responses;
     private readonly ITransportStream _stream;
     private readonly StreamFrameWriter _writer;
     private readonly FrameReader _reader;
@@ -28,22 +31,24 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private bool _completed;
     private bool _disposed;
 
-    private StreamAttempt(
-        ClientConnection connection, ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime)
+    public StreamAttempt(
+        StreamCalls calls, ConnectionStatus status, RequestWriter requests, ResponseReader responses,
+        ITransportStream stream, RpcMethod method, CallSetup setup, DeadlineScope lifetime)
     {
-        _connection = connection;
+        _calls = calls;
+        _status = status;
+        _requests = requests;
+        _responses = responses;
         _stream = stream;
         _method = method;
         _setup = setup;
         _lifetime = lifetime;
-        _memory = new CallMemory().Open(connection.Memory);
+        _memory = new CallMemory().Open(responses.Memory);
 
         // What the application sends is its own affair.
-        _writer = new StreamFrameWriter(stream, connection.Compression, setup.IsForwarded ? _memory : null);
-        _reader = new FrameReader(stream, connection.Limits.MetadataBytes, connection.Limits.MessageBytes) { Memory = _memory };
-        _onConnectionEnded = lifetime.EndWith(connection.Ended);
-        connection.Streams.Add(this);
-        connection.OnStarted(setup);
+        _writer = requests.CreateFrameWriter(stream, setup.IsForwarded ? _memory : null);
+        _reader = responses.CreateFrameReader(stream, _memory);
+        _onConnectionEnded = lifetime.EndWith(status.Ended);
     }
 
     public ICallOwner Owner => _setup.Owner;
@@ -51,17 +56,9 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>The room that a forwarded or built-in call takes until it ends.</summary>
     public IDisposable? Place { get; set; }
 
-    public static ValueTask<StreamAttempt> OpenAsync(
-        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
-        connection.Parameters.NeedsProbe(method)
-            ? ProbeAndOpenAsync(connection, method, setup, cancellationToken)
-            : OpenStreamAsync(connection, method, setup, cancellationToken);
-
-    private static async ValueTask<StreamAttempt> ProbeAndOpenAsync(
-        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    /// <summary>Sends <see cref="ServerParameters.Probe"/> and ends the attempt. Returns the fault that it got, or null.</summary>
+    public static async ValueTask<RpcFaultException?> ProbeAsync(StreamAttempt probe)
     {
-        RpcFaultException? answer = null;
-        var probe = await OpenStreamAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
         await using (probe.ConfigureAwait(false))
         {
             try
@@ -72,62 +69,22 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 await probe.WriteRequestAsync(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput)
                     .ConfigureAwait(false);
                 await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
+                return null;
             }
             catch (Exception e) when (e is OutOfMemoryException || e.InnerException?.IsOutOfMemory() == true)
             {
-                throw Faults.RequestFailure(method, e);
+                throw Faults.RequestFailure(probe._method, e);
             }
             catch (RpcFaultException fault)
             {
-                answer = fault;
+                return fault;
             }
-        }
-
-        connection.Parameters.Learn(method, answer);
-        return await OpenStreamAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
-    }
-
-    private static async ValueTask<StreamAttempt> OpenStreamAsync(
-        ClientConnection connection, RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
-    {
-        var interrupted = connection.Streams.Interrupted;
-        if (!connection.TryEnterStreamCall())
-        {
-            throw connection.CreateLostFault(error: null, mayHaveExecuted: false);
-        }
-
-        var lifetime = new DeadlineScope(method, setup.Deadline, cancellationToken);
-        Task<ITransportStream>? opening = null;
-        try
-        {
-            lifetime.ThrowIfEnded(mayHaveExecuted: false);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
-            opening = connection.Transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
-            using var warning = opening.IsCompleted ? null : setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
-            return new StreamAttempt(connection, await lifetime.Limit(opening).ConfigureAwait(false), method, setup, lifetime);
-        }
-        catch (Exception e)
-        {
-            _ = opening?.ContinueWith(
-                static late => late.Exception is null ? late.Result.DisposeAsync().AsTask() : Task.CompletedTask,
-                CancellationToken.None, TaskContinuationOptions.NotOnCanceled, TaskScheduler.Default);
-            lifetime.Dispose();
-            connection.ExitStreamCall();
-            lifetime.ThrowIfEnded(mayHaveExecuted: false);
-            if (e is OutOfMemoryException)
-            {
-                throw Faults.RequestFailure(method, e);
-            }
-
-            throw e is OperationCanceledException or TransportException
-                ? connection.CreateLostFault(e as TransportException, mayHaveExecuted: false)
-                : e;
         }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static async ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
-        ClientConnection connection,
+        StreamCalls calls,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         SerializedMessage? serialized,
@@ -135,7 +92,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         CancellationToken cancellationToken)
     {
         using var buffer = serialized?.Buffer;
-        var opening = OpenAsync(connection, method, setup, cancellationToken);
+        var opening = calls.OpenAsync(method, setup, cancellationToken);
         if (!opening.IsCompleted)
         {
             // Any number of calls may wait for a stream, so they mustn't hold a second copy of their request.
@@ -146,7 +103,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         var call = await opening.ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
-            if (serialized?.Payload.Length <= connection.MaxInlineBytes)
+            if (call._requests.IsSmall(serialized))
             {
                 call._stream.Prioritize();
             }
@@ -195,7 +152,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
                 if (frame.Header.Type == FrameType.Item)
                 {
-                    yield return ResponseReader.ReadItem(method.Output, call._connection, call._reader, frame, method, ref call._itemBytes);
+                    yield return call._responses.ReadItem(method.Output, call._reader, frame, method, ref call._itemBytes);
                 }
                 else if (call.HandleControlFrame(frame))
                 {
@@ -225,7 +182,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
     private async Task CloseAsync()
     {
-        _connection.Streams.Remove(this);
+        _calls.OnClosing(this);
         _onConnectionEnded.Unregister();
         try
         {
@@ -249,7 +206,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _reader.Dispose();
             _writer.Dispose();
             _memory.Dispose();
-            _connection.ExitStreamCall();
+            _calls.OnClosed();
         }
     }
 
@@ -264,7 +221,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             await SendRequestAsync(method.Request, request, FrameFlags.EndOfInput).ConfigureAwait(false);
         }
-        else if (_connection.Peer.SendsAccepted && (Owner.SurvivesRefusal || _connection.Peer.Slots?.Limits(method) == true))
+        else if (_requests.AwaitsAcceptance(method, Owner))
         {
             await SendRequestAsync(method.Request, request, FrameFlags.AwaitsAcceptance).ConfigureAwait(false);
             _sendWhenAccepted = () => SendItemsAsync(input, method.Input);
@@ -280,37 +237,22 @@ internal sealed class StreamAttempt : IAsyncDisposable
     private ValueTask SendRequestAsync<TRequest>(
         RpcMarshaller<TRequest> marshaller, TRequest request, FrameFlags flags, SerializedMessage? serialized = null)
     {
-        serialized ??= RequestWriter.TryBorrow(_connection, _method, marshaller, _setup);
+        serialized ??= _requests.TryBorrow(_method, marshaller, _setup);
         using var buffer = serialized is null ? new PooledBufferWriter() : null;
         return WriteRequestAsync(
-            serialized ?? Serialize(marshaller, request, buffer!),
-            _connection.SerializerOf(_method),
-            flags | _connection.Parameters.FlagsOf(_method));
-    }
-
-    private SerializedMessage Serialize<TRequest>(RpcMarshaller<TRequest> marshaller, TRequest request, PooledBufferWriter buffer)
-    {
-        try
-        {
-            var limit = _connection.MessageLimit;
-            var (length, flags) = RequestWriter.Write(_connection, _method, marshaller, request, _setup, buffer, limit.Bytes);
-            limit.Check(length);
-            return new SerializedMessage(buffer, 0, flags);
-        }
-        catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
-        {
-            throw Faults.RequestFailure(_method, e);
-        }
+            serialized ?? _requests.Serialize(_method, marshaller, request, _setup, buffer!),
+            _requests.SerializerOf(_method),
+            flags | _requests.Parameters.FlagsOf(_method));
     }
 
     private async ValueTask WriteRequestAsync(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
     {
-        RequestWriter.ThrowIfUninvited(_connection, _method, _setup, message.Payload.Length);
+        _requests.ThrowIfUninvited(_method, _setup, message.Payload.Length);
         flags |= _setup.Flags;
         try
         {
             using var extension = new PooledBufferWriter();
-            _connection.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
+            _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
             _writer.AppendVarInt(StreamType.Call);
             _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
         }
@@ -340,13 +282,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     {
         try
         {
-            await _writer.WriteItemsAsync(
-                input,
-                marshaller,
-                _connection.SerializerOf(_method),
-                _connection.MessageLimit,
-                abandonSource: true,
-                _lifetime.Token).ConfigureAwait(false);
+            await _requests.WriteItemsAsync(_writer, _method, marshaller, input, _lifetime.Token).ConfigureAwait(false);
             _writer.Append(FrameType.End, FrameFlags.None, 0, [], []);
             await _writer.FlushAsync(endStream: true, _lifetime.Token).ConfigureAwait(false);
         }
@@ -376,7 +312,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 _completed = true;
                 _lifetime.ThrowIfExpired();
                 _setup.Deliver(ResponseReader.ReadExtension(frame.Extension));
-                return ResponseReader.ReadMessage(marshaller, _connection, frame.Header.Flags, frame.Payload, _method);
+                return _responses.ReadMessage(marshaller, frame.Header.Flags, frame.Payload, _method);
             }
 
             if (HandleControlFrame(frame))
@@ -459,7 +395,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         _completed = true;
         var extension = ResponseReader.ReadExtension(frame.Extension);
         _setup.Deliver(extension);
-        return DeclaredErrors.Restore(_method, Faults.ToException(frame.Header, extension), _connection.SerializerOf(_method));
+        return _responses.ReadFault(_method, frame.Header, extension);
     }
 
     /// <summary>An engine without memory resets the stream. The server may react before the sending task has noticed.</summary>
@@ -487,8 +423,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 new RpcFaultException(RpcStatusCode.ResourceExhausted, $"The server's response exceeds a limit: {e.Message}", innerException: e),
             RpcProtocolException => new RpcFaultException(RpcStatusCode.Internal, $"The server violated the protocol: {e.Message}", innerException: e),
             TransportException { Error: TransportError.StreamAborted } t => ResponseReader.CreateAbortedFault(_method, t),
-            TransportException t => _connection.CreateLostFault(t, mayHaveExecuted: true),
-            _ => _connection.Ended.IsCancellationRequested ? _connection.CreateLostFault(e, mayHaveExecuted: true) : e,
+            TransportException t => _status.CreateLostFault(t, mayHaveExecuted: true),
+            _ => _status.Ended.IsCancellationRequested ? _status.CreateLostFault(e, mayHaveExecuted: true) : e,
         };
     }
 }

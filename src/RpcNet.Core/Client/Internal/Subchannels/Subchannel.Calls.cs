@@ -170,7 +170,7 @@ internal sealed partial class Subchannel
             setup = setup with { HasPlace = place is not null };
             var connection = await (place?.Subchannel ?? this).GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
             setup.Context?.Connection = connection;
-            var attempt = await StreamAttempt.OpenAsync(connection, method, setup, cancellationToken).ConfigureAwait(false);
+            var attempt = await connection.OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
             attempt.Place = place;
             return attempt;
         }

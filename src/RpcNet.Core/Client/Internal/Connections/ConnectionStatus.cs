@@ -1,0 +1,71 @@
+using System.Net;
+using RpcNet.Framing;
+using RpcNet.Transports;
+
+namespace RpcNet.Client.Internal;
+
+/// <summary>
+/// Owns whether a connection takes calls, and the reason if it doesn't. It only records: the connection acts on each change.
+/// Any thread may use it, without a lock.
+/// </summary>
+internal sealed class ConnectionStatus(EndPoint server, Silence silence, CancellationToken ended)
+{
+    private volatile string? _goAway;
+    private volatile bool _lost;
+    private RpcFaultException? _failure;
+    private bool _hasTimedOut;
+
+    /// <summary>Cancelled when the connection has ended.</summary>
+    public CancellationToken Ended => ended;
+
+    /// <summary>Why the connection has ended, or null.</summary>
+    public RpcFaultException? Failure => Volatile.Read(ref _failure);
+
+    /// <summary>The server's reason for GOAWAY, or null.</summary>
+    public string? GoAwayReason => _goAway;
+
+    /// <summary>Whether new calls may start on this connection, now or after a silence.</summary>
+    public bool IsUsable => _goAway is null && !_lost && Failure is null;
+
+    /// <summary>Whether new calls may start now.</summary>
+    public bool IsReady => IsUsable && silence.Changed is null;
+
+    /// <summary>Whether a connection that takes no more calls has ended without a notice or a silence before.</summary>
+    public bool HasCrashed =>
+        _goAway is null && !_hasTimedOut && _failure?.InnerException is not TransportException { Error: TransportError.ConnectionIdle };
+
+    public void GoAway(string reason) => _goAway = reason;
+
+    /// <summary>Records the end of the connection. Returns false if it has already ended.</summary>
+    public bool TryFail(RpcFaultException failure) => Interlocked.CompareExchange(ref _failure, failure, null) is null;
+
+    /// <summary>
+    /// Creates the fault of a call whose connection has ended. The message says why the connection ended, whatever error the call itself
+    /// got.
+    /// </summary>
+    /// <param name="error">The error that the call got.</param>
+    /// <param name="mayHaveExecuted">Whether the server may have received the call.</param>
+    public RpcFaultException CreateLostFault(Exception? error, bool mayHaveExecuted)
+    {
+        _hasTimedOut |= error is TransportException { Error: TransportError.ConnectionIdle };
+
+        // A stream may notice the loss first. If the caller retries immediately, it must not get this connection again.
+        _lost |= error is TransportException
+        {
+            Error: TransportError.ConnectionIdle or TransportError.ConnectionAborted or TransportError.ProtocolViolation
+        };
+        return Faults.Unavailable(
+            Failure?.Message
+                ?? (error is null && _goAway is { } reason ? $"The server at {server} isn't accepting calls: {reason}" : DescribeLoss(error)),
+            mayHaveExecuted,
+            error);
+    }
+
+    public string DescribeLoss(Exception? error) => error switch
+    {
+        not null when error.IsOutOfMemory() => $"The connection to {server} was closed: the client ran out of memory.",
+        TransportException e => $"The connection to {server} was lost: {Faults.Describe(e)}.",
+        null => $"The connection to {server} was lost.",
+        _ => $"The connection to {server} failed: {error.Message}",
+    };
+}
