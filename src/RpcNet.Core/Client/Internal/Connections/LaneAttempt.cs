@@ -115,7 +115,8 @@ internal abstract class LaneAttempt : IQueuedWork
         }
         catch (OutOfMemoryException e)
         {
-            CompleteWith(Faults.OutOfMemory(atServer: false, e));
+            // Only this call is lost. The lane's reader goes on.
+            CompleteWith(e);
             return;
         }
 
@@ -125,7 +126,7 @@ internal abstract class LaneAttempt : IQueuedWork
         Queue.Enqueue(this);
     }
 
-    /// <summary>Completes the call with a local failure.</summary>
+    /// <summary>Completes the call with a local failure. <see cref="Execute"/> turns a failed allocation into a fault.</summary>
     public void CompleteWith(Exception error)
     {
         Error = error;

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Threading.Tasks.Sources;
 using RpcNet.Framing;
 using RpcNet.Threading;
@@ -62,7 +63,7 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
     {
         if (Error is not null)
         {
-            throw Error;
+            ExceptionDispatchInfo.Throw(Error);
         }
 
         if (Header.Type != FrameType.Response || !Extension.IsEmpty)

@@ -144,7 +144,7 @@ internal sealed class LargeResponses(
         catch (Exception e) when (e.IsOutOfMemory() && named is { } callId)
         {
             // Only this call is lost. Before its id is known, the connection must end, or the call would wait forever.
-            (call ?? TakeAwaiting(callId))?.CompleteWith(Faults.OutOfMemory(atServer: false, e));
+            (call ?? TakeAwaiting(callId))?.CompleteWith(e);
             drain.OnCallEnded();
             stream.AbortRead(RpcErrorCode.NoError);
         }

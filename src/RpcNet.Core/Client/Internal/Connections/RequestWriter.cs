@@ -55,7 +55,7 @@ internal sealed class RequestWriter(AgreedSettings settings, RpcChannelOptions o
             settings.MessageLimit.Check(length);
             return new SerializedMessage(buffer, 0, flags);
         }
-        catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
+        catch (Exception e) when (e is RpcFaultException or RpcSerializationException)
         {
             throw Faults.RequestFailure(method, e);
         }

@@ -26,6 +26,8 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>The last read or write that had to wait. After the deadline, it may still be using its buffer.</summary>
     private Task _pending = Task.CompletedTask;
     private Func<Task>? _sendWhenAccepted;
+
+    /// <summary>The fault of a recall, or the error of the input as it was thrown. See <see cref="FindOwnFailure"/>.</summary>
     private volatile Exception? _failure;
     private long _itemBytes;
     private bool _completed;
@@ -66,12 +68,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 // Only MessagePack is certain to refuse the probe.
                 using var buffer = new PooledBufferWriter();
                 buffer.Write(ServerParameters.Probe.Span);
-                await probe.WriteRequestAsync(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput)
-                    .ConfigureAwait(false);
+                probe.AppendRequest(new(buffer, 0, FrameFlags.None), MessagePackRpcSerializer.Default, FrameFlags.EndOfInput);
+                await probe.FlushRequestAsync(endStream: true).ConfigureAwait(false);
                 await probe.ReadSingleAsync(RpcMarshaller.Raw).ConfigureAwait(false);
                 return null;
             }
-            catch (Exception e) when (e is OutOfMemoryException || e.InnerException?.IsOutOfMemory() == true)
+            catch (Exception e) when (e.IsOutOfMemory() || e.InnerException?.IsOutOfMemory() == true)
             {
                 throw Faults.RequestFailure(probe._method, e);
             }
@@ -239,31 +241,34 @@ internal sealed class StreamAttempt : IAsyncDisposable
     {
         serialized ??= _requests.TryBorrow(_method, marshaller, _setup);
         using var buffer = serialized is null ? new PooledBufferWriter() : null;
-        return WriteRequestAsync(
-            serialized ?? _requests.Serialize(_method, marshaller, request, _setup, buffer!),
-            _requests.SerializerOf(_method),
-            flags | _requests.Parameters.FlagsOf(_method));
-    }
-
-    private async ValueTask WriteRequestAsync(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
-    {
-        _requests.ThrowIfUninvited(_method, _setup, message.Payload.Length);
-        flags |= _setup.Flags;
         try
         {
-            using var extension = new PooledBufferWriter();
-            _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
-            _writer.AppendVarInt(StreamType.Call);
-            _writer.AppendLast(FrameType.Request, flags, extension.WrittenSpan, message);
+            var message = serialized ?? _requests.Serialize(_method, marshaller, request, _setup, buffer!);
+            AppendRequest(message, _requests.SerializerOf(_method), flags | _requests.Parameters.FlagsOf(_method));
         }
         catch (Exception e) when (e.IsOutOfMemory())
         {
             throw Faults.RequestFailure(_method, e);
         }
 
+        return FlushRequestAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput));
+    }
+
+    /// <summary>Sends nothing yet, so a call that fails here hasn't run.</summary>
+    private void AppendRequest(SerializedMessage message, IRpcSerializer serializer, FrameFlags flags)
+    {
+        _requests.ThrowIfUninvited(_method, _setup, message.Payload.Length);
+        using var extension = new PooledBufferWriter();
+        _requests.Extension.Write(extension, _setup, _setup.Deadline.Remaining, serializer, _method, isInLane: false);
+        _writer.AppendVarInt(StreamType.Call);
+        _writer.AppendLast(FrameType.Request, flags | _setup.Flags, extension.WrittenSpan, message);
+    }
+
+    private async ValueTask FlushRequestAsync(bool endStream)
+    {
         try
         {
-            _pending = _writer.FlushAsync(endStream: flags.HasFlag(FrameFlags.EndOfInput), _lifetime.Token).AsTask();
+            _pending = _writer.FlushAsync(endStream, _lifetime.Token).AsTask();
             _setup.Arguments?.KeepUntil(_pending);
             await _lifetime.Limit(_pending).ConfigureAwait(false);
         }
@@ -296,7 +301,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _failure = RequestWriter.TranslateInputFailure(_method, e);
+            _failure = e;
             _stream.AbortWrite(RpcErrorCode.Cancelled);
             await _lifetime.EndAsync().ConfigureAwait(false);
         }
@@ -345,13 +350,13 @@ internal sealed class StreamAttempt : IAsyncDisposable
                 var fault = Fault(frame);
 
                 // If the input failed or the caller cancelled, the server only reports the cancellation that followed.
-                NoteDroppedInput();
-                if (_failure is null)
+                if (FindOwnFailure() is { } failure)
                 {
-                    _lifetime.ThrowIfEnded(fault.MayHaveExecuted);
+                    throw failure;
                 }
 
-                throw _failure ?? fault;
+                _lifetime.ThrowIfEnded(fault.MayHaveExecuted);
+                throw fault;
             default:
                 return false;
         }
@@ -398,21 +403,23 @@ internal sealed class StreamAttempt : IAsyncDisposable
         return _responses.ReadFault(_method, frame.Header, extension);
     }
 
-    /// <summary>An engine without memory resets the stream. The server may react before the sending task has noticed.</summary>
-    private void NoteDroppedInput()
+    /// <summary>Returns what the caller gets if the call was recalled or its input has failed; otherwise null.</summary>
+    private Exception? FindOwnFailure()
     {
+        // An engine without memory resets the stream. The server may react before the sending task has noticed.
         if (!_sending.IsCompleted && _stream.WritesClosed.Exception?.InnerException is { } e && e.IsOutOfMemory())
         {
-            _failure ??= Faults.OutOfMemory(atServer: false, e);
+            _failure ??= e;
         }
+
+        return _failure is { } failure ? RequestWriter.TranslateInputFailure(_method, failure) : null;
     }
 
     private Exception Translate(Exception e)
     {
-        NoteDroppedInput();
-        if (_failure is not null)
+        if (FindOwnFailure() is { } failure)
         {
-            return _failure;
+            return failure;
         }
 
         _lifetime.ThrowIfEnded();
