@@ -66,7 +66,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 {
                     attempt.Dispose();
                     attempt = default;
-                    seat ??= new SlotLines.Seat(call);
+                    seat ??= new SlotLines.Seat(_channel.SlotLines, call.Route, call.Lifetime);
                     var turn = seat.EnterAsync(Failover.Slots.Route!, step.Entry!);
                     await call.WaitAsync(sender.UnlessEnded(turn), limit: null).ConfigureAwait(false);
                     step = OnTurn(turn.IsCompleted ? await turn.ConfigureAwait(false) : null, ref attempt);
@@ -301,7 +301,7 @@ internal sealed class AttemptLoop(ClientCall call)
     {
         if (ticket.User != 0)
         {
-            call.Joined ??= new JoinedCaller(attempt.Endpoint, ticket, call.Method, _channel);
+            call.Joined ??= new JoinedCaller(attempt.Endpoint, ticket, call.Method, _channel.Picker, _channel.SlotLines);
         }
 
         Step step;

@@ -9,7 +9,7 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Client.Internal;
 
 /// <summary>What the calls of a channel share: its servers, its retry budget, and whether it's open.</summary>
-internal sealed class ChannelContext
+internal sealed class ChannelContext : ILineChannel
 {
     private volatile Closure? _closure;
 
@@ -74,12 +74,14 @@ internal sealed class ChannelContext
 
     public ServerPicker Picker { get; }
 
+    IServerView ILineChannel.Servers => Picker;
+
     public SlotLines SlotLines { get; }
 
     /// <inheritdoc cref="CallTraits.RestartTimeout"/>
     public TimeSpan RestartTimeout { get; }
 
-    /// <summary>Raised when a connection changes its state, and when the channel is closed.</summary>
+    /// <inheritdoc/>
     public Signal ConnectionsChanged { get; } = new();
 
     public ClientTelemetry Telemetry { get; }

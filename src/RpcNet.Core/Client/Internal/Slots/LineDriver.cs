@@ -11,7 +11,7 @@ internal sealed class LineDriver
     /// <summary>How often a line tries again to reach servers that it can't use.</summary>
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
-    private readonly ChannelContext _channel;
+    private readonly ILineChannel _channel;
     private readonly SubchannelPool _subchannels;
     private readonly Lock _gate;
     private readonly Signal _changed = new();
@@ -20,7 +20,7 @@ internal sealed class LineDriver
     private int _rounds;
     private int _seats;
 
-    public LineDriver(LineRoute route, ChannelContext channel, SubchannelPool subchannels, Lock gate)
+    public LineDriver(LineRoute route, ILineChannel channel, SubchannelPool subchannels, Lock gate)
     {
         Route = route;
         Line = new SlotLine(OpenLink);
@@ -28,7 +28,7 @@ internal sealed class LineDriver
         _subchannels = subchannels;
         _gate = gate;
         _nextRound = Now + Round;
-        _ownersCheckedWith = channel.Picker.Snapshot;
+        _ownersCheckedWith = channel.Servers.Snapshot;
         _ = BackgroundTasks.RunDetached(FollowServersAsync);
     }
 
@@ -69,16 +69,16 @@ internal sealed class LineDriver
     /// <summary>Tells the line which servers it can use. Returns whether that depends on their load or health.</summary>
     private bool UpdateServers()
     {
-        var picker = _channel.Picker;
-        var reachable = _channel.IsClosed ? [] : Route.FindReachable(picker);
+        var servers = _channel.Servers;
+        var reachable = _channel.IsClosed ? [] : Route.FindReachable(servers);
         if (reachable.Length == 0)
         {
             Line.Strand(static _ => true, Now);
         }
 
         var usable = Array.FindAll(reachable, s => Route.IsChosen || _channel.Selector.HasRoomAt(s));
-        Line.SetServers(Array.ConvertAll(usable, s => new LineServer(s, picker.TakesAsks(s, Route.Method))), Now);
-        return usable.Length < reachable.Length || Route.FindShunned(picker).Count > 0;
+        Line.SetServers(Array.ConvertAll(usable, s => new LineServer(s, servers.TakesAsks(s, Route.Method))), Now);
+        return usable.Length < reachable.Length || Route.FindShunned(servers).Count > 0;
     }
 
     private async Task FollowServersAsync()
@@ -116,7 +116,7 @@ internal sealed class LineDriver
             news.Add(loads);
         }
 
-        var snapshot = _channel.Picker.Snapshot;
+        var snapshot = _channel.Servers.Snapshot;
         if (Route is { Only: not null, IsChosen: false } && snapshot != _ownersCheckedWith)
         {
             _ownersCheckedWith = snapshot;

@@ -4,7 +4,7 @@ using RpcNet.Queues;
 namespace RpcNet.Client.Internal;
 
 /// <summary>The user that a server has authenticated when a call joined its line, and that server's pass.</summary>
-internal sealed class JoinedCaller(RpcEndpoint issuer, SlotTicket ticket, RpcMethod method, ChannelContext channel)
+internal sealed class JoinedCaller(RpcEndpoint issuer, SlotTicket ticket, RpcMethod method, IServerView servers, SlotLines lines)
 {
     /// <summary>Ends a loop between an issuer that refuses the call and servers that reject its credentials.</summary>
     private const int MaxReturns = 3;
@@ -20,7 +20,7 @@ internal sealed class JoinedCaller(RpcEndpoint issuer, SlotTicket ticket, RpcMet
     public bool CanReturnFrom(RpcEndpoint server)
     {
         var hasPass = _pass != SlotTickets.None && _returns < MaxReturns;
-        return hasPass && server != issuer && _route.FindReachable(channel.Picker).Length > 0;
+        return hasPass && server != issuer && _route.FindReachable(servers).Length > 0;
     }
 
     /// <summary>Returns the line of the calls that wait only for the issuer.</summary>
@@ -34,9 +34,9 @@ internal sealed class JoinedCaller(RpcEndpoint issuer, SlotTicket ticket, RpcMet
     public void Release(RpcEndpoint? ranAt)
     {
         var pass = Interlocked.Exchange(ref _pass, SlotTickets.None);
-        if (pass != SlotTickets.None && ranAt != issuer && channel.Picker.IsConnected(issuer))
+        if (pass != SlotTickets.None && ranAt != issuer && servers.IsConnected(issuer))
         {
-            channel.SlotLines.Drop(issuer, pass);
+            lines.Drop(issuer, pass);
         }
     }
 }

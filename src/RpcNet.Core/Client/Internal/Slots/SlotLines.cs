@@ -1,10 +1,11 @@
 using RpcNet.Balancing;
+using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>The lines in which the calls of one channel wait for slots. A line exists only while calls need it.</summary>
 /// <remarks>All members may be called concurrently.</remarks>
-internal sealed class SlotLines(ChannelContext channel, SubchannelPool subchannels)
+internal sealed class SlotLines(ILineChannel channel, SubchannelPool subchannels)
 {
     private readonly Lock _gate = new();
     private volatile LineDriver[] _drivers = [];
@@ -54,10 +55,10 @@ internal sealed class SlotLines(ChannelContext channel, SubchannelPool subchanne
         private LineDriver? _driver;
         private TaskCompletionSource<LineTurn>? _turn;
 
-        public Seat(ClientCall call)
+        public Seat(SlotLines lines, CallRoute route, CallSpan lifetime)
         {
-            _lines = call.Channel.SlotLines;
-            _call = new LineCall(call.Route, turn => _turn!.SetResult(turn)) { Since = call.Lifetime.Start, Freshest = call.Lifetime };
+            _lines = lines;
+            _call = new LineCall(route, turn => _turn!.SetResult(turn)) { Since = lifetime.Start, Freshest = lifetime };
         }
 
         /// <summary>Waits for the call's next turn. A call that returns from a turn stays in its line.</summary>
