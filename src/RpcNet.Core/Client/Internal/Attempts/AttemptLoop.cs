@@ -1,5 +1,4 @@
 using RpcNet.Balancing;
-using RpcNet.Queues;
 
 namespace RpcNet.Client.Internal;
 
@@ -50,12 +49,12 @@ internal sealed class AttemptLoop(ClientCall call)
         Action<RpcEndpoint>? onSending = null)
     {
         var sender = new AttemptSender<T>(call, send);
-        SlotLines.Seat? seat = null;
+        var slots = new SlotWait(call, _gate);
         var hasFailed = false;
         _waits?.OnRunStarted();
         try
         {
-            var step = fault is not null ? OnFault(attempt, fault)
+            var step = fault is not null ? OnFault(attempt, fault, slots)
                 : isReady ? new Step(StepKind.Send, "it's the first attempt")
                 : Decide(attempt, hasWaitedForIt: false);
             while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
@@ -66,18 +65,14 @@ internal sealed class AttemptLoop(ClientCall call)
                 {
                     attempt.Dispose();
                     attempt = default;
-                    seat ??= new SlotLines.Seat(_channel.SlotLines, call.Route, call.Lifetime);
-                    var turn = seat.EnterAsync(Failover.Slots.Route!, step.Entry!);
-                    await call.WaitAsync(sender.UnlessEnded(turn), limit: null).ConfigureAwait(false);
-                    step = OnTurn(turn.IsCompleted ? await turn.ConfigureAwait(false) : null, ref attempt);
+                    var waiting = slots.EnterAsync(Failover, step);
+                    await call.WaitAsync(sender.UnlessEnded(waiting), limit: null).ConfigureAwait(false);
+                    var turn = slots.TakeTurn(Failover, out attempt);
+                    step = OnTurn(turn, attempt.Exists);
                     continue;
                 }
 
-                if (seat is not null && Failover.Slots.Route is null)
-                {
-                    seat.Leave();
-                }
-
+                slots.LeaveIfOutOfLine(_failover);
                 if (step.Kind is not (StepKind.Send or StepKind.SendIfConnected))
                 {
                     sender.StartFilters();
@@ -111,19 +106,19 @@ internal sealed class AttemptLoop(ClientCall call)
                     var result = await sender.SendAsync(attempt).ConfigureAwait(false);
                     var outcome = new RunOutcome<T>(result, Fault: null, attempt.Received) { Attempt = attempt };
                     _channel.Recorder.OnAnswer(call, attempt);
-                    call.Joined?.Release(ranAt: attempt.Endpoint);
+                    slots.OnAnswer(attempt.Endpoint);
                     attempt = call.HasResponseStream ? default : attempt;
                     return outcome;
                 }
                 catch (RpcFaultException e)
                 {
                     _waits?.OnFault(e);
-                    step = FindReturn(attempt, e, seat) ?? OnFault(attempt, e);
+                    step = slots.ReturnToIssuer(Failover, attempt.Endpoint, e) ?? OnFault(attempt, e, slots);
                 }
             }
 
             hasFailed = sender.Paused is not { IsCompleted: true };
-            seat?.Leave();
+            slots.Leave();
             if (step.Yields)
             {
                 await sender.AbandonAsync().ConfigureAwait(false);
@@ -135,15 +130,14 @@ internal sealed class AttemptLoop(ClientCall call)
         }
         catch (Exception e) when (sender.Paused is not null)
         {
-            seat?.Leave();
+            slots.Leave();
             return await sender.EndAsync(e).ConfigureAwait(false);
         }
         finally
         {
             call.Open.SetWaiting(false);
             attempt.Dispose();
-            seat?.Leave();
-            call.Joined?.Release(ranAt: null);
+            slots.End();
             _waits?.OnRunEnded(hasFailed);
             lock (_gate)
             {
@@ -239,14 +233,14 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    private Step OnFault(in Attempt attempt, RpcFaultException fault)
+    private Step OnFault(in Attempt attempt, RpcFaultException fault, in SlotWait slots)
     {
-        var server = attempt.Endpoint;
-        if (SlotTurns.IsTicket(fault, attempt.Slot) && !call.IsBound)
+        if (slots.TakeTicket(Failover, attempt, fault) is { } next)
         {
-            return OnTicket(attempt, SlotTicket.Read(fault));
+            return next;
         }
 
+        var server = attempt.Endpoint;
         var isUnanswered = fault.Origin == FaultOrigin.Connection || fault.Status == RpcStatusCode.DeadlineExceeded;
         if (attempt.Slot is { OnlyAsks: true } && isUnanswered)
         {
@@ -281,55 +275,13 @@ internal sealed class AttemptLoop(ClientCall call)
         return step;
     }
 
-    /// <summary>Returns null unless a call whose credentials have expired in its line can still run where it has joined.</summary>
-    private Step? FindReturn(in Attempt attempt, RpcFaultException fault, SlotLines.Seat? seat)
+    private Step OnTurn(LineTurn? turn, bool hasAttempt)
     {
-        var isRejected = AttemptCredentials.AreUnauthenticated(fault) && !call.IsCommitted;
-        if (!isRejected || seat is null || call.Joined?.CanReturnFrom(attempt.Endpoint) != true)
-        {
-            return null;
-        }
-
-        seat.Leave();
-        lock (_gate)
-        {
-            return Failover.Slots.MoveTo(call.Joined.Return());
-        }
-    }
-
-    private Step OnTicket(in Attempt attempt, SlotTicket ticket)
-    {
-        if (ticket.User != 0)
-        {
-            call.Joined ??= new JoinedCaller(attempt.Endpoint, ticket, call.Method, _channel.Picker, _channel.SlotLines);
-        }
-
-        Step step;
-        lock (_gate)
-        {
-            step = Failover.OnTicket(attempt.Endpoint, ticket, attempt.Slot);
-        }
-
-        if (step.Yields)
-        {
-            _channel.SlotLines.Drop(attempt.Endpoint, ticket.Offer == SlotTickets.None ? ticket.Id : ticket.Offer);
-        }
-
-        return step;
-    }
-
-    private Step OnTurn(LineTurn? turn, ref Attempt attempt)
-    {
-        if (turn is { Kind: TurnKind.Offer or TurnKind.Visit } && Failover.Slots.MayUse(turn))
-        {
-            attempt = call.Pick(turn);
-        }
-
         Step step;
         lock (_gate)
         {
             CheckChannel();
-            step = Failover.OnTurn(turn, attempt.Exists, Now);
+            step = Failover.OnTurn(turn, hasAttempt, Now);
         }
 
         _channel.Recorder.OnStep(call.Method, step, passedOver: null);

@@ -61,8 +61,11 @@ internal sealed class SlotLines(ILineChannel channel, SubchannelPool subchannels
             _call = new LineCall(route, turn => _turn!.SetResult(turn)) { Since = lifetime.Start, Freshest = lifetime };
         }
 
+        /// <summary>The turn that has ended the last wait; null if there's none yet.</summary>
+        public LineTurn? Turn => _turn is { Task: { IsCompleted: true } given } ? given.Result : null;
+
         /// <summary>Waits for the call's next turn. A call that returns from a turn stays in its line.</summary>
-        public Task<LineTurn> EnterAsync(LineRoute route, LineEntry entry)
+        public Task EnterAsync(LineRoute route, LineEntry entry)
         {
             lock (_lines._gate)
             {
