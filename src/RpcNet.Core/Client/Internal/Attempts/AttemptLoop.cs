@@ -21,7 +21,6 @@ internal sealed class AttemptLoop(ClientCall call)
 
     /// <summary>For each server that the call has found connecting, a task that completes when connecting has ended.</summary>
     private readonly Dictionary<RpcEndpoint, Task> _connecting = [];
-    private readonly WaitRecorder? _waits = call.Span is null ? null : new WaitRecorder(call);
     private Failover? _failover;
     private bool _hasItems;
 
@@ -51,7 +50,7 @@ internal sealed class AttemptLoop(ClientCall call)
         var sender = new AttemptSender<T>(call, send);
         var slots = new SlotWait(call, _gate);
         var hasFailed = false;
-        _waits?.OnRunStarted();
+        call.Tracker.OnRunStarted(isMeasured: call.Span is not null);
         try
         {
             var step = fault is not null ? OnFault(attempt, fault, slots)
@@ -59,8 +58,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 : Decide(attempt, hasWaitedForIt: false);
             while (step.Kind != StepKind.Fail && sender.Paused is not { IsCompleted: true })
             {
-                call.Open.SetWaiting(step is not { Kind: StepKind.Send or StepKind.SendIfConnected, Slot: null or { OnlyAsks: false } });
-                _waits?.OnStep(step);
+                call.Tracker.OnStep(call, step);
                 if (step.Kind == StepKind.WaitForSlot)
                 {
                     attempt.Dispose();
@@ -100,7 +98,7 @@ internal sealed class AttemptLoop(ClientCall call)
                         await attempt.Subchannel.ConnectAsync(ConnectionWait.None, call.CancellationToken).ConfigureAwait(false);
                     }
 
-                    _waits?.OnSending(step.Slot);
+                    call.Tracker.OnSending(step.Slot);
                     onSending?.Invoke(attempt.Endpoint);
                     attempt = sender.Begin(attempt with { Slot = step.Slot });
                     var result = await sender.SendAsync(attempt).ConfigureAwait(false);
@@ -112,7 +110,7 @@ internal sealed class AttemptLoop(ClientCall call)
                 }
                 catch (RpcFaultException e)
                 {
-                    _waits?.OnFault(e);
+                    call.Tracker.OnFault(e);
                     step = slots.ReturnToIssuer(Failover, attempt.Endpoint, e) ?? OnFault(attempt, e, slots);
                 }
             }
@@ -135,10 +133,10 @@ internal sealed class AttemptLoop(ClientCall call)
         }
         finally
         {
-            call.Open.SetWaiting(false);
+            call.Tracker.OnRunEnding();
             attempt.Dispose();
             slots.End();
-            _waits?.OnRunEnded(hasFailed);
+            call.Tracker.OnRunEnded(hasFailed, call.Deadline);
             lock (_gate)
             {
                 _failover?.OnRunEnded();

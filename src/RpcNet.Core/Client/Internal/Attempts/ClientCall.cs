@@ -52,7 +52,7 @@ internal class ClientCall : ICallOwner
     /// <summary>Null unless a listener measures the call.</summary>
     public ClientSpan? Span { get; set; }
 
-    public OpenCall Open { get; } = new();
+    public CallTracker Tracker { get; } = new();
 
     public string? AffinityKey => _route.Key;
 

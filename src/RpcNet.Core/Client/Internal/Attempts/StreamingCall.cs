@@ -25,7 +25,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         call.Prepare(method.GetAffinityKey?.Invoke(request));
         call.Arguments = invoker.ReadArguments(method, method.Request, request, options);
         var items = new CommittingInput(input, call);
-        call.Open.Begin(call.Channel.Telemetry.FindOpenCalls(method));
+        call.Tracker.Begin(call.Channel.Telemetry.FindOpenCalls(method));
         try
         {
             var running = call.RunAsync(
@@ -34,7 +34,7 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         }
         finally
         {
-            call.Open.End();
+            call.Tracker.End();
         }
     }
 
@@ -57,8 +57,8 @@ internal sealed class StreamingCall<TRequest, TInput, TOutput>(
         var stream = new ResponseStream(
             call, a => call.TargetOf(a).InvokeStreaming(method, point is null ? request : point.Request, items, call.SetupOf(a), token));
         var openCalls = call.Channel.Telemetry.FindOpenCalls(method);
-        using var guard = openCalls is null ? null : new OpenCall.StreamGuard(call.Open);
-        call.Open.Begin(openCalls);
+        using var guard = openCalls is null ? null : new CallTracker.StreamGuard(call.Tracker);
+        call.Tracker.Begin(openCalls);
         await using var disposal = stream.ConfigureAwait(false);
         for (long count = 0; ; count++)
         {

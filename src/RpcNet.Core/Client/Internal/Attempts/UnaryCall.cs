@@ -112,7 +112,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
             Prepare(_method.GetAffinityKey?.Invoke(_request));
             Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
-            Open.Begin(Channel.Telemetry.FindOpenCalls(Method));
+            Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method));
             if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
             {
                 return HedgeAsync(delay);
@@ -223,7 +223,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     /// <summary>The caller may take the result much later, or never.</summary>
     private void Release(Exception? error)
     {
-        Open.End();
+        Tracker.End();
         _snapshot.Clear();
         Arguments = null;
         if (_isMeasured)
