@@ -67,6 +67,9 @@ internal sealed partial class Connector(
 
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
+    /// <summary>Returns a connector whose connection takes new calls, now or after a silence.</summary>
+    public static Connector? FindOpen(Connector[] connectors) => Array.Find(connectors, static c => c.Usable is not null);
+
     /// <summary>Returns the connection, and connects first if necessary.</summary>
     /// <param name="wait">How long to try.</param>
     /// <exception cref="RpcFaultException">Unavailable; nothing was executed.</exception>

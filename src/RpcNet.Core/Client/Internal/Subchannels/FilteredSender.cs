@@ -4,11 +4,12 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>Runs a client's filters around an attempt. All members may be called concurrently.</summary>
 /// <param name="server">Null if each attempt's <see cref="FilterRun"/> names the server later.</param>
-internal sealed class FilteredSender(RpcChannelOptions options, Subchannel? server) : IAttemptTarget
+internal sealed class FilteredSender(RpcChannelOptions options, DirectSender? server) : IAttemptTarget
 {
     private readonly FilterPipelines _pipelines = new(options.Filters);
 
-    public bool IsEmpty => _pipelines.IsEmpty;
+    /// <summary>Whether filters see the calls of a method. They don't see the calls with which others wait for a slot.</summary>
+    public bool AppliesTo(RpcMethod method) => !_pipelines.IsEmpty && !SlotTickets.Owns(method);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
@@ -109,7 +110,7 @@ internal sealed class FilteredSender(RpcChannelOptions options, Subchannel? serv
     }
 
     /// <summary>After a wait, a run of the filters goes on at the server that the call has found.</summary>
-    private Subchannel TargetOf(FilterRun? filters) => (Subchannel?)filters?.Current?.Subchannel ?? server!;
+    private DirectSender TargetOf(FilterRun? filters) => ((Subchannel?)filters?.Current?.Subchannel)?.Sender ?? server!;
 
     private ValueTask<StreamAttempt> OpenStreamAsync<TRequest, TResponse>(ClientCallContext<TRequest, TResponse> context) =>
         TargetOf(context.Filters).OpenStreamAsync(context.Method, context.StartAttempt(), context.CancellationToken);

@@ -110,6 +110,8 @@ internal sealed class ForwardedCalls(Subchannel own, RpcChannelOptions options, 
     {
         public Subchannel Subchannel => subchannel;
 
+        public DirectSender Sender => subchannel.Sender;
+
         public int Calls { get; set; }
 
         public void Dispose() => owner.Leave(this);

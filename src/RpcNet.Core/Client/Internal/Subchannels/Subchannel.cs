@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Balancing;
 using RpcNet.Diagnostics;
-using RpcNet.Framing;
 using RpcNet.Queues;
 using RpcNet.Transports;
 
@@ -13,16 +12,12 @@ namespace RpcNet.Client.Internal;
 /// connection is lost. Calls in flight on a lost connection fail with <see cref="RpcStatusCode.Unavailable"/>, and
 /// <see cref="RpcFaultException.MayHaveExecuted"/> says whether the handler may have run.
 /// </remarks>
-internal sealed partial class Subchannel : ISubchannel
+internal sealed class Subchannel : ISubchannel
 {
-    private readonly RpcChannelOptions _options;
     private readonly Connector[] _connectors;
-    private readonly ILogger _logger;
     private readonly ForwardedCalls _forwarded;
     private readonly ForwardedCalls _builtIn;
-    private readonly Subchannel _main;
-    private uint _next;
-    private uint _nextAwaited;
+    private readonly FilteredSender _filtered;
 
     /// <param name="transport">The QUIC engine.</param>
     /// <param name="options">Options for one server (<see cref="RpcChannelOptions.For"/>).</param>
@@ -40,23 +35,24 @@ internal sealed partial class Subchannel : ISubchannel
         Action<RpcChannelStateChange> stateChanged,
         Subchannel? main = null)
     {
-        _main = main ?? this;
         var createAdditional = () => new Subchannel(transport, options, logger, time, random, static _ => { }, main: this);
         _forwarded = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: false);
         _builtIn = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: true);
-        _options = options;
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
         Time = time;
-        _logger = logger;
-        _connectors = new Connector[IsAdditional ? 1 : options.Connections];
+        _connectors = new Connector[main is null ? options.Connections : 1];
         for (var i = 0; i < _connectors.Length; i++)
         {
-            var changes = new StateChanges(stateChanged, options.EndPoint, _logger);
-            _connectors[i] = new Connector(transport, options, time, new RandomSource((ulong)random.NextInt64()), changes, _logger);
+            var changes = new StateChanges(stateChanged, options.EndPoint, logger);
+            _connectors[i] = new Connector(transport, options, time, new RandomSource((ulong)random.NextInt64()), changes, logger);
         }
 
-        _filters = new FilteredSender(options, this);
+        Sender = new DirectSender(options.EndPoint, _connectors, (main ?? this)._connectors, _forwarded, _builtIn, time);
+        _filtered = new FilteredSender(options, Sender);
     }
+
+    /// <summary>Takes the attempts that have passed the filters.</summary>
+    public DirectSender Sender { get; }
 
     public TimeProvider Time { get; }
 
@@ -67,7 +63,7 @@ internal sealed partial class Subchannel : ISubchannel
     public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true });
 
     public bool IsKnownDown =>
-        Array.Exists(_connectors, static c => c.IsKnownDown) && FindOpenConnector() is null;
+        Array.Exists(_connectors, static c => c.IsKnownDown) && Connector.FindOpen(_connectors) is null;
 
     public TimeSpan? CrashedAt => _connectors.Max(static c => c.CrashedAt);
 
@@ -82,13 +78,39 @@ internal sealed partial class Subchannel : ISubchannel
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
 
-    public SlotSettings? Slots => FindOpenConnector()?.Usable?.Peer.Slots;
+    public SlotSettings? Slots => Connector.FindOpen(_connectors)?.Usable?.Peer.Slots;
 
     public bool IsUnhealthy =>
         Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: true })
         && !Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: false });
 
-    private bool IsAdditional => _main != this;
+    public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
+        RpcUnaryMethod<TRequest, TResponse> method,
+        TRequest request,
+        CallSetup setup,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken) =>
+        _filtered.AppliesTo(method)
+            ? _filtered.InvokeUnaryAsync(method, request, setup, timeout, cancellationToken)
+            : Sender.SendUnaryAsync(method, request, setup, timeout, cancellationToken);
+
+    public ValueTask<TOutput> InvokeClientStreamingAsync<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput> input,
+        CallSetup setup,
+        CancellationToken cancellationToken) =>
+        _filtered.InvokeClientStreamingAsync(method, request, input, setup, cancellationToken);
+
+    public IAsyncEnumerable<TOutput> InvokeStreaming<TRequest, TInput, TOutput>(
+        RpcStreamingMethod<TRequest, TInput, TOutput> method,
+        TRequest request,
+        IAsyncEnumerable<TInput>? input,
+        CallSetup setup,
+        CancellationToken cancellationToken) =>
+        _filtered.AppliesTo(method)
+            ? _filtered.InvokeStreaming(method, request, input, setup, cancellationToken)
+            : StreamAttempt.StreamAsync(() => Sender.OpenStreamAsync(method, setup, cancellationToken), method, request, input);
 
     public void WatchHealth(Action changed) => Array.ForEach(_connectors, c => c.HealthChanged = changed);
 
@@ -129,88 +151,4 @@ internal sealed partial class Subchannel : ISubchannel
 
         await closing.ConfigureAwait(false);
     }
-
-    private ClientConnection? TryGetReady(RpcMethod method, SlotRequest? slot)
-    {
-        if (_connectors.Length == 1)
-        {
-            return _connectors[0].Ready;
-        }
-
-        if (slot is { ServerId: not 0 } && FindConnectionTo(slot.ServerId) is { } issuer)
-        {
-            return issuer;
-        }
-
-        var start = Interlocked.Increment(ref _next);
-        _connectors[start % (uint)_connectors.Length].StartConnecting(isUrgent: false);
-        for (var i = 0u; i < _connectors.Length; i++)
-        {
-            var ready = _connectors[(start + i) % (uint)_connectors.Length].Ready;
-            if (ready is not null && (slot is not { OnlyAsks: true } || ready.Peer.Slots?.Limits(method) == true))
-            {
-                return ready;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Behind a load balancer, the connections to one address can lead to different servers.</summary>
-    private ClientConnection? FindConnectionTo(long serverId) =>
-        _connectors.Select(static c => c.Ready).FirstOrDefault(c => c?.Peer.Slots?.ServerId == serverId);
-
-    /// <summary>Returns a connection, or fails when the call's time is over.</summary>
-    private async ValueTask<ClientConnection> GetConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
-    {
-        if (setup.Owner.IsOrphaned)
-        {
-            throw Faults.Unavailable($"The channel to {_options.EndPoint} was closed.", mayHaveExecuted: false);
-        }
-
-        if (TryGetReady(method, setup.Slot) is { } ready)
-        {
-            return ready;
-        }
-
-        var connector = FindOpenConnector() ?? _connectors[Interlocked.Increment(ref _nextAwaited) % (uint)_connectors.Length];
-        using var scope = new DeadlineScope(method, setup.Deadline, cancellationToken);
-        scope.ThrowIfEnded(mayHaveExecuted: false);
-        try
-        {
-            return await WaitForConnectionAsync(connector, setup.Owner, scope.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
-        {
-            throw scope.Explain($"connecting to {_options.EndPoint}", connector.LastFailure);
-        }
-    }
-
-    private async ValueTask<ClientConnection> WaitForConnectionAsync(
-        Connector connector, ICallOwner call, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await connector.GetAsync(WaitOf(call), cancellationToken).ConfigureAwait(false);
-            }
-            catch (RpcFaultException) when (call.ConnectionWait == ConnectionWait.Once && MeetsSilence(connector))
-            {
-                await Task.Delay(Connector.UrgentBackOff, Time, CancellationToken.None)
-                    .WaitAsync(cancellationToken).ConfigureAwait(false);
-                connector.StartConnecting(isUrgent: true);
-            }
-        }
-    }
-
-    /// <summary>An open connection shows that the server exists, so a further one that gets no answer has met silence.</summary>
-    private bool MeetsSilence(Connector connector) => connector.IsUnanswered && _main.FindOpenConnector() is not null;
-
-    /// <summary>Returns a connector whose connection takes new calls, now or after a silence.</summary>
-    private Connector? FindOpenConnector() => Array.Find(_connectors, static c => c.Usable is not null);
-
-    /// <summary>The picker has waited only for the channel's own connections.</summary>
-    private ConnectionWait WaitOf(ICallOwner call) =>
-        IsAdditional && call.ConnectionWait == ConnectionWait.None ? ConnectionWait.Once : call.ConnectionWait;
 }
