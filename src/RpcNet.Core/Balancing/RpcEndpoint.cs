@@ -14,7 +14,6 @@ public class RpcEndpoint
 {
     private volatile ResolvedEndpoint _resolved;
     private volatile RpcEndpointState _state;
-    private int _unansweredCalls;
     private int _load;
     private int _reportedByOthers;
     private int _expectedOfOthers;
@@ -90,23 +89,10 @@ public class RpcEndpoint
     /// <summary>Whether a server has said on its open connections that it's unhealthy. Set under the pool's lock.</summary>
     internal bool HasUnhealthyConnection { get; set; }
 
-    /// <summary>Whether the server has ever answered a call of this process.</summary>
-    internal bool HasAnswered { get; private set; }
+    internal CallHistory History { get; } = new();
 
-    /// <summary>Whether the last call couldn't reach the server, or lost its connection.</summary>
-    internal bool IsUnreachable { get; private set; }
-
-    /// <summary>The consecutive calls, of any method, that got no answer or that the application has reported as failed.</summary>
-    internal int UnansweredCalls => Volatile.Read(ref _unansweredCalls);
-
-    /// <summary>The timestamp of the last call that was <see cref="CallOutcome.Answered"/>.</summary>
-    internal long? AnsweredAt { get; private set; }
-
-    /// <summary>The timestamp of the last call for which the server was <see cref="CallOutcome.Busy"/>.</summary>
-    internal long? BusyAt { get; private set; }
-
-    /// <summary>The timestamp of the last call that missed its deadline at the server.</summary>
-    internal long? LateAt { get; set; }
+    /// <inheritdoc cref="CallHistory.HasAnswered"/>
+    internal bool HasAnswered => History.HasAnswered;
 
     /// <summary>The calls in progress that load balancing uses. May be negative for a moment.</summary>
     internal int Load => Volatile.Read(ref _load);
@@ -184,27 +170,8 @@ public class RpcEndpoint
             Ewma.Observe(Math.Max(duration?.TotalMilliseconds ?? 0, least), now, PeakEwma.Decay.TotalSeconds * frequency);
         }
 
-        IsUnreachable = outcome is CallOutcome.Unreachable or CallOutcome.Lost;
-        if (IsUnreachable || outcome == CallOutcome.Failed)
-        {
-            Interlocked.Increment(ref _unansweredCalls);
-            return;
-        }
-
-        if (outcome == CallOutcome.Answered)
-        {
-            AnsweredAt = now;
-        }
-        else if (outcome == CallOutcome.Busy)
-        {
-            BusyAt = now;
-        }
-
-        HasAnswered = true;
-        ClearUnansweredCalls();
+        History.Record(outcome, now);
     }
-
-    internal void ClearUnansweredCalls() => Volatile.Write(ref _unansweredCalls, 0);
 
     /// <summary>
     /// Applies a load report. The calls of other processes are the reported total minus the local calls at this moment. A report is

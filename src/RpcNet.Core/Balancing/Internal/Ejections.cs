@@ -70,7 +70,7 @@ internal sealed class Ejections(EndpointPool pool, RpcBalancingOptions options, 
         if (Find(endpoint) is { IsOver: false } ejection)
         {
             _latest[endpoint] = ejection with { IsOver = true, Until = pool.Time.GetTimestamp() };
-            endpoint.ClearUnansweredCalls();
+            endpoint.History.ClearUnansweredCalls();
             pool.UpdateState(endpoint, "its ejection is over", notices);
         }
     }

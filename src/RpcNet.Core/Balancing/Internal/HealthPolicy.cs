@@ -46,7 +46,7 @@ internal static class HealthPolicy
     /// <param name="outcome">What has just happened at the endpoint.</param>
     /// <param name="record">The endpoint's calls of the method, including that one.</param>
     /// <param name="others">The other endpoints' calls of the method.</param>
-    /// <param name="unansweredCalls">See <see cref="RpcEndpoint.UnansweredCalls"/>.</param>
+    /// <param name="unansweredCalls">See <see cref="CallHistory.UnansweredCalls"/>.</param>
     /// <param name="threshold"><see cref="RpcBalancingOptions.FailuresBeforeEjection"/>.</param>
     public static Verdict Judge(CallOutcome outcome, in HealthRecord record, in Peers others, int unansweredCalls, int threshold)
     {

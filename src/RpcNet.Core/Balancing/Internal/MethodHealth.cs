@@ -191,7 +191,7 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
     private static bool IsNewFailure(Entry entry, CallOutcome outcome, string? affinityKey) => outcome switch
     {
         CallOutcome.Unreachable => false,
-        CallOutcome.Lost => entry.Endpoint.UnansweredCalls <= 1,
+        CallOutcome.Lost => entry.Endpoint.History.UnansweredCalls <= 1,
         _ => affinityKey is null || (affinityKey != entry.Record.LastFailedKey && !FailsAlone(entry, affinityKey)),
     };
 
@@ -225,7 +225,7 @@ internal sealed class MethodHealth(TimeProvider time, RpcBalancingOptions option
             }
         }
 
-        return HealthPolicy.Judge(outcome, entry.Record, others, entry.Endpoint.UnansweredCalls, options.FailuresBeforeEjection);
+        return HealthPolicy.Judge(outcome, entry.Record, others, entry.Endpoint.History.UnansweredCalls, options.FailuresBeforeEjection);
     }
 
     private void ApplyPause(Entry entry, in Verdict verdict, EndpointSet candidates)

@@ -52,11 +52,11 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     {
         var now = pool.Time.GetTimestamp();
         endpoint.Record(duration, outcome, now, pool.Time.TimestampFrequency);
-        if (endpoint is { IsUnreachable: false, Ejection.Cause: EjectionCause.Unreachable })
+        if (endpoint is { History.IsUnreachable: false, Ejection.Cause: EjectionCause.Unreachable })
         {
             Readmit(endpoint);
         }
-        else if (endpoint.IsUnreachable && AreAllUnreachable())
+        else if (endpoint.History.IsUnreachable && AreAllUnreachable())
         {
             var isKnown = IsRecent(_outageAt);
             _outageAt = now;
@@ -193,7 +193,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
             return;
         }
 
-        endpoint.ClearUnansweredCalls();
+        endpoint.History.ClearUnansweredCalls();
         _ejections.Begin(endpoint, cause, reason, [.. _snapshot.All.Select(EjectionOf)], notices);
     }
 
@@ -210,7 +210,8 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     /// Overload makes endpoints slow and late, one before the other. While others are full, each answer counts.
     /// </summary>
     private bool IsCapacityNeeded(RpcEndpoint endpoint) =>
-        IsRecent(_longWaitAt) || (IsRecent(endpoint.AnsweredAt) && _snapshot.All.Any(e => e != endpoint && IsRecent(e.BusyAt)));
+        IsRecent(_longWaitAt)
+        || (IsRecent(endpoint.History.AnsweredAt) && _snapshot.All.Any(e => e != endpoint && IsRecent(e.History.BusyAt)));
 
     /// <summary>
     /// Ejecting the last member of a side moves its calls to the other side. Load must not do that, nor undo a rollback.
@@ -224,14 +225,14 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
 
         var isCanary = canary.Matches(endpoint.Tags);
         var isLast = _snapshot.GetSide(canary, isCanary).Candidates.Without([endpoint]).Count == 0;
-        var mayBeLoad = MayBeOverloaded(endpoint) || (cause == EjectionCause.Slow && IsRecent(endpoint.AnsweredAt));
+        var mayBeLoad = MayBeOverloaded(endpoint) || (cause == EjectionCause.Slow && IsRecent(endpoint.History.AnsweredAt));
         return isLast && (mayBeLoad || (!isCanary && canary.Percent == 0));
     }
 
     private bool FailsEveryCall(RpcEndpoint endpoint, MethodHealth method) =>
         method.Find(endpoint).FailuresInARow >= options.FailuresBeforeEjection;
 
-    private bool MayBeOverloaded(RpcEndpoint endpoint) => IsRecent(endpoint.LateAt) && IsRecent(endpoint.AnsweredAt);
+    private bool MayBeOverloaded(RpcEndpoint endpoint) => IsRecent(endpoint.History.LateAt) && IsRecent(endpoint.History.AnsweredAt);
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && pool.Time.GetElapsedTime(at) < Lately;
 
@@ -239,7 +240,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
     {
         foreach (var endpoint in _snapshot.Candidates.Endpoints)
         {
-            if (!endpoint.IsUnreachable)
+            if (!endpoint.History.IsUnreachable)
             {
                 return false;
             }
@@ -265,7 +266,7 @@ internal sealed class TargetHealth(EndpointPool pool, string name, Func<RpcEndpo
 
     private void Forget(RpcEndpoint endpoint)
     {
-        endpoint.ClearUnansweredCalls();
+        endpoint.History.ClearUnansweredCalls();
         foreach (var (_, method) in _methods)
         {
             method.Forget(endpoint);

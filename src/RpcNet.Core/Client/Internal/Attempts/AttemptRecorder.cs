@@ -124,7 +124,7 @@ internal sealed class AttemptRecorder(EndpointSelector selector, RpcRetryOptions
 
         if (fault.Status == RpcStatusCode.DeadlineExceeded)
         {
-            endpoint.LateAt = _pool.Time.GetTimestamp();
+            endpoint.History.RecordLateCall(_pool.Time.GetTimestamp());
         }
 
         if (IsOutOfService(fault))
