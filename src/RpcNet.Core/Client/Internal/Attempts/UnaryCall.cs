@@ -48,7 +48,18 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         call._request = request;
         call._isMeasured = isMeasured;
         var task = new ValueTask<TResponse>(call, call._completion.Version);
-        call.Await(isMeasured ? call.BeginMeasuredAsync(invoker) : call.BeginAsync(invoker));
+        ValueTask<TResponse> begun;
+        try
+        {
+            begun = isMeasured ? call.BeginMeasuredAsync(invoker) : call.BeginAsync(invoker);
+        }
+        catch (Exception e)
+        {
+            // As with an async method, the task has every failure, even that of an allocation.
+            begun = ValueTask.FromException<TResponse>(e);
+        }
+
+        call.Await(begun);
         return task;
     }
 
@@ -87,10 +98,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
             _context = ExecutionContext.Capture();
             return CancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<TResponse>(CancellationToken) : BeginAsync(invoker);
         }
-        catch (OutOfMemoryException e)
-        {
-            return ValueTask.FromException<TResponse>(e);
-        }
         finally
         {
             if (outer is not null)
@@ -107,32 +114,25 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
 
     private ValueTask<TResponse> BeginAsync(ChannelInvoker invoker)
     {
-        try
+        Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
+        Prepare(_method.GetAffinityKey?.Invoke(_request));
+        Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
+        Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method));
+        if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
         {
-            Channel.ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
-            Prepare(_method.GetAffinityKey?.Invoke(_request));
-            Arguments = invoker.ReadArguments(_method, _method.Request, _request, Options, _snapshot);
-            Tracker.Begin(Channel.Telemetry.FindOpenCalls(Method));
-            if (!HasOneServer && Method.Idempotent && Channel.Recorder.HedgingDelay(Method) is { } delay)
-            {
-                return HedgeAsync(delay);
-            }
-
-            var first = Pick([]);
-            var isReady = IsReady(first);
-            if (!isReady || HidesTickets(first))
-            {
-                return LoopAsync(first, isReady, fault: null);
-            }
-
-            _first = Begin(first);
-            _context = ExecutionContext.Capture();
-            return SendAsync(_first, Timeout);
+            return HedgeAsync(delay);
         }
-        catch (Exception e)
+
+        var first = Pick([]);
+        var isReady = IsReady(first);
+        if (!isReady || HidesTickets(first))
         {
-            return ValueTask.FromException<TResponse>(e);
+            return LoopAsync(first, isReady, fault: null);
         }
+
+        _first = Begin(first);
+        _context = ExecutionContext.Capture();
+        return SendAsync(_first, Timeout);
     }
 
     // Inlined, the state machines of these two would be cleared on the stack of every call.

@@ -97,13 +97,10 @@ internal sealed class DirectSender(
         {
             throw scope.Explain($"waiting for room on the connection to {endPoint}");
         }
-        catch (Exception e) when (hasStarted && e.IsOutOfMemory())
-        {
-            throw Faults.OutOfMemory(atServer: false, e);
-        }
         catch (Exception e) when (e is RpcSerializationException || e.IsOutOfMemory())
         {
-            throw Faults.RequestFailure(method, e);
+            // A call that has started may have run, so its fault must not say that nothing was sent.
+            throw hasStarted && e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: false, e) : Faults.RequestFailure(method, e);
         }
         finally
         {
