@@ -88,6 +88,35 @@ public sealed class SlotFilterTests : TargetTests
         Assert.Equal(2, d.Runs.Count);
     }
 
+    [Theory]
+    [InlineData(JobKind.Write)]
+    [InlineData(JobKind.Upload)]
+    public async Task Filter_ThatHoldsACallUntilItsServerRestartsWithoutTheLimit_GetsTheAnswer(JobKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1, SlotTests.Limit(1));
+        var held = Task.CompletedTask;
+        var client = d.Client(TargetKind.Address, o => o.AddFilter(new RpcInlineFilter(async (call, next) =>
+        {
+            await held;
+            await next(call);
+        })));
+        var earlier = await d.BeginAsync(client, new Job(Milliseconds: 1000), count: 2);
+
+        // Behind a waiting call, this one only asks for a ticket.
+        var release = new TaskCompletionSource();
+        held = release.Task;
+        var late = await d.BeginAsync(client, new Job(kind));
+        held = Task.CompletedTask;
+        await d.FinishAsync(earlier);
+        d.Workers[0].After = null;
+        await d.RestartAsync(d.Workers[0]);
+        await d.RunAsync(() => client.RunAsync(new Job()));
+
+        release.SetResult();
+
+        Assert.Single(await d.FinishAsync(late));
+    }
+
     [Fact]
     public async Task Fallback_OfAHedgeThatFindsNoSlot_DoesNotBeatTheAnswer()
     {

@@ -46,7 +46,9 @@ internal sealed class DirectSender(
             }
             catch (Exception e) when (e is RpcFaultException or RpcSerializationException || e.IsOutOfMemory())
             {
-                return ValueTask.FromException<TResponse>(Faults.RequestFailure(method, e));
+                // An ask that finds another server on the connection says nothing against the request. The call goes on.
+                var hasLostServer = setup.Slot is { OnlyAsks: true } && e is RpcFaultException { Origin: FaultOrigin.Connection };
+                return ValueTask.FromException<TResponse>(hasLostServer ? e : Faults.RequestFailure(method, e));
             }
         }
 
