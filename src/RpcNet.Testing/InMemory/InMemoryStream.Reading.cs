@@ -9,7 +9,7 @@ internal sealed partial class InMemoryStream
     /// <summary>The simulated network isn't part of any host's budget.</summary>
     private static readonly MemoryAccount s_uncounted = new(MemoryBudget.Create(stated: null));
 
-    private readonly ByteQueue _received = new(s_uncounted);
+    private ByteQueue _received = new(s_uncounted);
     private long _unreported;
     private bool _finReceived;
     private bool _finRead;

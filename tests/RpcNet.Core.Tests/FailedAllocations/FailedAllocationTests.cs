@@ -11,13 +11,14 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
     private const int KeptByLanes = 5 * BufferPool.MaxSmallBytes;
 
     /// <summary>The buffers of a TCP connection.</summary>
-    private static readonly string[] OfConnection = ["TcpConnection.Add", "TcpConnection.NextBatch", "TcpConnection.SendAsync"];
+    private static readonly string[] OfConnection = ["FrameSender.Add", "FrameSender.NextBatch", "FrameSender.RunAsync"];
 
     /// <summary>The buffers of lanes, and of a stream whose type isn't known yet. An engine's stack doesn't name its stream.</summary>
     private static readonly string[] OfLanes =
     [
         "LaneWriter.AppendUrgent", "ServerLane.ReadAsync", "ClientConnection.ReadLaneAsync", "ClientConnection.ReadStreamAsync",
-        "Stream.Keep", "Stream.TakeBytes", "TcpStream.WriteAsync",
+        "Stream.Keep", "Stream.TakeBytes",
+        "TcpReceivingSide.Keep", "TcpSendingSide.WriteAsync",
     ];
 
     [Theory]

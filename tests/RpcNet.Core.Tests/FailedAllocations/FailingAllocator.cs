@@ -9,7 +9,7 @@ internal sealed class FailingAllocator : IDisposable
     /// <summary>These types only pass a request on, so they don't tell places apart.</summary>
     private static readonly string[] Plumbing =
     [
-        "BufferPool", "MemoryCounter", "MemoryAccount", "StreamMemory", "PooledBufferWriter",
+        "BufferPool", "MemoryCounter", "MemoryAccount", "StreamMemory", "PooledBufferWriter", "TcpStream",
         "Chunk", "ChunkPool", "ChunkAccount", "ByteQueue", "FrameBuffer", "SendBuffer", "ReceiveBuffer",
     ];
 

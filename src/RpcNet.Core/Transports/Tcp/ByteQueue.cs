@@ -3,7 +3,11 @@ using RpcNet.Memory;
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>Bytes in pooled segments. All segments but the last one are full, however small the parts were that came in.</summary>
-internal sealed class ByteQueue(MemoryAccount memory)
+/// <remarks>
+/// A mutable struct, so that it costs a stream no object. Keep it in a field that isn't readonly, and pass it by
+/// reference.
+/// </remarks>
+internal struct ByteQueue(MemoryAccount memory)
 {
     private const int SmallestSegment = 1024;
 

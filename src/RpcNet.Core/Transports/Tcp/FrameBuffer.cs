@@ -28,7 +28,7 @@ internal sealed class FrameBuffer
     }
 
     /// <summary>Adds a frame with the first bytes of a queue, and removes them there.</summary>
-    public void AddData(long streamId, ByteQueue data, int count, bool isLast)
+    public void AddData(long streamId, ref ByteQueue data, int count, bool isLast)
     {
         Add(new Frame(isLast ? FrameKind.LastData : FrameKind.Data, streamId, count));
         _count += data.Take(_bytes.AsSpan(_count, count));

@@ -9,25 +9,33 @@ using RpcNet.Transports.Liveness;
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>
-/// Many streams over one TLS connection. One loop reads frames and hands their data to the streams. Another one collects the frames of all
-/// streams and writes them together. <see cref="Gate"/> guards everything else, and nobody awaits anything while holding it.
+/// Many streams over one TLS connection. It owns the lock and the end of the connection. <see cref="FrameReceiver"/> reads
+/// frames, <see cref="FrameSender"/> writes them, <see cref="TcpStreams"/> keeps the streams, and <see cref="TcpLiveness"/>
+/// watches the peer. One lock guards all parts and streams, and nobody awaits anything while holding it.
 /// </summary>
-internal sealed partial class TcpConnection : ITransportConnection
+internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
 {
     /// <summary>How long a connection waits after its end until the peer has received the reason.</summary>
     private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly Lock _gate = new();
     private readonly SslStream _tls;
+    private readonly TransportConnectionOptions _options;
     private readonly PeerCertificateCheck _certificateCheck;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly bool _isClient;
+    private readonly MemoryAccount _memory;
+    private readonly ReceiveBudget _budget;
+    private readonly FrameSender _sender;
+    private readonly FrameReceiver _receiver;
+    private readonly TcpStreams _streams;
+    private readonly TcpLiveness _liveness;
     private readonly TaskCompletionSource<TransportException> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _sending = Task.CompletedTask;
     private Task _receiving = Task.CompletedTask;
     private Task _running = Task.CompletedTask;
     private Task? _disposing;
-    private TransportException? _end;
+    private volatile bool _hasEnded;
 
     /// <summary>Creates the connection after the handshake. <see cref="Start"/> follows.</summary>
     public TcpConnection(
@@ -44,18 +52,16 @@ internal sealed partial class TcpConnection : ITransportConnection
         _certificateCheck = certificateCheck;
         _logger = logger;
         _time = time;
-        _isClient = !tls.IsServer;
-        Options = options;
-        PeerSettings = peerSettings;
-        Memory = new MemoryAccount(options.Memory);
-        Budget = new ReceiveBudget(options, Memory);
+        _options = options;
+        _memory = new MemoryAccount(options.Memory);
+        _budget = new ReceiveBudget(options, _memory);
         ApplicationProtocol = tls.NegotiatedApplicationProtocol;
         RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
-        _openCredits = [peerSettings.BidirectionalStreams, peerSettings.UnidirectionalStreams];
-        _inboundLimits = [options.MaxInboundBidirectionalStreams, options.MaxInboundUnidirectionalStreams];
-        _idleTimeout = options.GetIdleTimeout(peerSettings.IdleTimeout);
-        _stall = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new TcpStall(_idleTimeout);
-        Watch = _idleTimeout == Timeout.InfiniteTimeSpan ? null : new PeerWatch(_idleTimeout, time) { CanWait = true };
+        _sender = new FrameSender(_gate, tls, _memory);
+        var context = new StreamContext(_gate, _sender, _budget, _memory, peerSettings.StreamWindow, options.DefaultStreamErrorCode);
+        _streams = new TcpStreams(context, isClient: !tls.IsServer, options, peerSettings, Closed);
+        _liveness = new TcpLiveness(carrier, _sender, options, peerSettings, time);
+        _receiver = new FrameReceiver(_gate, tls, _streams, _sender, _liveness, End);
     }
 
     public SslApplicationProtocol ApplicationProtocol { get; }
@@ -72,18 +78,12 @@ internal sealed partial class TcpConnection : ITransportConnection
 
     public Task<TransportException> Closed => _closed.Task;
 
-    /// <summary>Guards the connection and its streams.</summary>
-    internal Lock Gate { get; } = new();
+    public PeerWatch? Watch => _liveness.Watch;
 
-    internal TransportConnectionOptions Options { get; }
+    public IReadOnlyList<PeerStatus> Hops => Watch is null ? Carrier.Hops : [Watch.Status];
 
-    internal PeerSettings PeerSettings { get; }
-
-    internal ReceiveBudget Budget { get; }
-
-    internal MemoryAccount Memory { get; }
-
-    internal TimeProvider Time => _time;
+    /// <inheritdoc cref="TcpLiveness.ReportStallsTo"/>
+    public void ReportStallsTo(RecentFailures stalls) => _liveness.ReportStallsTo(stalls);
 
     public IReadOnlyList<X509Certificate2> GetRemoteIntermediates() =>
         [.. _certificateCheck.Intermediates.Select(static der => X509CertificateLoader.LoadCertificate(der))];
@@ -97,9 +97,21 @@ internal sealed partial class TcpConnection : ITransportConnection
             _sending = SendAsync();
             _receiving = Task.Run(ReceiveAsync);
             _running = Task.Run(RunAsync);
-            StartTimer();
+            lock (_gate)
+            {
+                if (!_hasEnded)
+                {
+                    _liveness.Start(OnTimer);
+                }
+            }
         }
     }
+
+    public ValueTask<ITransportStream> OpenStreamAsync(TransportStreamDirection direction, CancellationToken cancellationToken = default) =>
+        _streams.OpenAsync(direction, cancellationToken);
+
+    public ValueTask<ITransportStream> AcceptStreamAsync(CancellationToken cancellationToken = default) =>
+        _streams.AcceptAsync(cancellationToken);
 
     public async ValueTask CloseAsync(long errorCode, CancellationToken cancellationToken = default)
     {
@@ -118,7 +130,7 @@ internal sealed partial class TcpConnection : ITransportConnection
 
     public ValueTask DisposeAsync()
     {
-        lock (Gate)
+        lock (_gate)
         {
             return new(_disposing ??= DisposeOnceAsync());
         }
@@ -126,9 +138,77 @@ internal sealed partial class TcpConnection : ITransportConnection
 
     private async Task DisposeOnceAsync()
     {
-        End(ClosedHere(), new Frame(FrameKind.Close, Options.DefaultCloseErrorCode));
+        End(ClosedHere(), new Frame(FrameKind.Close, _options.DefaultCloseErrorCode));
         await _running.ConfigureAwait(false);
         RemoteCertificate?.Dispose();
+    }
+
+    private async Task SendAsync()
+    {
+        try
+        {
+            await _sender.RunAsync().ConfigureAwait(false);
+            await Carrier.EndWritesAsync().ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException e) when (!_hasEnded)
+        {
+            // The thread may be a writer's, which must not run a logger. The socket still works, so the peer can be told.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            EndAfter(e);
+            await SendAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // The peer may have closed the connection. The receiver is about to read why, or that there's no reason.
+            await Task.WhenAny(_receiving, Task.Delay(s_closeTimeout, _time)).ConfigureAwait(false);
+            EndAfter(e);
+        }
+    }
+
+    private async Task ReceiveAsync()
+    {
+        try
+        {
+            await _receiver.RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            EndAfter(e);
+        }
+    }
+
+    private void OnTimer()
+    {
+        lock (_gate)
+        {
+            if (_hasEnded)
+            {
+                return;
+            }
+
+            if (!_liveness.CheckDelivery())
+            {
+                EndStalled();
+                return;
+            }
+
+            if (_liveness.CheckSilence() is { } loss)
+            {
+                End(loss, new Frame(FrameKind.Fail, (long)Failure.Idle));
+                return;
+            }
+        }
+
+        // The pool may have no thread for the sender.
+        _sender.RunHereIfQueued();
+    }
+
+    // A frame would wait behind the data that doesn't get through. A reset tells the peer at once.
+    private void EndStalled()
+    {
+        var message = $"{RemoteEndPoint} didn't acknowledge data within the idle timeout. The network may drop large packets.";
+        End(new TransportException(TransportError.ConnectionAborted, message), last: null);
+        Carrier.Socket!.Close(timeout: 0);
     }
 
     /// <summary>Ends the connection and everything on it, unless it has already ended.</summary>
@@ -136,20 +216,19 @@ internal sealed partial class TcpConnection : ITransportConnection
     /// <param name="last">What the peer gets; null if it ended the connection or can't be reached.</param>
     private void End(TransportException why, Frame? last)
     {
-        lock (Gate)
+        lock (_gate)
         {
-            if (_end is null)
+            if (!_hasEnded)
             {
-                _end = why;
-                _lastFrame = last;
-                NoteStall(why);
-                HurryRetransmissions(isHurried: false);
-                EndStreams(why);
-                Budget.Close();
-                Memory.Dispose();
-                _timer?.Dispose();
+                _hasEnded = true;
+                _receiver.End();
+                _liveness.OnEnded(why);
+                _streams.End(why);
+                _budget.Close();
+                _memory.Dispose();
+                _liveness.Dispose();
                 _closed.TrySetResult(why);
-                WakeSender();
+                _sender.End(last);
             }
         }
     }
@@ -194,12 +273,4 @@ internal sealed partial class TcpConnection : ITransportConnection
     }
 
     private TransportException ClosedHere() => new(TransportError.Disposed, $"The connection to {RemoteEndPoint} was closed by this side.");
-
-    private void ThrowIfEnded()
-    {
-        if (Volatile.Read(ref _end) is { } end)
-        {
-            throw end.Again();
-        }
-    }
 }

@@ -169,7 +169,7 @@ public sealed class TcpTransport : ITransport
             var carrier = new SocketCarrier(socket);
             var connection = await Handshake.RunAsync(
                 carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);
-            connection.Stalls = _stalls;
+            connection.ReportStallsTo(_stalls);
             return connection;
         }
         catch (Exception e)

@@ -1,35 +1,37 @@
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpStream
+/// <summary>
+/// The receiving side of a stream. It owns the unread data, the pending read and the peer's credit. The connection's lock
+/// guards it: <see cref="ReadAsync"/> takes the lock, and callers of the other members hold it, unless a member says otherwise.
+/// </summary>
+internal sealed class TcpReceivingSide(StreamControl control, StreamContext context) : TcpStreamSide<int>(control, context)
 {
-    private static readonly Action<object?, CancellationToken> s_cancelRead = static (stream, token) => ((TcpStream)stream!).CancelRead(token);
-
-    private readonly ByteQueue _received;
-    private readonly PendingOperation<int> _reading = new();
+    private ByteQueue _received = new(context.Memory);
     private Memory<byte> _target;
 
     /// <summary>Bytes that the stream holds or can still receive, and those that were read since the last credit.</summary>
-    private int _allowance;
+    private int _allowance = context.Budget.Share;
 
     private int _readSinceCredit;
-    private long _receiveCredit;
-    private long _creditToGrant;
+    private long _receiveCredit = context.Budget.Share;
 
     /// <summary>Whether the peer's last data has arrived.</summary>
     private bool _allReceived;
 
     private bool _endRead;
+    private bool _isDisposed;
+    private bool _readsInline;
+    private TransportException? _error;
 
-    /// <summary>Whether the peer sends no more and the application has read everything or doesn't want it.</summary>
-    private bool _receiveEnded;
+    /// <summary>Whether the peer must send neither data nor a reset.</summary>
+    private bool HasPeerEnded => _allReceived || Control.HasReceivingEnded;
 
-    private TransportException? _receiveError;
+    /// <summary>Lets <see cref="ResumeReader"/> run the reader on the calling thread. It needs no lock.</summary>
+    public void AllowInlineReads() => _readsInline = true;
 
-    public void AllowInlineReads() => _reading.AllowsInline = true;
-
-    public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        if (!CanRead)
+        if (!Control.CanRead)
         {
             return ValueTask.FromException<int>(new InvalidOperationException($"Stream {Id} can't be read on this side."));
         }
@@ -39,16 +41,16 @@ internal sealed partial class TcpStream
             return ValueTask.FromCanceled<int>(cancellationToken);
         }
 
-        lock (_connection.Gate)
+        lock (Context.Gate)
         {
-            if (_reading.IsActive)
+            if (IsPending)
             {
                 return ValueTask.FromException<int>(new InvalidOperationException($"Another read of stream {Id} is pending."));
             }
 
-            if (_disposed || _receiveError is not null)
+            if (_isDisposed || _error is not null)
             {
-                return ValueTask.FromException<int>(_receiveError?.Again() ?? Disposed("Reading"));
+                return ValueTask.FromException<int>(_error?.Again() ?? Disposed("Reading"));
             }
 
             if (buffer.IsEmpty || _endRead)
@@ -70,23 +72,14 @@ internal sealed partial class TcpStream
             }
 
             _target = buffer;
-            return new(_reading, _reading.Start(s_cancelRead, this, cancellationToken));
-        }
-    }
-
-    public void AbortRead(long errorCode)
-    {
-        ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (_connection.Gate)
-        {
-            AbortReadCore(errorCode);
+            return new(this, StartPending(cancellationToken));
         }
     }
 
     /// <summary>Checks the header of a data frame.</summary>
     public void BeginData(long length)
     {
-        if (!CanRead || _allReceived || _receiveEnded)
+        if (HasPeerEnded)
         {
             throw Failures.Violation($"data after the end of stream {Id}");
         }
@@ -104,20 +97,20 @@ internal sealed partial class TcpStream
     public int ReceiveData(ReadOnlySpan<byte> bytes, bool isLast)
     {
         var direct = 0;
-        if (_receiveError is null)
+        if (_error is null)
         {
-            if (_reading.IsActive && !bytes.IsEmpty)
+            if (IsPending && !bytes.IsEmpty)
             {
                 direct = Math.Min(bytes.Length, _target.Length);
                 bytes[..direct].CopyTo(_target.Span);
                 bytes = bytes[direct..];
                 _target = default;
-                _reading.End();
+                EndPending();
             }
 
             if (Keep(bytes) is { } failure)
             {
-                AbortReadCore(StreamMemory.ErrorCode, failure);
+                Abort(StreamMemory.ErrorCode, failure);
             }
             else if (direct > 0)
             {
@@ -134,24 +127,73 @@ internal sealed partial class TcpStream
     }
 
     /// <summary>Continues the reader. Called without the lock.</summary>
-    public void ResumeReader(int count) => _reading.Resume(count);
+    public void ResumeReader(int count) => Resume(count, _readsInline);
 
     public void ReceiveReset(long code)
     {
-        if (!CanRead || _allReceived || _receiveEnded)
+        if (HasPeerEnded)
         {
             throw Failures.Violation($"a reset after the end of stream {Id}");
         }
 
-        EndReceiving(Aborted(code));
-        _receiveEnded = true;
-        EndIfDone();
+        Fail(Aborted(code));
+        Control.EndReceiving();
+    }
+
+    /// <summary>The application has disposed the stream.</summary>
+    public void Close()
+    {
+        _isDisposed = true;
+        Abort(Context.DefaultErrorCode);
+    }
+
+    /// <summary>Gives up reading, and asks the peer to stop.</summary>
+    public void Abort(long errorCode, TransportException? reason = null)
+    {
+        if (_error is not null || Control.HasReceivingEnded)
+        {
+            return;
+        }
+
+        Fail(reason ?? Disposed("Reading"));
+        if (_allReceived)
+        {
+            Control.EndReceiving();
+        }
+        else
+        {
+            Control.SendStopSending(errorCode);
+        }
+    }
+
+    /// <summary>Fails pending and later reads and drops the unread data. The peer isn't told.</summary>
+    public void Fail(TransportException error)
+    {
+        if (_error is not null || _endRead || !Control.CanRead)
+        {
+            return;
+        }
+
+        _error = error;
+        _received.Clear();
+        Context.Budget.Return(ref _allowance, 0, counts: Control.IsBidirectional);
+        if (IsPending)
+        {
+            _target = default;
+            FailPending(error.Again());
+        }
+    }
+
+    protected override void OnCancelled(CancellationToken token)
+    {
+        _target = default;
+        FailPending(new OperationCanceledException(token));
     }
 
     /// <summary>Returns why the stream must fail, or null.</summary>
     private TransportException? Keep(ReadOnlySpan<byte> bytes)
     {
-        if (StreamMemory.MustDrop(_connection.Memory, _received.Count + bytes.Length, IsBidirectional, _reading.AllowsInline))
+        if (StreamMemory.MustDrop(Context.Memory, _received.Count + bytes.Length, Control.IsBidirectional, _readsInline))
         {
             return StreamMemory.CreateFailure();
         }
@@ -170,96 +212,43 @@ internal sealed partial class TcpStream
     private void OnAllReceived()
     {
         _allReceived = true;
-        Send(Due.AllReceived);
-        _due &= ~Due.Credit;
-        _connection.Budget.Return(ref _allowance, _received.Count, counts: IsBidirectional);
-        if (_receiveError is not null)
+        Control.SendAllReceived();
+        Context.Budget.Return(ref _allowance, _received.Count, counts: Control.IsBidirectional);
+        if (_error is not null)
         {
-            _receiveEnded = true;
-            EndIfDone();
+            Control.EndReceiving();
         }
-        else if (_reading.IsActive)
+        else if (IsPending)
         {
             _target = default;
             OnEndRead();
-            _reading.Complete(0);
+            CompletePending(0);
         }
     }
 
     private void OnEndRead()
     {
         _endRead = true;
-        _receiveEnded = true;
-        EndIfDone();
+        Control.EndReceiving();
     }
 
     private void OnRead(int count)
     {
         if (_allReceived)
         {
-            _connection.Budget.Return(ref _allowance, _received.Count, counts: IsBidirectional);
+            Context.Budget.Return(ref _allowance, _received.Count, counts: Control.IsBidirectional);
             return;
         }
 
         _readSinceCredit += count;
         if (_readSinceCredit >= _allowance / 2)
         {
-            var credit = _connection.Budget.Renew(ref _allowance, _readSinceCredit, counts: IsBidirectional);
+            var credit = Context.Budget.Renew(ref _allowance, _readSinceCredit, counts: Control.IsBidirectional);
             _readSinceCredit = 0;
             if (credit > 0)
             {
                 _receiveCredit += credit;
-                _creditToGrant += credit;
-                Send(Due.Credit);
-            }
-        }
-    }
-
-    private void AbortReadCore(long errorCode, TransportException? reason = null)
-    {
-        if (_receiveError is not null || _receiveEnded)
-        {
-            return;
-        }
-
-        EndReceiving(reason ?? Disposed("Reading"));
-        if (_allReceived)
-        {
-            _receiveEnded = true;
-            EndIfDone();
-        }
-        else
-        {
-            _stopCode = errorCode;
-            Send(Due.StopSending);
-        }
-    }
-
-    private void EndReceiving(TransportException error)
-    {
-        if (_receiveError is not null || _endRead || !CanRead)
-        {
-            return;
-        }
-
-        _receiveError = error;
-        _received.Clear();
-        _connection.Budget.Return(ref _allowance, 0, counts: IsBidirectional);
-        if (_reading.IsActive)
-        {
-            _target = default;
-            _reading.Fail(error.Again());
-        }
-    }
-
-    private void CancelRead(CancellationToken token)
-    {
-        lock (_connection.Gate)
-        {
-            if (_reading.IsCancelledBy(token))
-            {
-                _target = default;
-                _reading.Fail(new OperationCanceledException(token));
+                Control.SendCredit(credit);
             }
         }
     }

@@ -1,45 +1,44 @@
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpStream
+/// <summary>
+/// The sending side of a stream. It owns the unsent data, the pending write and the credit to send. The connection's lock
+/// guards it: <see cref="WriteAsync"/> and <see cref="WritesClosed"/> take the lock, and callers of the other members hold
+/// it, unless a member says otherwise.
+/// </summary>
+internal sealed class TcpSendingSide(StreamControl control, StreamContext context) : TcpStreamSide<bool>(control, context)
 {
     /// <summary>Bytes that a stream buffers while the peer gives no credit. Then writers wait.</summary>
     private const int MaxBacklog = 256 * 1024;
 
-    private static readonly Action<object?, CancellationToken> s_cancelWrite = static (stream, token) => ((TcpStream)stream!).CancelWrite(token);
-
-    private readonly PendingOperation<bool> _writing = new();
     private TaskCompletionSource? _writesClosed;
 
     /// <summary>What completed writes have left.</summary>
-    private readonly ByteQueue _backlog;
+    private ByteQueue _backlog = new(context.Memory);
 
     /// <summary>What a pending write has left, which comes after the backlog. It's the caller's buffer.</summary>
     private ReadOnlyMemory<byte> _unsent;
 
     private bool _unsentIsLast;
-    private long _sendCredit;
+    private long _sendCredit = context.PeerWindow;
 
     /// <summary>Whether a write with the end of the stream has completed.</summary>
     private bool _isFinished;
 
     private bool _lastSent;
-
-    /// <summary>Whether the peer has everything, or gets a reset.</summary>
-    private bool _sendEnded;
-
-    private TransportException? _sendError;
+    private bool _isDisposed;
+    private TransportException? _error;
 
     /// <summary>Whether its data goes before that of other streams.</summary>
     public bool IsUrgent { get; private set; }
 
-    /// <summary>Whether it's in the connection's queue of streams with data to send.</summary>
+    /// <summary>Whether it's in a queue of the <see cref="FrameSender"/>, which alone uses this mark.</summary>
     public bool IsQueued { get; set; }
 
     public Task WritesClosed
     {
         get
         {
-            lock (_connection.Gate)
+            lock (Context.Gate)
             {
                 if (_writesClosed is null)
                 {
@@ -52,13 +51,14 @@ internal sealed partial class TcpStream
         }
     }
 
-    private bool HasDataToSend => _backlog.Count > 0 || !_unsent.IsEmpty ? _sendCredit > 0 : _writing.IsActive;
+    private bool HasDataToSend => _backlog.Count > 0 || !_unsent.IsEmpty ? _sendCredit > 0 : IsPending;
 
+    /// <summary>Makes the stream urgent. It needs no lock.</summary>
     public void Prioritize() => IsUrgent = true;
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken = default)
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken)
     {
-        if (!CanWrite)
+        if (!Control.CanWrite)
         {
             return ValueTask.FromException(new InvalidOperationException($"Stream {Id} can't be written on this side."));
         }
@@ -70,16 +70,16 @@ internal sealed partial class TcpStream
 
         ValueTask result;
         bool startsSender;
-        lock (_connection.Gate)
+        lock (Context.Gate)
         {
-            if (_writing.IsActive)
+            if (IsPending)
             {
                 return ValueTask.FromException(new InvalidOperationException($"Another write to stream {Id} is pending."));
             }
 
-            if (_sendError is not null || _isFinished || _disposed)
+            if (_error is not null || _isFinished || _isDisposed)
             {
-                return ValueTask.FromException(_sendError?.Again() ?? Disposed("Writing"));
+                return ValueTask.FromException(_error?.Again() ?? Disposed("Writing"));
             }
 
             if (buffer.IsEmpty && !endStream)
@@ -94,29 +94,20 @@ internal sealed partial class TcpStream
             catch (OutOfMemoryException e)
             {
                 var failure = StreamMemory.CreateFailure(e);
-                EndSending(failure);
+                Fail(failure);
                 SendReset(StreamMemory.ErrorCode);
                 return ValueTask.FromException(failure.Again());
             }
 
-            startsSender = _connection.TryClaimSender();
+            startsSender = Context.Sender.TryClaim();
         }
 
         if (startsSender)
         {
-            _connection.RunSender();
+            Context.Sender.RunHere();
         }
 
         return result;
-    }
-
-    public void AbortWrite(long errorCode)
-    {
-        ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (_connection.Gate)
-        {
-            AbortWriteCore(errorCode);
-        }
     }
 
     /// <summary>Sends a part of what's waiting.</summary>
@@ -133,7 +124,7 @@ internal sealed partial class TcpStream
         {
             var count = Math.Min(_backlog.Count, most);
             _lastSent = _isFinished && count == _backlog.Count;
-            frames.AddData(Id, _backlog, count, _lastSent);
+            frames.AddData(Id, ref _backlog, count, _lastSent);
             _sendCredit -= count;
         }
         else
@@ -147,7 +138,7 @@ internal sealed partial class TcpStream
             if (isComplete)
             {
                 _isFinished = _lastSent;
-                _writing.Complete(true);
+                CompletePending(true);
             }
         }
 
@@ -156,7 +147,7 @@ internal sealed partial class TcpStream
 
     public void ReceiveCredit(long credit)
     {
-        if (!CanWrite || credit > ErrorCodes.Largest - _sendCredit)
+        if (!Control.CanWrite || credit > ErrorCodes.Largest - _sendCredit)
         {
             throw Failures.Violation($"impossible credit for stream {Id}");
         }
@@ -164,40 +155,84 @@ internal sealed partial class TcpStream
         _sendCredit += credit;
         if (HasDataToSend)
         {
-            _connection.SendData(this);
-            _connection.WakeSender();
+            Context.Sender.QueueData(this);
+            Context.Sender.Wake();
         }
     }
 
     public void ReceiveAllReceived()
     {
-        if (!_lastSent || _sendEnded)
+        if (!_lastSent || Control.HasSendingEnded)
         {
             throw Failures.Violation($"it acknowledged data of stream {Id} that wasn't sent");
         }
 
-        _sendEnded = true;
-        CompleteWritesClosed();
-        EndIfDone();
+        _writesClosed?.TrySetResult();
+        Control.EndSending();
     }
 
     public void ReceiveStopSending(long code)
     {
-        if (!CanWrite)
+        if (!Control.CanWrite)
         {
             throw Failures.Violation($"it stopped stream {Id}, on which it sends");
         }
 
-        if (!_sendEnded && _sendError is null)
+        if (!Control.HasSendingEnded && _error is null)
         {
-            EndSending(Aborted(code));
+            Fail(Aborted(code));
             SendReset(code);
         }
     }
 
+    /// <summary>The application has disposed the stream. What it wrote with the end of the stream is still sent.</summary>
+    public void Close()
+    {
+        _isDisposed = true;
+        if (!_isFinished)
+        {
+            Abort(Context.DefaultErrorCode);
+        }
+    }
+
+    /// <summary>Gives up writing, and resets the stream.</summary>
+    public void Abort(long errorCode)
+    {
+        if (!Control.HasSendingEnded && _error is null)
+        {
+            Fail(Disposed("Writing"));
+            SendReset(errorCode);
+        }
+    }
+
+    /// <summary>Fails pending and later writes and drops the unsent data. The peer isn't told.</summary>
+    public void Fail(TransportException error)
+    {
+        if (_error is not null || Control.HasSendingEnded)
+        {
+            return;
+        }
+
+        _error = error;
+        _backlog.Clear();
+        _unsent = default;
+        if (IsPending)
+        {
+            FailPending(error.Again());
+        }
+
+        CompleteWritesClosed();
+    }
+
+    protected override void OnCancelled(CancellationToken token)
+    {
+        FailPending(new OperationCanceledException(token));
+        Abort(Context.DefaultErrorCode);
+    }
+
     private ValueTask Accept(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken)
     {
-        if (_backlog.Count == 0 && buffer.Length <= _sendCredit && _connection.TrySend(this, buffer.Span, endStream))
+        if (_backlog.Count == 0 && buffer.Length <= _sendCredit && Context.Sender.TrySend(this, buffer.Span, endStream))
         {
             _sendCredit -= buffer.Length;
             _isFinished = _lastSent = endStream;
@@ -205,7 +240,7 @@ internal sealed partial class TcpStream
         }
 
         // With credit, the data leaves soon and needn't be copied twice.
-        var maxBacklog = StreamMemory.LimitSendBuffer(_connection.Memory, MaxBacklog, inFlight: 0);
+        var maxBacklog = StreamMemory.LimitSendBuffer(Context.Memory, MaxBacklog, inFlight: 0);
         ValueTask result;
         if ((_backlog.Count > 0 || buffer.Length > _sendCredit) && _backlog.Count + buffer.Length <= maxBacklog)
         {
@@ -217,24 +252,15 @@ internal sealed partial class TcpStream
         {
             _unsent = buffer;
             _unsentIsLast = endStream;
-            result = new ValueTask(_writing, _writing.Start(s_cancelWrite, this, cancellationToken));
+            result = new ValueTask(this, StartPending(cancellationToken));
         }
 
         if (HasDataToSend)
         {
-            _connection.SendData(this);
+            Context.Sender.QueueData(this);
         }
 
         return result;
-    }
-
-    private void AbortWriteCore(long errorCode)
-    {
-        if (!_sendEnded && _sendError is null)
-        {
-            EndSending(Disposed("Writing"));
-            SendReset(errorCode);
-        }
     }
 
     // After the last data, the peer has or gets everything, and only its acknowledgement is missing.
@@ -242,29 +268,9 @@ internal sealed partial class TcpStream
     {
         if (!_lastSent)
         {
-            _sendEnded = true;
-            _resetCode = code;
-            Send(Due.Reset);
-            EndIfDone();
+            Control.SendReset(code);
+            Control.EndSending();
         }
-    }
-
-    private void EndSending(TransportException error)
-    {
-        if (_sendError is not null || _sendEnded)
-        {
-            return;
-        }
-
-        _sendError = error;
-        _backlog.Clear();
-        _unsent = default;
-        if (_writing.IsActive)
-        {
-            _writing.Fail(error.Again());
-        }
-
-        CompleteWritesClosed();
     }
 
     private void CompleteWritesClosed()
@@ -274,26 +280,14 @@ internal sealed partial class TcpStream
             return;
         }
 
-        if (_sendError is not null)
+        if (_error is not null)
         {
-            _writesClosed.TrySetException(_sendError.Again());
+            _writesClosed.TrySetException(_error.Again());
             _ = _writesClosed.Task.Exception; // Marks the exception as observed: callers needn't await the task.
         }
-        else if (_sendEnded)
+        else if (Control.HasSendingEnded)
         {
             _writesClosed.TrySetResult();
-        }
-    }
-
-    private void CancelWrite(CancellationToken token)
-    {
-        lock (_connection.Gate)
-        {
-            if (_writing.IsCancelledBy(token))
-            {
-                _writing.Fail(new OperationCanceledException(token));
-                AbortWriteCore(_connection.Options.DefaultStreamErrorCode);
-            }
         }
     }
 }

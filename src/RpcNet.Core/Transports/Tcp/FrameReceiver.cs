@@ -1,26 +1,41 @@
 namespace RpcNet.Transports.Tcp;
 
-internal sealed partial class TcpConnection
+/// <summary>
+/// Reads frames and hands each one to the part that it's for. It owns the receive buffer and the data frame that is under way,
+/// which only its loop touches. It handles each frame under the connection's lock.
+/// </summary>
+/// <param name="gate">The connection's lock.</param>
+/// <param name="input">The decrypted bytes of the peer.</param>
+/// <param name="streams">Gets the frames of streams.</param>
+/// <param name="sender">Answers pings.</param>
+/// <param name="liveness">Learns that the peer was heard.</param>
+/// <param name="end">Ends the connection with a reason and a last frame. The loop goes on, so it can't return these.</param>
+internal sealed class FrameReceiver(
+    Lock gate, Stream input, TcpStreams streams, FrameSender sender, TcpLiveness liveness, Action<TransportException, Frame?> end)
 {
     // A TLS record has up to 16 KiB, and SslStream returns one at a time.
     private const int ReceiveBytes = 16 * 1024;
 
     /// <summary>The stream of a data frame that hasn't arrived completely.</summary>
-    private TcpStream? _dataStream;
+    private TcpReceivingSide? _dataStream;
 
     private long _dataLeft;
     private bool _dataIsLast;
+    private volatile bool _hasEnded;
 
-    private async Task ReceiveAsync()
+    /// <summary>From now on, what arrives is discarded. The caller holds the lock.</summary>
+    public void End() => _hasEnded = true;
+
+    /// <summary>Reads until the peer closes the connection or reading fails. It always ends with an exception.</summary>
+    public async Task RunAsync()
     {
-        byte[]? buffer = null;
+        var buffer = BufferPool.Rent(ReceiveBytes);
         try
         {
-            buffer = BufferPool.Rent(ReceiveBytes);
             var kept = 0;
-            while (await _tls.ReadAsync(buffer.AsMemory(kept), CancellationToken.None).ConfigureAwait(false) is var read and > 0)
+            while (await input.ReadAsync(buffer.AsMemory(kept), CancellationToken.None).ConfigureAwait(false) is var read and > 0)
             {
-                OnHeard();
+                liveness.OnHeard();
                 kept += read;
                 var used = Receive(buffer.AsSpan(0, kept));
                 buffer.AsSpan(used, kept - used).CopyTo(buffer);
@@ -29,16 +44,9 @@ internal sealed partial class TcpConnection
 
             throw new EndOfStreamException("the peer closed it without a reason");
         }
-        catch (Exception e)
-        {
-            EndAfter(e);
-        }
         finally
         {
-            if (buffer is not null)
-            {
-                BufferPool.Return(buffer);
-            }
+            BufferPool.Return(buffer);
         }
     }
 
@@ -48,11 +56,11 @@ internal sealed partial class TcpConnection
         try
         {
             var used = 0;
-            while (Volatile.Read(ref _end) is null)
+            while (!_hasEnded)
             {
                 var size = _dataStream is null ? ReceiveFrame(bytes[used..]) : ReceiveData(bytes[used..]);
                 used += size;
-                if (size == 0 && Volatile.Read(ref _end) is null)
+                if (size == 0 && !_hasEnded)
                 {
                     return used;
                 }
@@ -60,7 +68,7 @@ internal sealed partial class TcpConnection
         }
         catch (TransportException violation)
         {
-            EndAfter(violation);
+            end(violation, new Frame(FrameKind.Fail, (long)Failure.ProtocolViolation));
         }
 
         // After the end, this side only waits until the peer closes the connection.
@@ -72,9 +80,9 @@ internal sealed partial class TcpConnection
         var stream = _dataStream!;
         bytes = bytes[..(int)Math.Min(bytes.Length, _dataLeft)];
         int read;
-        lock (Gate)
+        lock (gate)
         {
-            if (_end is not null || bytes.IsEmpty)
+            if (_hasEnded || bytes.IsEmpty)
             {
                 return 0;
             }
@@ -101,11 +109,10 @@ internal sealed partial class TcpConnection
         var size = Frame.TryRead(bytes, out var frame);
         if (size > 0)
         {
-            lock (Gate)
+            lock (gate)
             {
-                if (_end is null)
+                if (!_hasEnded)
                 {
-                    _owesSign |= frame.Kind != FrameKind.Pong;
                     Handle(frame);
                 }
             }
@@ -116,43 +123,45 @@ internal sealed partial class TcpConnection
 
     private void Handle(in Frame frame)
     {
+        if (frame.Kind != FrameKind.Pong)
+        {
+            sender.OweSign();
+        }
+
         switch (frame.Kind)
         {
             case FrameKind.Data or FrameKind.LastData:
                 BeginData(frame);
                 break;
             case FrameKind.Reset:
-                FindOpenStream(frame).ReceiveReset(frame.Second);
+                FindOpenStream(frame).Receiving.ReceiveReset(frame.Second);
                 break;
             case FrameKind.AllReceived:
-                FindOpenStream(frame).ReceiveAllReceived();
+                FindOpenStream(frame).Sending.ReceiveAllReceived();
                 break;
             case FrameKind.StopSending:
-                FindStream(frame.First)?.ReceiveStopSending(frame.Second);
+                streams.Find(frame.First)?.Sending.ReceiveStopSending(frame.Second);
                 break;
             case FrameKind.StreamCredit:
-                FindStream(frame.First)?.ReceiveCredit(frame.Second);
+                streams.Find(frame.First)?.Sending.ReceiveCredit(frame.Second);
                 break;
             case FrameKind.BidirectionalStreams:
-                ReceiveStreams(TransportStreamDirection.Bidirectional, frame.First);
+                streams.ReceiveCredit(TransportStreamDirection.Bidirectional, frame.First);
                 break;
             case FrameKind.UnidirectionalStreams:
-                ReceiveStreams(TransportStreamDirection.Unidirectional, frame.First);
+                streams.ReceiveCredit(TransportStreamDirection.Unidirectional, frame.First);
                 break;
             case FrameKind.Ping:
-                _pongDue = true;
-                WakeSender();
+                sender.SendPong();
                 break;
             case FrameKind.Pong:
                 break;
             case FrameKind.Close:
-                End(
-                    new TransportException(
-                        TransportError.ConnectionAborted, $"The peer closed the connection with code {frame.First}.", frame.First),
-                    last: null);
+                var message = $"The peer closed the connection with code {frame.First}.";
+                end(new TransportException(TransportError.ConnectionAborted, message, frame.First), null);
                 break;
             case FrameKind.Fail:
-                End(Failures.FromPeer(frame.First), last: null);
+                end(Failures.FromPeer(frame.First), null);
                 break;
             default:
                 throw Failures.Violation($"an unexpected frame {frame.Kind}");
@@ -161,7 +170,7 @@ internal sealed partial class TcpConnection
 
     private void BeginData(in Frame frame)
     {
-        var stream = FindOpenStream(frame);
+        var stream = FindOpenStream(frame).Receiving;
         var isLast = frame.Kind == FrameKind.LastData;
         stream.BeginData(frame.Second);
         if (frame.Second > 0)
@@ -176,5 +185,5 @@ internal sealed partial class TcpConnection
 
     // These frames come before the peer's direction has ended, or answer what this side has sent. So the stream can't have ended here.
     private TcpStream FindOpenStream(in Frame frame) =>
-        FindStream(frame.First) ?? throw Failures.Violation($"{frame.Kind} after the end of stream {frame.First}");
+        streams.Find(frame.First) ?? throw Failures.Violation($"{frame.Kind} after the end of stream {frame.First}");
 }
