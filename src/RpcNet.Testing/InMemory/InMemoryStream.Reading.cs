@@ -29,7 +29,7 @@ internal sealed partial class InMemoryStream
 
         cancellationToken.ThrowIfCancellationRequested();
         PendingRead reading;
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             if (_reading is not null)
             {
@@ -62,7 +62,7 @@ internal sealed partial class InMemoryStream
                 return 0;
             }
 
-            reading = _reading = new PendingRead(buffer, new Waiter<int>(_connection.Network));
+            reading = _reading = new PendingRead(buffer, new Waiter<int>(_context.Network));
         }
 
         using (cancellationToken.UnsafeRegister((_, token) => CancelRead(reading, token), state: null))
@@ -74,7 +74,7 @@ internal sealed partial class InMemoryStream
     public void AbortRead(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             StopCore(errorCode);
         }
@@ -84,7 +84,7 @@ internal sealed partial class InMemoryStream
     {
         if (CountsOnArrival || _receiveError is not null)
         {
-            _connection.Consumed(bytes.Length);
+            _context.Window.Consumed(bytes.Length);
         }
 
         if (_receiveError is not null)
@@ -128,7 +128,7 @@ internal sealed partial class InMemoryStream
             reading.Waiter.TrySetResult(0);
         }
 
-        _connection.Out.Send(new Message(MessageKind.FinAcknowledged, Id, 0));
+        _context.Out.Send(new Message(MessageKind.FinAcknowledged, Id, 0));
         EndIfDone();
     }
 
@@ -164,7 +164,7 @@ internal sealed partial class InMemoryStream
         }
         else
         {
-            _connection.Out.Send(new Message(MessageKind.StopSending, Id, errorCode));
+            _context.Out.Send(new Message(MessageKind.StopSending, Id, errorCode));
         }
     }
 
@@ -182,7 +182,7 @@ internal sealed partial class InMemoryStream
         _reading = null;
         if (discarded > 0 && !CountsOnArrival)
         {
-            _connection.Consumed(discarded);
+            _context.Window.Consumed(discarded);
         }
     }
 
@@ -196,22 +196,22 @@ internal sealed partial class InMemoryStream
     private void Consumed(int count)
     {
         _unreported += count;
-        if (!_finReceived && _unreported >= _connection.Options.StreamReceiveWindow / 2)
+        if (!_finReceived && _unreported >= _context.Options.StreamReceiveWindow / 2)
         {
             var credit = _unreported;
             _unreported = 0;
-            _connection.Out.Send(new Message(MessageKind.StreamCredit, Id, credit));
+            _context.Out.Send(new Message(MessageKind.StreamCredit, Id, credit));
         }
 
         if (!CountsOnArrival)
         {
-            _connection.Consumed(count);
+            _context.Window.Consumed(count);
         }
     }
 
     private void CancelRead(PendingRead reading, CancellationToken token)
     {
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             if (_reading == reading)
             {

@@ -26,7 +26,7 @@ internal sealed partial class InMemoryStream
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             if (_sendError is not null)
             {
@@ -53,7 +53,7 @@ internal sealed partial class InMemoryStream
         }
         finally
         {
-            lock (_connection.Gate)
+            lock (_context.Gate)
             {
                 _writePending = false;
             }
@@ -63,7 +63,7 @@ internal sealed partial class InMemoryStream
     public void AbortWrite(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             ResetCore(errorCode);
         }
@@ -79,7 +79,7 @@ internal sealed partial class InMemoryStream
     /// <summary>Sends as much as the windows allow. Returns a waiter when they're full.</summary>
     private Waiter<bool>? TrySend(ref ReadOnlyMemory<byte> buffer, bool endStream)
     {
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             while (true)
             {
@@ -98,35 +98,35 @@ internal sealed partial class InMemoryStream
                     if (endStream)
                     {
                         _finSent = true;
-                        _connection.Out.Send(new Message(MessageKind.Fin, Id, 0));
+                        _context.Out.Send(new Message(MessageKind.Fin, Id, 0));
                     }
 
                     return null;
                 }
 
                 var wanted = (int)Math.Min(Math.Min(buffer.Length, LargestMessage), _sendCredit);
-                var count = _connection.TakeSendCredit(this, wanted);
+                var count = _context.Window.TakeSendCredit(this, wanted);
                 if (count == 0)
                 {
-                    return _writing = new Waiter<bool>(_connection.Network);
+                    return _writing = new Waiter<bool>(_context.Network);
                 }
 
                 _sendCredit -= count;
                 var bytes = buffer.Span[..count];
                 buffer = buffer[count..];
-                _connection.Out.SendData(Id, bytes);
+                _context.Out.SendData(Id, bytes);
             }
         }
     }
 
     private void CancelWrite(Waiter<bool> writing, CancellationToken token)
     {
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             if (_writing == writing)
             {
                 _writing = null;
-                ResetCore(_connection.Options.DefaultStreamErrorCode);
+                ResetCore(_context.Options.DefaultStreamErrorCode);
                 writing.TrySetCanceled(token);
             }
         }
@@ -138,7 +138,7 @@ internal sealed partial class InMemoryStream
         {
             _finAcknowledged = true;
             _sendEnded = true;
-            _connection.Network.Resume(_writesClosed, static w => w.TrySetResult());
+            _context.Network.Resume(_writesClosed, static w => w.TrySetResult());
             EndIfDone();
         }
     }
@@ -149,7 +149,7 @@ internal sealed partial class InMemoryStream
         {
             EndSending(isAskedByPeer ? Aborted(errorCode) : Disposed("Writing"));
             _sendEnded = true;
-            _connection.Out.Send(new Message(MessageKind.Reset, Id, errorCode));
+            _context.Out.Send(new Message(MessageKind.Reset, Id, errorCode));
             EndIfDone();
         }
     }
@@ -163,7 +163,7 @@ internal sealed partial class InMemoryStream
 
         _sendError = error;
         Unblock();
-        _connection.Network.Resume((_writesClosed, error.Again()), static s =>
+        _context.Network.Resume((_writesClosed, error.Again()), static s =>
         {
             s._writesClosed.TrySetException(s.Item2);
             _ = s._writesClosed.Task.Exception; // Marks the exception as observed: callers needn't await the task.

@@ -5,17 +5,19 @@ namespace RpcNet.Testing.InMemory;
 /// <summary>One end of a stream. Guarded by the connection's lock. Its state changes before it sends messages.</summary>
 internal sealed partial class InMemoryStream : ITransportStream
 {
-    private readonly InMemoryConnection _connection;
+    private readonly InMemoryStreamContext _context;
+    private readonly InMemoryStreams _streams;
     private bool _disposed;
 
-    public InMemoryStream(InMemoryConnection connection, long id, TransportStreamDirection direction, bool isLocal)
+    public InMemoryStream(InMemoryStreamContext context, InMemoryStreams streams, long id, TransportStreamDirection direction, bool isLocal)
     {
-        _connection = connection;
+        _context = context;
+        _streams = streams;
         Id = id;
         Direction = direction;
         IsLocal = isLocal;
         IsTaken = isLocal;
-        _sendCredit = connection.PeerStreamWindow;
+        _sendCredit = context.PeerStreamWindow;
         _sendEnded = !CanWrite;
         _receiveEnded = !CanRead;
         if (!CanWrite)
@@ -43,17 +45,17 @@ internal sealed partial class InMemoryStream : ITransportStream
 
     public ValueTask DisposeAsync()
     {
-        lock (_connection.Gate)
+        lock (_context.Gate)
         {
             if (!_disposed)
             {
                 _disposed = true;
                 if (!_finSent)
                 {
-                    ResetCore(_connection.Options.DefaultStreamErrorCode);
+                    ResetCore(_context.Options.DefaultStreamErrorCode);
                 }
 
-                StopCore(_connection.Options.DefaultStreamErrorCode);
+                StopCore(_context.Options.DefaultStreamErrorCode);
             }
         }
 
@@ -97,7 +99,7 @@ internal sealed partial class InMemoryStream : ITransportStream
         if (_sendEnded && _receiveEnded && !HasEnded)
         {
             HasEnded = true;
-            _connection.StreamEnded(this);
+            _streams.OnEnded(this);
         }
     }
 

@@ -1,7 +1,9 @@
+using RpcNet.Transports.Tcp;
+
 namespace RpcNet.Testing.InMemory;
 
 /// <summary>A pending operation, completed at most once through <see cref="InMemoryNetwork.Resume{TState}"/>.</summary>
-internal sealed class Waiter<T>(InMemoryNetwork network)
+internal sealed class Waiter<T>(InMemoryNetwork network) : IWaiter<T>
 {
     // Continuations run inline: the network completes the task on a thread-pool thread, and counts the operation until they have run.
     private readonly TaskCompletionSource<T> _completion = new();
