@@ -7,7 +7,6 @@ internal sealed class AcceptQueue<T>
     private readonly Lock _gate = new();
     private readonly Queue<T> _items = new();
     private readonly OperationSource<T> _source = new();
-    private CancellationToken _cancellation;
     private TransportException? _closed;
     private bool _pending;
 
@@ -97,15 +96,14 @@ internal sealed class AcceptQueue<T>
             }
 
             _pending = true;
-            _cancellation = cancellationToken;
             token = _source.Arm();
         }
 
-        _source.Register(static state => ((AcceptQueue<T>)state!).Cancel(), this, cancellationToken);
+        _source.Register(static (state, canceled) => ((AcceptQueue<T>)state!).Cancel(canceled), this, cancellationToken);
         return new ValueTask<T>(_source, token);
     }
 
-    private void Cancel()
+    private void Cancel(CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -117,6 +115,6 @@ internal sealed class AcceptQueue<T>
             _pending = false;
         }
 
-        _source.SetException(new OperationCanceledException(_cancellation));
+        _source.SetException(new OperationCanceledException(cancellationToken));
     }
 }

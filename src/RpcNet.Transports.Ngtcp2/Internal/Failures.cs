@@ -9,6 +9,9 @@ internal static class Failures
 
     public static TransportException Disposed(string what) => new(TransportError.Disposed, $"{what} was closed on this side.");
 
+    public static TransportException StreamAborted(string what, long code) =>
+        new(TransportError.StreamAborted, $"{what} with code {code}.", code);
+
     public static TransportException NoViablePath(bool byPeer) => new(
         TransportError.ConnectionAborted,
         $"{(byPeer ? "The peer's" : "This side's")} data isn't acknowledged, although small packets arrive. "

@@ -19,7 +19,7 @@ internal sealed class OperationSource<T> : IValueTaskSource<T>, IValueTaskSource
     }
 
     /// <summary>Calls <paramref name="callback"/> on cancellation, until the result is taken.</summary>
-    public void Register(Action<object?> callback, object state, CancellationToken cancellationToken)
+    public void Register(Action<object?, CancellationToken> callback, object state, CancellationToken cancellationToken)
     {
         if (cancellationToken.CanBeCanceled)
         {

@@ -17,8 +17,7 @@ public sealed class FailedAllocationTests(ITestOutputHelper output)
     private static readonly string[] OfLanes =
     [
         "LaneWriter.AppendUrgent", "ServerLane.ReadAsync", "ClientConnection.ReadLaneAsync", "ClientConnection.ReadStreamAsync",
-        "Stream.Keep", "Stream.TakeBytes",
-        "TcpReceivingSide.Keep", "TcpSendingSide.WriteAsync",
+        "ReceivingSide.Keep", "SendingSide.CopyRest", "TcpSendingSide.WriteAsync",
     ];
 
     [Theory]
