@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
-using Microsoft.Win32.SafeHandles;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -15,45 +13,38 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 /// <remarks>
 /// The lock <c>_turn</c> guards the state of the loop and of its connections. The I/O thread holds it, except while it sleeps or runs
 /// calls. "I/O thread" in the comments of this project means: the thread that holds this lock.
+/// <para>
+/// One rule lets shards leave and arrive without a second lock: a loop asks <see cref="TryServe"/> before it touches a
+/// shard, and passes on whatever was sent to it for a shard that has left.
+/// </para>
 /// </remarks>
-internal sealed unsafe partial class EndpointLoop
+internal sealed unsafe class EndpointLoop
 {
-    // The I/O thread is running, and looks for requests before it sleeps.
-    private const int Awake = 0;
+    /// <summary>The largest UDP payload. It limits a segmented send too.</summary>
+    public const int SendBufferLength = 65507;
 
-    // The I/O thread sleeps. A thread with a request may do the work itself.
-    private const int Asleep = 1;
-
-    // The I/O thread sleeps, and another thread does its work.
-    private const int Driven = 2;
+    // Enough to empty a socket's buffer.
+    private const int CatchUpRounds = 1024;
 
     // If a timer is overdue by this many nanoseconds, the thread was delayed.
     private const ulong Lateness = 100_000_000;
 
     private static readonly TimeSpan ParkTimeout = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentQueue<(Shard? Shard, Action Action)> _commands = new();
-    private readonly List<UdpSocket> _sockets = [];
-    private readonly Queue<LoopMember> _writes = new();
-    private readonly List<ICompletion> _completions = [];
-    private readonly TimerHeap _timers = new();
-    private readonly ulong _busyPoll;
+    private readonly LoopInbox _inbox = new();
+    private readonly DatagramReceiver _receiver = new();
+    private readonly Poller _poller;
+    private readonly LoopSchedule _schedule = new();
     private readonly Func<EndpointLoop, bool> _mayEnd;
     private readonly IoThread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    // A safe handle, since another thread may be about to write to it when the loop ends.
-    private readonly SafeFileHandle _eventHandle;
-    private readonly int _eventFd;
-    private readonly int _epollFd = -1;
     private readonly Lock _turn = new();
-    private LoopMember? _ready;
-    private int _sleepState;
+    private bool _isReadable;
     private ulong _sleepsUntil;
-    private int _connections;
     private ulong _turnBegan;
     private int _connectionsInTurn;
     private volatile bool _parked;
+    private volatile bool _hasEnded;
 
     /// <param name="name">The thread's name.</param>
     /// <param name="options">The engine's options.</param>
@@ -66,15 +57,11 @@ internal sealed unsafe partial class EndpointLoop
         Options = options;
         Logger = logger;
         Clock = clock;
-        _busyPoll = (ulong)options.BusyPoll.TotalNanoseconds;
         _mayEnd = mayEnd;
-        PrepareMessages();
         Now = Clock.Read();
         try
         {
-            _eventFd = Check(LibC.EventFd(0, LibC.EventFdNonBlock | LibC.EventFdCloseOnExec));
-            _eventHandle = new SafeFileHandle(_eventFd, ownsHandle: true);
-            _epollFd = Check(LibC.EpollCreate(LibC.EpollCloseOnExec));
+            _poller = new Poller(clock, options.BusyPoll);
             _thread = new IoThread(name, options.InlineShortCalls, Run);
             ProcessExit.Add(this);
         }
@@ -103,6 +90,12 @@ internal sealed unsafe partial class EndpointLoop
 
     /// <summary>The time of this turn of the loop in nanoseconds, as passed to libngtcp2.</summary>
     public ulong Now { get; private set; }
+
+    /// <summary>The buffer in which a connection writes the packets of one send.</summary>
+    public byte* SendBuffer { get; } = (byte*)NativeMemory.Alloc(SendBufferLength);
+
+    /// <summary>The number of shards whose loop this is. Guarded by the <see cref="LoopGroup"/>.</summary>
+    public int ShardCount { get; set; }
 
     /// <summary>Completes when the I/O thread has ended and everything is freed.</summary>
     public Task Ended => _ended.Task;
@@ -137,8 +130,7 @@ internal sealed unsafe partial class EndpointLoop
     /// <summary>Runs <paramref name="command"/> on this loop, or on the loop to which the shard has moved. Any thread.</summary>
     public void Post(Shard? shard, Action command)
     {
-        _commands.Enqueue((shard, command));
-        Interlocked.MemoryBarrier();
+        _inbox.AddCommand(shard, command);
         Wake();
         PassOnIfEnded();
     }
@@ -146,14 +138,8 @@ internal sealed unsafe partial class EndpointLoop
     /// <summary>Has <see cref="LoopMember.ProcessRequests"/> called. Any thread; once for each member until it has run.</summary>
     public void PostReady(LoopMember member)
     {
-        LoopMember? head;
-        do
-        {
-            head = Volatile.Read(ref _ready);
-            member.NextReady = head;
-        }
-        while (Interlocked.CompareExchange(ref _ready, member, head) != head);
-        if (Volatile.Read(ref _sleepState) == Asleep && Interlocked.CompareExchange(ref _sleepState, Driven, Asleep) == Asleep)
+        _inbox.AddReady(member);
+        if (_inbox.TryBeginDriving())
         {
             Drive();
         }
@@ -161,38 +147,74 @@ internal sealed unsafe partial class EndpointLoop
         PassOnIfEnded();
     }
 
-    public void AddConnection(LoopMember connection)
+    /// <summary>Makes the I/O thread take another turn. Any thread.</summary>
+    public void WakeNow() => _poller.Wake();
+
+    public void AddSocket(UdpSocket socket)
     {
-        _timers.Reserve(_connections + 1);
-        connection.Shard.Members.Add(connection);
-        _connections++;
+        AssertOwned();
+        _poller.Add(socket);
+        socket.Loop = this;
     }
+
+    public void RemoveSocket(UdpSocket socket)
+    {
+        StopReading(socket);
+        socket.Dispose();
+    }
+
+    public void AddConnection(LoopMember connection) => _schedule.Add(connection);
 
     public void RemoveConnection(LoopMember connection)
     {
         AssertOwned();
-        _timers.Remove(connection);
-        connection.Shard.Members.Remove(connection);
-        _connections--;
+        _schedule.Remove(connection);
     }
 
-    public void SetTimer(TimerEntry entry, ulong deadline) => _timers.Set(entry, deadline);
+    public void SetTimer(TimerEntry entry, ulong deadline) => _schedule.SetTimer(entry, deadline);
 
     /// <summary>Has the connection write packets before the loop sleeps.</summary>
-    public void ScheduleWrite(LoopMember connection)
-    {
-        if (!connection.WriteScheduled)
-        {
-            _writes.Enqueue(connection);
-            connection.WriteScheduled = true;
-        }
-    }
+    public void ScheduleWrite(LoopMember connection) => _schedule.AddWrite(connection);
 
     /// <summary>Stream data was received or acknowledged, so that more is likely to follow soon. I/O thread.</summary>
-    public void ExpectMore() => _busy = true;
+    public void ExpectMore() => _poller.ExpectMore();
 
     /// <summary>Completes an operation at the end of the turn, so that the application wakes up once for many packets.</summary>
-    public void ScheduleCompletion(ICompletion completion) => _completions.Add(completion);
+    public void ScheduleCompletion(ICompletion completion) => _schedule.AddCompletion(completion);
+
+    /// <summary>Runs what <see cref="ScheduleCompletion"/> has collected. I/O thread.</summary>
+    public void FlushCompletions() => _schedule.FlushCompletions();
+
+    /// <summary>Whether this loop may work on the shard now. I/O thread.</summary>
+    public bool TryServe(Shard shard) => shard.Loop == this && (!shard.IsMoving || TryAdopt(shard));
+
+    /// <summary>Gives the shard to another loop. I/O thread, in a command and after <see cref="FlushCompletions"/>.</summary>
+    public void HandOver(Shard shard, EndpointLoop destination)
+    {
+        AssertOwned();
+
+        // Any command makes the destination adopt the shard. It's posted first, because nothing after it can fail.
+        destination.Post(shard, static () => { });
+        _schedule.Release(shard);
+        foreach (var member in shard.Members)
+        {
+            if (member.OwnSocket is { } socket)
+            {
+                StopReading(socket);
+            }
+        }
+
+        shard.IsMoving = true;
+        shard.Loop = destination;
+    }
+
+    /// <summary>Frees everything, instead of <see cref="Start"/>.</summary>
+    public void Discard()
+    {
+        ProcessExit.Remove(this);
+        Free();
+        _ended.TrySetResult();
+    }
 
     /// <summary>Stops the I/O thread for the rest of the process. Any thread.</summary>
     public void Park()
@@ -251,14 +273,19 @@ internal sealed unsafe partial class EndpointLoop
             _turnBegan = Now;
             RunCommands();
             DrainReady();
-            ReceiveReady();
-            if (_timers.Earliest < Now - Lateness)
+            if (_isReadable)
+            {
+                _isReadable = false;
+                ReceiveReady();
+            }
+
+            if (_schedule.EarliestTimer < Now - Lateness)
             {
                 CatchUp();
             }
 
-            ExpireTimers();
-            _connectionsInTurn = _writes.Count;
+            _schedule.ExpireTimers(Now);
+            _connectionsInTurn = _schedule.Writes;
             FlushCompletions();
         }
     }
@@ -272,10 +299,10 @@ internal sealed unsafe partial class EndpointLoop
 
             // Readers and calls that ran on this thread have made requests meanwhile, and other threads while packets were written.
             DrainReady();
-            WriteConnections();
+            _schedule.WriteConnections();
             DrainReady();
-            WriteConnections();
-            if (_connections == 0 && _commands.IsEmpty && _mayEnd(this))
+            _schedule.WriteConnections();
+            if (_schedule.Connections == 0 && !_inbox.HasCommands && _mayEnd(this))
             {
                 // What is left in the socket may belong to shards that have just moved.
                 CatchUp();
@@ -317,12 +344,13 @@ internal sealed unsafe partial class EndpointLoop
                 }
 
                 Now = Clock.Read();
-                var connections = _connections;
-                var sockets = _sockets.Count;
+                var connections = _schedule.Connections;
+                var sockets = _poller.SocketCount;
                 DrainReady();
-                WriteConnections();
-                forLoop = _writes.Count > 0 || _completions.Count > 0 || _timers.Earliest < _sleepsUntil
-                    || _connections != connections || _sockets.Count != sockets;
+                _schedule.WriteConnections();
+                var hasWork = _schedule.Writes > 0 || _schedule.HasCompletions;
+                var hasChanged = _schedule.Connections != connections || _poller.SocketCount != sockets;
+                forLoop = hasWork || hasChanged || _schedule.EarliestTimer < _sleepsUntil;
             }
             finally
             {
@@ -333,24 +361,53 @@ internal sealed unsafe partial class EndpointLoop
                 }
             }
 
-            if (forLoop)
-            {
-                return;
-            }
-
-            if (Interlocked.CompareExchange(ref _sleepState, Asleep, Driven) != Driven)
+            if (forLoop || !_inbox.TryEndDriving())
             {
                 // The I/O thread is running and looks for requests.
                 return;
             }
         }
-        while (Volatile.Read(ref _ready) is not null && Interlocked.CompareExchange(ref _sleepState, Driven, Asleep) == Asleep);
+        while (_inbox.HasReady && _inbox.TryBeginDriving());
+    }
+
+    private void Wake()
+    {
+        if (_inbox.TryClaimWakeUp())
+        {
+            _poller.Wake();
+        }
+    }
+
+    // After this, other threads do the loop's work. Work that was queued before is found here.
+    private void PrepareSleep()
+    {
+        _poller.PrepareWait();
+        _sleepsUntil = 0;
+        if (_schedule.Writes > 0 || _thread.HasCalls)
+        {
+            return;
+        }
+
+        if (_inbox.TryFallAsleep())
+        {
+            _sleepsUntil = _schedule.EarliestTimer;
+        }
+    }
+
+    private void Sleep()
+    {
+        (_isReadable, var wasWoken) = _poller.Wait(_sleepsUntil);
+        _inbox.MarkAwake();
+        if (wasWoken)
+        {
+            _poller.ResetWakeUp();
+        }
     }
 
     private void RunCommands()
     {
         // Commands that are posted meanwhile wait for the next turn, so that this loop ends even if a thread posts all the time.
-        for (var count = _commands.Count; count > 0 && _commands.TryPeek(out var command); count--)
+        for (var count = _inbox.CommandCount; count > 0 && _inbox.TryPeekCommand(out var command); count--)
         {
             try
             {
@@ -358,11 +415,11 @@ internal sealed unsafe partial class EndpointLoop
                 {
                     // In this order, so that the command stays here if there's no memory to pass it on.
                     shard.Post(command.Action);
-                    _commands.TryDequeue(out _);
+                    _inbox.TryTakeCommand(out _);
                 }
                 else
                 {
-                    _commands.TryDequeue(out _);
+                    _inbox.TryTakeCommand(out _);
                     command.Action();
                 }
             }
@@ -375,115 +432,150 @@ internal sealed unsafe partial class EndpointLoop
 
     private void DrainReady()
     {
-        if (Volatile.Read(ref _ready) is null)
+        for (var next = _inbox.TakeReady(); next is { } connection;)
+        {
+            next = connection.NextReady;
+            connection.NextReady = null;
+            if (TryServe(connection.Shard))
+            {
+                connection.RunOrAbort(&ProcessRequests, connection);
+            }
+            else
+            {
+                connection.Loop.PostReady(connection);
+            }
+        }
+
+        static void ProcessRequests(LoopMember connection) => connection.ProcessRequests();
+    }
+
+    // If this thread was delayed for longer than the idle timeout, the peers' packets wait in the kernel. They must be read before the
+    // timers expire, or the peers would be considered silent.
+    private void CatchUp()
+    {
+        for (var round = 0; round < CatchUpRounds; round++)
+        {
+            if (!ReceiveReady())
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Receives once from each readable socket. Returns false if there was none.</summary>
+    private bool ReceiveReady()
+    {
+        if (_poller.OnlySocket is { } only)
+        {
+            return Receive(only);
+        }
+
+        var count = _poller.FindReadable();
+        for (var i = 0; i < count; i++)
+        {
+            if (_poller.GetReadable(i) is { } socket)
+            {
+                Receive(socket);
+            }
+        }
+
+        return count > 0;
+    }
+
+    private bool Receive(UdpSocket socket)
+    {
+        var count = _receiver.Receive(socket);
+        if (count >= 0)
+        {
+            // Packets that waited in the kernel while this thread was delayed count as received now.
+            Now = Clock.Read();
+            _receiver.Deliver(socket, count);
+        }
+
+        return count > 0;
+    }
+
+    private bool TryAdopt(Shard shard)
+    {
+        if (!_schedule.TryAdopt(shard))
+        {
+            // The caller passes its work to the shard's loop, so this loop tries again in its next turn.
+            return false;
+        }
+
+        // This turn may have begun before the previous loop's last turn, and a connection's time mustn't go back.
+        Now = Clock.Read();
+        shard.IsMoving = false;
+        foreach (var member in shard.Members)
+        {
+            if (member.OwnSocket is { } socket)
+            {
+                AdoptSocket(member, socket);
+            }
+        }
+
+        return true;
+    }
+
+    private void AdoptSocket(LoopMember member, UdpSocket socket)
+    {
+        try
+        {
+            AddSocket(socket);
+        }
+        catch (Exception e) when (e is OutOfMemoryException or TransportException)
+        {
+            member.Abort(e as OutOfMemoryException ?? new InsufficientMemoryException("The kernel can't watch another socket.", e));
+        }
+    }
+
+    private void StopReading(UdpSocket socket)
+    {
+        AssertOwned();
+        if (_poller.Remove(socket))
+        {
+            socket.Loop = null;
+        }
+    }
+
+    /// <summary>Passes on what reaches the loop after its end, from threads that hadn't seen a shard leave. Any thread.</summary>
+    private void PassOnIfEnded()
+    {
+        if (!_hasEnded)
         {
             return;
         }
 
-        // The list has the last request first. Reverse it, so that requests are processed in their order.
-        LoopMember? ordered = null;
-        for (var next = Interlocked.Exchange(ref _ready, null); next is not null;)
-        {
-            var following = next.NextReady;
-            next.NextReady = ordered;
-            ordered = next;
-            next = following;
-        }
-
-        while (ordered is not null)
-        {
-            var connection = ordered;
-            ordered = connection.NextReady;
-            connection.NextReady = null;
-            if (!TryServe(connection.Shard))
-            {
-                connection.Loop.PostReady(connection);
-                continue;
-            }
-
-            try
-            {
-                connection.ProcessRequests();
-            }
-            catch (OutOfMemoryException e)
-            {
-                connection.Abort(e);
-            }
-        }
-    }
-
-    private void ExpireTimers()
-    {
-        while (_timers.Earliest <= Now)
-        {
-            var entry = _timers.First;
-            _timers.Remove(entry);
-            entry.Deadline = ulong.MaxValue;
-            try
-            {
-                ((LoopMember)entry).OnTimer();
-            }
-            catch (OutOfMemoryException e)
-            {
-                ((LoopMember)entry).Abort(e);
-            }
-        }
-    }
-
-    /// <summary>Runs what <see cref="ScheduleCompletion"/> has collected. I/O thread.</summary>
-    public void FlushCompletions()
-    {
-        for (var i = 0; i < _completions.Count; i++)
+        while (_inbox.TryTakeCommand(out var command))
         {
             try
             {
-                _completions[i].Complete();
+                if (command.Shard is { } shard && shard.Loop != this)
+                {
+                    shard.Post(command.Action);
+                }
             }
-            catch (OutOfMemoryException e)
+            catch (OutOfMemoryException)
             {
-                _completions[i].Owner.Abort(e);
+                // As for a command that runs out of memory itself. The other commands and requests must still move on.
             }
         }
 
-        _completions.Clear();
-    }
-
-    private void WriteConnections()
-    {
-        // Connections with more to send continue in the next turn, after received packets and other connections.
-        for (var count = _writes.Count; count > 0; count--)
+        for (var next = _inbox.TakeReady(); next is { } member;)
         {
-            var connection = _writes.Dequeue();
-            connection.WriteScheduled = false;
-            try
+            next = member.NextReady;
+            if (member.Loop != this)
             {
-                connection.Write();
-            }
-            catch (OutOfMemoryException e)
-            {
-                connection.Abort(e);
+                member.Loop.PostReady(member);
             }
         }
-    }
-
-    /// <summary>Frees everything, instead of <see cref="Start"/>.</summary>
-    public void Discard()
-    {
-        ProcessExit.Remove(this);
-        Free();
-        _ended.TrySetResult();
     }
 
     private void Free()
     {
         ListeningSocket?.Dispose();
-        _eventHandle?.Dispose();
-        LibC.Close(_epollFd);
-        FreeBuffers();
+        _poller?.Free();
+        _receiver.Free();
+        NativeMemory.Free(SendBuffer);
     }
-
-    private static int Check(int result) => result >= 0
-        ? result
-        : throw new TransportException(
-            TransportError.Internal, $"The I/O loop can't start: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}.");
 }

@@ -20,6 +20,20 @@ internal abstract class LoopMember(Shard shard) : TimerEntry
     /// <summary>Whether <see cref="Write"/> is due in this turn of the loop.</summary>
     public bool WriteScheduled { get; set; }
 
+    /// <summary>Does work for this member. If memory runs out, only the member ends, and the loop goes on.</summary>
+    // Not a delegate, whose first use would itself allocate.
+    public unsafe void RunOrAbort<T>(delegate*<T, void> work, T argument)
+    {
+        try
+        {
+            work(argument);
+        }
+        catch (OutOfMemoryException e)
+        {
+            Abort(e);
+        }
+    }
+
     /// <summary>Does what other threads asked for by <see cref="EndpointLoop.PostReady"/>.</summary>
     public abstract void ProcessRequests();
 
