@@ -9,6 +9,15 @@ internal sealed class NegotiatedSettings(
     /// <summary>What this side accepts.</summary>
     public RpcLimits Limits => limits;
 
+    /// <summary>What the peer has stated, including its features.</summary>
+    public PeerSettings Peer { get; } = peer;
+
+    /// <summary>How many calls a client may have in lanes, and also on their own streams.</summary>
+    public int CallCapacity { get; } = Math.Clamp(Math.Min(limits.CallsPerConnection, peer.MaxCallsPerConnection), 1, 65_536);
+
+    /// <summary>How many lanes a client opens.</summary>
+    public int Lanes => Math.Clamp(limits.Lanes, 1, Peer.MaxLanes);
+
     /// <summary>The largest message that is sent in a lane.</summary>
     public int MaxInlineBytes { get; } = Math.Min(limits.InlinePayloadBytes, peer.MaxInlinePayloadBytes);
 

@@ -44,7 +44,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private long _closeCode = RpcErrorCode.NoError;
 
     // These need the server's SETTINGS. They exist before any call, but a failure or GOAWAY can come earlier.
-    private AgreedSettings _settings = null!;
+    private NegotiatedSettings _settings = null!;
     private StreamCalls _streamCalls = null!;
     private UnarySender _unarySender = null!;
 
@@ -97,7 +97,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <summary>Calls in flight, including those on their own streams.</summary>
     public int AllCallsInFlight => CallsInFlight + _streamCalls.Count;
 
-    /// <inheritdoc cref="AgreedSettings.CallCapacity"/>
+    /// <inheritdoc cref="NegotiatedSettings.CallCapacity"/>
     public int CallCapacity => _settings.CallCapacity;
 
     int IMeasuredConnection.Calls => AllCallsInFlight;
@@ -286,7 +286,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _control = await ControlStream.OpenAsync(_transport, settings, cancellationToken).ConfigureAwait(false);
         var peer = await _peerSettings.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         await Pauses.AttachAsync(peer.Pauses, cancellationToken).ConfigureAwait(false);
-        _settings = new AgreedSettings(_options, peer, _logger);
+        _settings = new NegotiatedSettings(_options.Limits, _options.Compression, peer, peerIsServer: true, _logger);
         _table.Open(_settings.CallCapacity);
         await _lanes.OpenAsync(_settings.Lanes, _options.Limits.LaneQueueBytes, _memory, FailTransport, cancellationToken)
             .ConfigureAwait(false);

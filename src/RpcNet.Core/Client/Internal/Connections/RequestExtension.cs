@@ -7,10 +7,9 @@ using RpcNet.Threading;
 namespace RpcNet.Client.Internal;
 
 /// <summary>Writes what travels besides the payload of a request, as far as the connection's server can read it.</summary>
-internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions options, StallMonitor stalls)
+internal sealed class RequestExtension(NegotiatedSettings settings, RpcChannelOptions options, StallMonitor stalls)
 {
-    private readonly int _maxBytes = Math.Min(peer.MaxMetadataBytes, ushort.MaxValue);
-    private readonly bool _sendsTime = peer.Clock is not null && stalls.IsEnabled;
+    private readonly bool _sendsTime = settings.Peer.Clock is not null && stalls.IsEnabled;
     private readonly WireClock _clock = new(stalls);
 
     /// <exception cref="RpcFaultException">The server can't take the call, or its metadata is too large.</exception>
@@ -18,17 +17,17 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
         PooledBufferWriter buffer, in CallSetup setup, TimeSpan? timeout, IRpcSerializer serializer,
         RpcMethod method, bool isInLane, bool joinsBatch = false)
     {
-        if (setup.User is not null && !peer.AcceptsUsers)
+        if (setup.User is not null && !settings.Peer.AcceptsUsers)
         {
             throw Faults.CannotForwardUser(options.EndPoint);
         }
 
-        if (setup.IsForwarded && !peer.ReadsForwarded)
+        if (setup.IsForwarded && !settings.Peer.ReadsForwarded)
         {
             throw Faults.CannotForward(options.EndPoint);
         }
 
-        var isLimited = peer.Slots?.Limits(method) == true;
+        var isLimited = settings.Peer.Slots?.Limits(method) == true;
         if (setup.Slot is { OnlyAsks: true } && !isLimited)
         {
             // This server would run the call.
@@ -69,7 +68,7 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             extension.Write(buffer);
         }
 
-        if (buffer.Count - start > _maxBytes)
+        if (buffer.Count - start > settings.MaxMetadataBytes)
         {
             // What a call can do without never takes the room of the application's metadata.
             extension.Sent = null;
@@ -88,7 +87,7 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
         {
             // Baggage gets the room that is left, so it never fails a call. An empty extension has no map header yet.
             extension.Baggage =
-                BaggageText.Write(baggage, _maxBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
+                BaggageText.Write(baggage, settings.MaxMetadataBytes - Math.Max(1, buffer.Count - start) - FrameExtension.BaggageOverhead);
             if (extension.Baggage is not null)
             {
                 buffer.Truncate(start);
@@ -96,9 +95,6 @@ internal sealed class RequestExtension(PeerSettings peer, RpcChannelOptions opti
             }
         }
 
-        if (buffer.Count - start > _maxBytes)
-        {
-            throw LargeMetadata.CreateFault(extension, buffer.Count - start, _maxBytes, receiver: "server");
-        }
+        settings.CheckMetadata(extension, buffer.Count - start);
     }
 }

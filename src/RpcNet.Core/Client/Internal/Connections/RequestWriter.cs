@@ -10,14 +10,14 @@ namespace RpcNet.Client.Internal;
 /// Writes requests and their items in the form that a connection's server reads, and owns what probes have shown about that form.
 /// Any thread may use it.
 /// </summary>
-internal sealed class RequestWriter(AgreedSettings settings, RpcChannelOptions options, StallMonitor stalls)
+internal sealed class RequestWriter(NegotiatedSettings settings, RpcChannelOptions options, StallMonitor stalls)
 {
     /// <summary>Above this size, sending a request in vain costs more than the round trip for asking.</summary>
     private const int MaxUninvitedBytes = 64 * 1024;
 
     public ServerParameters Parameters { get; } = new(settings.Peer.ReadsArgumentForms);
 
-    public RequestExtension Extension { get; } = new(settings.Peer, options, stalls);
+    public RequestExtension Extension { get; } = new(settings, options, stalls);
 
     public IRpcSerializer SerializerOf(RpcMethod method) => options.SerializerOf(method);
 

@@ -5,7 +5,7 @@ using RpcNet.Transports;
 namespace RpcNet.Client.Internal;
 
 /// <summary>Reads the parts of a response that all kinds of calls have, within the client's limits. Immutable, so any thread may use it.</summary>
-internal sealed class ResponseReader(AgreedSettings settings, RpcChannelOptions options, MemoryAccount memory)
+internal sealed class ResponseReader(NegotiatedSettings settings, RpcChannelOptions options, MemoryAccount memory)
 {
     /// <summary>The account that the buffers of responses count against.</summary>
     public MemoryAccount Memory => memory;

@@ -8,7 +8,7 @@ namespace RpcNet.Client.Internal;
 /// </summary>
 internal sealed class UnarySender(
     ClientLanes lanes, LaneRoom room, LaneCalls laneCalls, StreamCalls streamCalls, YieldingCalls yielding,
-    AgreedSettings settings, RequestWriter requests, ResponseReader responses)
+    NegotiatedSettings settings, RequestWriter requests, ResponseReader responses)
 {
     // A small call must never wait for a stream, nor take the last ones from streaming calls. The server allows a new stream
     // only a round trip after a call has ended, so each call can account for two.
