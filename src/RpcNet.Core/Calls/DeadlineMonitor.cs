@@ -53,7 +53,16 @@ internal sealed class DeadlineMonitor : IDisposable
 
             _due = deadline;
             var remaining = _time.GetElapsedTime(_time.GetTimestamp(), deadline);
-            _timer.Set(remaining > TimeSpan.Zero ? remaining : TimeSpan.FromTicks(1));
+            try
+            {
+                _timer.Set(remaining > TimeSpan.Zero ? remaining : TimeSpan.FromTicks(1));
+            }
+            catch
+            {
+                // Otherwise every later deadline would rely on a timer that isn't set.
+                _due = long.MaxValue;
+                throw;
+            }
         }
     }
 

@@ -23,6 +23,9 @@ internal abstract class LaneAttempt : IQueuedWork
 
     public uint CallId { get; private set; }
 
+    /// <summary>Tells this call from later ones with the same id.</summary>
+    public long Generation { get; private set; }
+
     public FrameTicket Ticket { get; set; }
 
     /// <summary>A timestamp of the clock; <see cref="long.MaxValue"/> for none.</summary>
@@ -49,8 +52,6 @@ internal abstract class LaneAttempt : IQueuedWork
     protected ReadOnlyMemory<byte> Extension => _buffer.AsMemory(_start, _extensionLength);
 
     protected ReadOnlyMemory<byte> Payload => _buffer.AsMemory(_start + _extensionLength, _payloadLength);
-
-    private long Generation { get; set; }
 
     public void Attach(
         LaneCalls calls, ResponseReader responses, ClientLane lane, in CallSetup setup, CancellationToken cancellationToken)
@@ -157,5 +158,5 @@ internal abstract class LaneAttempt : IQueuedWork
         _payloadLength = 0;
     }
 
-    private void Cancel() => _calls.Cancel(this, Generation, _cancellationToken);
+    private void Cancel() => _calls.Cancel(this, _cancellationToken);
 }

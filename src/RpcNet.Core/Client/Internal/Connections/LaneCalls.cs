@@ -56,16 +56,20 @@ internal sealed class LaneCalls : IDisposable
             {
                 FailStarted(call);
             }
+
+            _yielding.OnStarted(setup);
+            _deadlines.Arm(call.Deadline);
+            call.RegisterCancellation();
         }
         catch (OutOfMemoryException e) when (ticket == FrameTicket.None)
         {
             FailUnsent(call, e);
-            return;
         }
-
-        _yielding.OnStarted(setup);
-        _deadlines.Arm(call.Deadline);
-        call.RegisterCancellation();
+        catch (OutOfMemoryException e)
+        {
+            call.Ticket = ticket;
+            FailQueued(call, e);
+        }
     }
 
     /// <summary>Handles a frame from one of the server's lanes. The engine's thread may call it.</summary>
@@ -104,9 +108,9 @@ internal sealed class LaneCalls : IDisposable
     }
 
     /// <summary>Ends a call that its caller has cancelled, unless another party has taken it.</summary>
-    public void Cancel(LaneAttempt call, long generation, CancellationToken cancellationToken)
+    public void Cancel(LaneAttempt call, CancellationToken cancellationToken)
     {
-        if (_table.TryTake(call.CallId, generation) || _large.TryTake(call))
+        if (TryTake(call))
         {
             Withdraw(call, CancelReason.Cancelled);
             call.CompleteWith(new OperationCanceledException(cancellationToken));
@@ -154,6 +158,18 @@ internal sealed class LaneCalls : IDisposable
         _room.Release(call.CallId);
         taken?.CompleteWith(Faults.RequestFailure(call.Method, cause));
     }
+
+    /// <summary>The request may have left already, so the fault must not say that the call didn't run.</summary>
+    private void FailQueued(LaneAttempt call, OutOfMemoryException cause)
+    {
+        if (TryTake(call))
+        {
+            Withdraw(call, CancelReason.Cancelled);
+            call.CompleteWith(cause);
+        }
+    }
+
+    private bool TryTake(LaneAttempt call) => _table.TryTake(call.CallId, call.Generation) || _large.TryTake(call);
 
     /// <summary>Withdraws a request: removes it if it's unsent, otherwise cancels it at the server.</summary>
     /// <returns>Whether the request was removed before it was sent.</returns>
