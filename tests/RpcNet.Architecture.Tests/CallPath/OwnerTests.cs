@@ -19,17 +19,20 @@ public sealed class OwnerTests
 
     [Theory]
     [InlineData("Dispatcher|IncomingCall", @"Slot(Gate|Grant|Queue|Mode)|MethodSlots|Overload\w+|MemoryGate")]
-    [InlineData("ClientCall|AttemptLoop|Subchannel", "Slot(Lines|Turns|Tickets?)|FilterRun|OpenCall|WaitRecorder")]
+    [InlineData("ClientCall|AttemptLoop|Subchannel", "Slot(Lines|Turns|Tickets?)|FilterRun|OpenCalls|CallWait")]
     public void CallPath_DoesNotKnowMechanisms(string path, string mechanisms) =>
         Assert.Empty(FindUses(Types.Value, path, mechanisms));
 
     [Theory]
-    [InlineData(@"Server(Lanes?|\w*Call|Control)|InboundStreams|Connection(Parts|Caller|Gate)", "ServerConnection|RpcServer")]
+    [InlineData(@"Server(Lanes?|\w*Call|Control)|InboundStreams|Connection(Parts|Caller|Errors|Gate|Memory)", "ServerConnection|RpcServer")]
     [InlineData("CallAdmission|SlotGate|OverloadGate", "Dispatcher")]
     [InlineData(@"\w+Attempt|RequestWriter|ResponseReader|LaneCalls|LargeResponses|StreamCalls", "ClientConnection")]
-    [InlineData("SlotWait", "AttemptLoop")]
-    [InlineData("TcpStream|FrameSender|FrameReceiver|StreamTable|TcpLiveness", "TcpConnection")]
-    [InlineData("DatagramReceiver|Poller|LoopInbox", "EndpointLoop")]
+    [InlineData("ClientLanes|LaneRoom|UnarySender|YieldingCalls|ConnectionStatus|DrainWatch", "ClientConnection")]
+    [InlineData("SlotWait|CallTracker", "AttemptLoop")]
+    [InlineData("DirectSender", "Subchannel")]
+    [InlineData(@"TcpStreams?|Tcp\w+Side|FrameSender|FrameReceiver|StreamTable|TcpLiveness", "TcpConnection")]
+    [InlineData("ReceivingSide|SendingSide|StreamWindow", "Stream|Connection")]
+    [InlineData("DatagramReceiver|Poller|LoopInbox|LoopSchedule", "EndpointLoop")]
     public void Part_DoesNotKnowItsParent(string parts, string parent) => Assert.Empty(FindUses(Types.Value, parts, parent));
 
     /// <summary>Partial files would hide the size of a type.</summary>
@@ -56,9 +59,11 @@ public sealed class OwnerTests
         Assert.Equal(["Part uses Parent"], FindUses([.. types], "Part", "Parent"));
     }
 
-    [Fact]
-    public void Wall_OfARenamedType_IsReported() =>
-        Assert.Equal(["No type matches Part"], FindUses([.. Read("Sample", ("A.cs", "class Piece;"))], "Part", "Parent"));
+    [Theory]
+    [InlineData("class Piece; class Parent;", "Part")]
+    [InlineData("class Part; class Holder;", "Parent")]
+    public void Wall_OfARenamedType_IsReported(string source, string name) =>
+        Assert.Equal([$"No type matches {name}"], FindUses([.. Read("Sample", ("A.cs", source))], "Part", "Parent"));
 
     [Fact]
     public void Type_InTwoFiles_IsReported() =>
@@ -76,26 +81,20 @@ public sealed class OwnerTests
         .Select(static type => type.Name)
         .Distinct();
 
-    /// <param name="users">Patterns of type names, separated by "|". Each must match a type, so that a wall survives a rename.</param>
+    /// <summary>Both lists have patterns of type names, separated by "|". Each must match a type, so that a wall survives a rename.</summary>
     private static IEnumerable<string> FindUses(List<Declaration> types, string users, string forbidden)
     {
-        var findings = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var pattern in Regex.Split(users, @"\|(?![^(]*\))"))
-        {
-            var matching = types.FindAll(type => Matches(type.Name, pattern));
-            if (matching.Count == 0)
-            {
-                findings.Add($"No type matches {pattern}");
-            }
-
-            findings.UnionWith(
-                from user in matching
-                from use in ProjectSources.FindUses(user.Model, user.Syntax)
-                where Matches(use.Type.Name, forbidden)
-                select $"{user.Name} uses {use.Type.Name}");
-        }
-
-        return findings;
+        var missing =
+            from pattern in Regex.Split($"{users}|{forbidden}", @"\|(?![^(]*\))")
+            where !types.Exists(type => Matches(type.Name, pattern))
+            select $"No type matches {pattern}";
+        var uses =
+            from user in types
+            where Matches(user.Name, users)
+            from use in ProjectSources.FindUses(user.Model, user.Syntax)
+            where Matches(use.Type.Name, forbidden)
+            select $"{user.Name} uses {use.Type.Name}";
+        return missing.Union(uses);
     }
 
     private static bool Matches(string name, string pattern) => Regex.IsMatch(name, $"^({pattern})$");

@@ -258,7 +258,7 @@ internal sealed class AttemptLoop(ClientCall call)
             var hasProgressed = call.Advisor?.TakeProgress() ?? false;
             _failover = hasProgressed ? null : _failover;
             ReportConnections();
-            if (Failover.Slots.OnFault(server, fault, call.IsCommitted) is { } back)
+            if (slots.ReturnToLine(Failover, server, fault) is { } back)
             {
                 return back;
             }

@@ -8,8 +8,8 @@ namespace RpcNet.Client.Internal;
 /// that the run gets, and gives back what the call won't use. <see cref="Failover"/> decides what follows from them.
 /// </summary>
 /// <remarks>
-/// Only its run may touch it, without holding the gate. It's a mutable struct, so that a call that never waits allocates
-/// nothing for it. Don't copy it.
+/// Only its run may touch it, without holding the gate unless a member says so. It's a mutable struct, so that a call that
+/// never waits allocates nothing for it. Don't copy it.
 /// </remarks>
 /// <param name="gate">Guards the call's <see cref="Failover"/>, which the two runs of a hedged call share.</param>
 internal struct SlotWait(ClientCall call, Lock gate)
@@ -83,6 +83,10 @@ internal struct SlotWait(ClientCall call, Lock gate)
             return failover.Slots.MoveTo(call.Joined.Return());
         }
     }
+
+    /// <summary>Notes a failed attempt. Returns null unless the call goes back to its line. The caller holds the gate.</summary>
+    public readonly Step? ReturnToLine(Failover failover, RpcEndpoint server, RpcFaultException fault) =>
+        failover.Slots.OnFault(server, fault, call.IsCommitted);
 
     /// <summary>Gives up the seat if the call has left its line. A call that uses a turn keeps it, because it may return.</summary>
     /// <param name="failover">Null while the call has had nothing to decide.</param>
