@@ -11,8 +11,10 @@ namespace RpcNet.Server.Internal;
 /// call, authorize the caller, ask the memory budget, receive the request, and pass the method's stated or measured limit.
 /// </summary>
 /// <remarks>
-/// A call passes <see cref="BeginAsync"/> and <see cref="EnterAsync"/>, and gets its context in between. Each returns null
-/// if the call may go on. <see cref="Leave"/> follows in any case. All members can be called concurrently, for different calls.
+/// A call passes <see cref="BeginAsync"/>, <see cref="ReceiveAsync"/> and <see cref="EnterAsync"/>. Each returns null if the call
+/// may go on, and can also refuse it by throwing. <see cref="Leave"/> follows in any case. These methods are separate and not
+/// async, so that the handler sees the async-local values that the application sets while a call is authorized or read.
+/// All members can be called concurrently, for different calls.
 /// </remarks>
 /// <param name="slots">Null if no method can have a stated limit.</param>
 internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProvider time, ILogger logger)
@@ -33,14 +35,19 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
         return new(Begin(call, now));
     }
 
-    /// <summary>Takes a call that has its context through the other steps.</summary>
-    /// <remarks>This method isn't async, so that the handler sees the async-local values that authorization sets.</remarks>
-    /// <exception cref="RpcFaultException">A step can also refuse the call by throwing.</exception>
-    public ValueTask<RpcFaultException?> EnterAsync(IncomingCall call)
+    /// <summary>Authorizes a call that has its context, asks the memory budget, and waits for the request.</summary>
+    public ValueTask<RpcFaultException?> ReceiveAsync(IncomingCall call)
     {
         call.Admission.TokenCaller = FindPasses(call)?.Find(call);
         var authorizing = call.Method.Guard?.AdmitCallerAsync(call.Context!) ?? ValueTask.CompletedTask;
-        return EnterAfterAsync(authorizing, call);
+        return ReceiveAfterAsync(authorizing, call);
+    }
+
+    /// <summary>Takes a received call through its method's limit. It then counts as running.</summary>
+    public ValueTask<RpcFaultException?> EnterAsync(IncomingCall call)
+    {
+        call.Admission.Stage = AdmissionStage.Limited;
+        return AdmitAfterAsync(EnterLimitAsync(call), call);
     }
 
     /// <summary>Gives back what the call has got.</summary>
@@ -104,7 +111,7 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcFaultException?> EnterAfterAsync(ValueTask authorizing, IncomingCall call)
+    private async ValueTask<RpcFaultException?> ReceiveAfterAsync(ValueTask authorizing, IncomingCall call)
     {
         await authorizing.ConfigureAwait(false);
         if (await EnterBudgetAsync(call).ConfigureAwait(false) is { } noMemory)
@@ -113,8 +120,13 @@ internal sealed class CallAdmission(MemoryGate memory, SlotGate? slots, TimeProv
         }
 
         await call.ReceiveRequestAsync().ConfigureAwait(false);
-        call.Admission.Stage = AdmissionStage.Limited;
-        if (await EnterLimitAsync(call).ConfigureAwait(false) is { } noSlot)
+        return null;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcFaultException?> AdmitAfterAsync(ValueTask<RpcFaultException?> entering, IncomingCall call)
+    {
+        if (await entering.ConfigureAwait(false) is { } noSlot)
         {
             return noSlot;
         }

@@ -180,9 +180,10 @@ internal sealed partial class Dispatcher(RpcServerOptions options, CallAdmission
                 if (fault is null)
                 {
                     CreateContext(call);
-                    fault = await admission.EnterAsync(call).ConfigureAwait(false);
+                    fault = await admission.ReceiveAsync(call).ConfigureAwait(false);
                 }
 
+                fault ??= await admission.EnterAsync(call).ConfigureAwait(false);
                 if (fault is null)
                 {
                     call.Progress = CallProgress.Filtering;
