@@ -1,10 +1,21 @@
+using System.Net;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Client;
 using RpcNet.Core.Tests.Support;
+using RpcNet.Memory;
+using RpcNet.Server;
+using RpcNet.Server.Internal;
 
 namespace RpcNet.Core.Tests.FailedAllocations;
 
-/// <summary>Setting a timer allocates, and can start a thread. A call on a lane does that after it has sent its request.</summary>
+[RpcService("tests.v1.Timed")]
+public interface ITimed
+{
+    [RpcMethod(TimeoutMilliseconds = 77_000)]
+    ValueTask RunAsync(CancellationToken cancellationToken = default);
+}
+
+/// <summary>Setting a timer allocates, and can start a thread. If that fails, the call ends and gives back what it holds.</summary>
 public sealed class FailedTimerTests
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(77);
@@ -29,6 +40,69 @@ public sealed class FailedTimerTests
         var next = client.WaitAsync(2);
         time.Advance(CallTimeout);
         Assert.Equal(RpcStatusCode.DeadlineExceeded, (await Eventually.Fault(next)).Status);
+    }
+
+    [Theory]
+    [InlineData("small")]
+    [InlineData("large")]
+    [InlineData("stream")]
+    public async Task Call_WhoseTimerFailsAtTheServer_IsRefusedAndGivesBackItsPlace(string kind)
+    {
+        var time = new FailingClock();
+        await using var fixture = await RpcFixture.StartAsync(new RpcServerOptions { MaxConcurrentCalls = 2 }, time: time);
+        var channel = fixture.CreateChannel(time: new FakeTimeProvider());
+        var other = channel.CreateClient<IProbe>().WithTimeout(Timeout.InfiniteTimeSpan).WaitAsync(1);
+        await Eventually.True(() => fixture.Server.CallsInFlight == 1);
+        var client = channel.CreateClient<IProbe>().WithTimeout(CallTimeout);
+        Task CallAsync() => kind == "stream"
+            ? Eventually.All(client.RangeAsync(0, 1))
+            : Eventually.Soon(client.EchoAsync(new string('x', kind == "large" ? 200_000 : 1)));
+
+        time.FailsOnce = true;
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(CallAsync);
+
+        Assert.Equal((RpcStatusCode.ResourceExhausted, false), (fault.Status, fault.MayHaveExecuted));
+        Assert.Equal(1, fixture.Server.CallsInFlight);
+        await CallAsync();
+        fixture.Service.Gate.SetResult(0);
+        await Eventually.Soon(other);
+    }
+
+    [Fact]
+    public async Task LocalCall_WhoseTimerFails_TakesNoPlace()
+    {
+        var time = new FailingClock { FailsOnce = true };
+        var services = new RpcServiceMap().AddService<ITimed>(new Timed());
+        var server = new RpcServer(services, new RpcServerOptions { MaxConcurrentCalls = 1 }, timeProvider: time);
+        var call = new UnreadCall(server.Services.Methods.Single(static method => !method.IsBuiltIn));
+
+        // The door's web server turns this exception into a fault.
+        await Assert.ThrowsAsync<InsufficientMemoryException>(() => server.LocalDoor.RunAsync(call).AsTask());
+
+        Assert.Equal(0, server.CallsInFlight);
+    }
+
+    private sealed class Timed : ITimed
+    {
+        public ValueTask RunAsync(CancellationToken cancellationToken) => default;
+    }
+
+    private sealed class UnreadCall(ServerMethod method) : LocalCall(method, metadata: null, CancellationToken.None)
+    {
+        public override CallMemory Memory { get; } = new();
+
+        public override IPEndPoint RemoteEndPoint => new(IPAddress.Loopback, 1);
+
+        public override T ReadRequest<T>(RpcMarshaller<T> marshaller) => throw new NotSupportedException();
+
+        public override IAsyncEnumerable<T> ReadItems<T>(RpcMarshaller<T> marshaller) => throw new NotSupportedException();
+
+        public override Task WriteItemsAsync<T>(ServerCallContext context, IAsyncEnumerable<T> items, RpcMarshaller<T> marshaller) =>
+            throw new NotSupportedException();
+
+        public override void SerializeResponse() => throw new NotSupportedException();
+
+        protected override ValueTask ReceiveBodyAsync() => default;
     }
 
     private sealed class FailingClock : FakeTimeProvider

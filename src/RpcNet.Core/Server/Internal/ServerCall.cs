@@ -151,7 +151,7 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
             }
             catch (Exception e) when (e.IsOutOfMemory())
             {
-                // The dispatcher needs a buffer to turn a declared error into a fault.
+                // A deadline needs a timer, and the dispatcher needs a buffer to turn a declared error into a fault.
                 fault = Parts.Dispatcher.ToFaultOfResponse(this, e);
             }
 

@@ -203,12 +203,21 @@ internal sealed class ServerLane : IAsyncDisposable
             return;
         }
 
-        lock (_gate)
+        try
         {
-            _active.Add(callId, call);
+            lock (_gate)
+            {
+                _active.Add(callId, call);
+            }
+
+            _deadlines.Arm(call.Deadline.On(Parts.Dispatcher.Time));
+        }
+        catch (OutOfMemoryException e)
+        {
+            // The call is counted already, so it must end in the usual way.
+            call.StartFailure = e;
         }
 
-        _deadlines.Arm(call.Deadline.On(Parts.Dispatcher.Time));
         Parts.Queue.Enqueue(call);
     }
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.ExceptionServices;
 using RpcNet.Framing;
 using RpcNet.Memory;
 using RpcNet.Threading;
@@ -26,6 +27,9 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     /// <summary>Set under the lane's lock. Such a call isn't pooled again, since its cancellation may still be running.</summary>
     public bool CancelRequested { get; set; }
+
+    /// <summary>Why the lane can't watch the call, which then fails instead of running.</summary>
+    public OutOfMemoryException? StartFailure { get; set; }
 
     public override bool HasCallerLeft =>
         CancelRequested || Parts.Calls.Ended.IsCancellationRequested || Peer.Transport.Closed.IsCompleted;
@@ -114,6 +118,11 @@ internal sealed class ServerLaneCall() : ServerCall(isInLane: true), IThreadPool
 
     protected override void OnStarting()
     {
+        if (StartFailure is { } failure)
+        {
+            StartFailure = null;
+            ExceptionDispatchInfo.Throw(failure);
+        }
     }
 
     protected override ValueTask SendResponseAsync(int messageBytes, ReadOnlySpan<byte> extension, in SerializedMessage message)

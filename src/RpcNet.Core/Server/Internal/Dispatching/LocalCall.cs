@@ -80,16 +80,22 @@ internal abstract class LocalCall : IncomingCall
 
     private RpcFaultException? TryEnter()
     {
-        var refusal = _server.TryEnter(Method);
-        _isAdmitted = refusal is null;
+        // Setting the timer can fail, so the call takes its place afterwards.
         NoteArrival(_dispatcher.Time);
-        if (_isAdmitted && Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
+        if (Method.Descriptor.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
         {
             Deadline = Deadline.HasPassed ? Deadline : CallDeadline.After(timeout, _dispatcher.Time);
             WatchDeadline();
         }
 
-        return refusal;
+        if (_server.TryEnter(Method) is { } refusal)
+        {
+            Leave();
+            return refusal;
+        }
+
+        _isAdmitted = true;
+        return null;
     }
 
     private void Leave()
