@@ -2,23 +2,23 @@ namespace RpcNet.Threading;
 
 /// <summary>
 /// A timer that fires although all threads of the pool are blocked. All such timers share one thread, which runs while any of them is set.
-/// So callbacks must be short, and must not throw or run the application's code.
+/// So callbacks must be short, and must not throw or run the application's code. A callback that runs out of memory runs again.
 /// </summary>
-internal sealed class LivenessTimer : IDisposable
+internal sealed class LivenessTimer : TimerEntry, IDisposable
 {
+    /// <summary>The wait after a failed allocation. Each failure costs a full collection, so other work needs time in between.</summary>
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
     private static readonly TimeSpan s_longestWait = TimeSpan.FromHours(1);
     private static readonly object s_gate = new();
-    private static readonly SortedSet<LivenessTimer> s_timers =
-        new(Comparer<LivenessTimer>.Create(static (a, b) => (a._dueAt, a._id).CompareTo((b._dueAt, b._id))));
+    private static readonly TimerHeap s_timers = new();
 
-    private static long s_lastId;
+    private static LivenessTimer? s_firing;
     private static bool s_hasThread;
     private static TimeSpan s_wakesAt;
 
-    private readonly long _id = Interlocked.Increment(ref s_lastId);
     private readonly Action _callback;
     private readonly ITimer? _ofOtherClock;
-    private TimeSpan _dueAt;
     private bool _isDisposed;
 
     /// <param name="time">The clock. One that isn't the system's fires the timer itself.</param>
@@ -28,13 +28,14 @@ internal sealed class LivenessTimer : IDisposable
         _callback = callback;
         if (!time.IsRealTime())
         {
-            _ofOtherClock = time.CreateTimer(static action => ((Action)action!)(), callback, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _ofOtherClock = time.CreateTimer(
+                static timer => ((LivenessTimer)timer!).Fire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
 
-    /// <summary>Fires once after <paramref name="wait"/>, but within an hour.</summary>
+    /// <summary>Fires once after <paramref name="wait"/>, but within an hour. If this method fails, the timer stays as it was.</summary>
     public void Set(TimeSpan wait)
     {
         wait = RoundUp(wait);
@@ -51,15 +52,21 @@ internal sealed class LivenessTimer : IDisposable
                 return;
             }
 
-            s_timers.Remove(this);
-            _dueAt = Now + wait;
-            s_timers.Add(this);
+            // The extra place lets the timer that is firing be set again without memory.
+            if (HeapIndex < 0 && this != s_firing)
+            {
+                s_timers.Reserve(s_timers.Count + 2);
+            }
+
             if (!s_hasThread)
             {
                 new Thread(Run) { Name = "RpcNet liveness", IsBackground = true }.UnsafeStart();
                 s_hasThread = true;
             }
-            else if (_dueAt < s_wakesAt)
+
+            var dueAt = Now + wait;
+            s_timers.Set(this, (ulong)dueAt.Ticks);
+            if (dueAt < s_wakesAt)
             {
                 Monitor.Pulse(s_gate);
             }
@@ -83,7 +90,7 @@ internal sealed class LivenessTimer : IDisposable
     {
         while (WaitForNext() is { } timer)
         {
-            timer._callback();
+            timer.Fire();
         }
     }
 
@@ -91,21 +98,36 @@ internal sealed class LivenessTimer : IDisposable
     {
         lock (s_gate)
         {
-            while (s_timers.Min is { } next)
+            s_firing = null;
+            while (s_timers.Count > 0)
             {
-                var wait = next._dueAt - Now;
+                var dueAt = TimeSpan.FromTicks((long)s_timers.Earliest);
+                var wait = dueAt - Now;
                 if (wait <= TimeSpan.Zero)
                 {
-                    s_timers.Remove(next);
-                    return next;
+                    s_firing = (LivenessTimer)s_timers.First;
+                    s_timers.Remove(s_firing);
+                    return s_firing;
                 }
 
-                s_wakesAt = next._dueAt;
+                s_wakesAt = dueAt;
                 Monitor.Wait(s_gate, RoundUp(wait));
             }
 
             s_hasThread = false;
             return null;
+        }
+    }
+
+    private void Fire()
+    {
+        try
+        {
+            _callback();
+        }
+        catch (OutOfMemoryException)
+        {
+            Set(RetryDelay);
         }
     }
 }

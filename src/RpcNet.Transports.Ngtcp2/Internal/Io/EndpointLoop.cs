@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using RpcNet.Threading;
 using RpcNet.Transports.Ngtcp2.Internal.Buffers;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 

@@ -1,3 +1,5 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Transports.Ngtcp2.Internal.Io;
 
 /// <summary>

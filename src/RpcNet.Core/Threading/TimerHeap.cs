@@ -1,9 +1,9 @@
-namespace RpcNet.Transports.Ngtcp2.Internal.Io;
+namespace RpcNet.Threading;
 
 /// <summary>An entry of a <see cref="TimerHeap"/>.</summary>
 internal abstract class TimerEntry
 {
-    /// <summary>When the timer expires, in nanoseconds of the loop's clock; <see cref="ulong.MaxValue"/> is never.</summary>
+    /// <summary>When the timer expires, in the units of the heap's owner; <see cref="ulong.MaxValue"/> is never.</summary>
     public ulong Deadline { get; set; } = ulong.MaxValue;
 
     /// <summary>The index in the heap, or −1.</summary>
@@ -15,6 +15,8 @@ internal sealed class TimerHeap
 {
     private TimerEntry[] _entries = new TimerEntry[16];
     private int _count;
+
+    public int Count => _count;
 
     public ulong Earliest => _count == 0 ? ulong.MaxValue : _entries[0].Deadline;
 

@@ -1,6 +1,6 @@
-using RpcNet.Transports.Ngtcp2.Internal.Io;
+using RpcNet.Threading;
 
-namespace RpcNet.Transports.Tests.Ngtcp2;
+namespace RpcNet.Core.Tests.Threading;
 
 public sealed class TimerHeapTests
 {
