@@ -109,7 +109,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         }
     }
 
-    /// <summary>Drops all that waits. The loop sends the last frame, if there is one, and ends.</summary>
+    /// <summary>Drops all that waits. After <see cref="Wake"/>, the loop sends the last frame, if there is one, and ends.</summary>
     public void End(Frame? last)
     {
         _hasEnded = true;
@@ -117,7 +117,6 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         _control.Clear();
         _urgent.Clear();
         _others.Clear();
-        Wake();
     }
 
     /// <summary>

@@ -4,7 +4,7 @@ namespace RpcNet.Transports.Tcp;
 /// What the two sides of a stream share. It owns the frames other than data that are due, and knows which sides have ended.
 /// When both have, it gives up the stream's place. The connection's lock guards it.
 /// </summary>
-internal sealed class StreamControl(long id, TransportStreamDirection direction, bool isLocal, FrameSender sender, TcpStreams streams)
+internal sealed class StreamControl(long id, TransportStreamDirection direction, bool isLocal, StreamContext context, TcpStreams streams)
 {
     /// <summary>The most bytes that <see cref="WriteDueFrames"/> adds.</summary>
     public const int MaxBytes = 4 * Frame.MaxSize;
@@ -27,6 +27,8 @@ internal sealed class StreamControl(long id, TransportStreamDirection direction,
     }
 
     public long Id => id;
+
+    public StreamContext Context => context;
 
     public bool IsBidirectional => direction == TransportStreamDirection.Bidirectional;
 
@@ -123,7 +125,7 @@ internal sealed class StreamControl(long id, TransportStreamDirection direction,
     {
         if (_due == Due.None)
         {
-            sender.QueueControl(this);
+            context.Sender.QueueControl(this);
         }
 
         _due |= frame;

@@ -35,7 +35,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     private Task _receiving = Task.CompletedTask;
     private Task _running = Task.CompletedTask;
     private Task? _disposing;
-    private volatile bool _hasEnded;
+    private volatile TransportException? _end;
 
     /// <summary>Creates the connection after the handshake. <see cref="Start"/> follows.</summary>
     public TcpConnection(
@@ -99,7 +99,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
             _running = Task.Run(RunAsync);
             lock (_gate)
             {
-                if (!_hasEnded)
+                if (_end is null)
                 {
                     _liveness.Start(OnTimer);
                 }
@@ -150,7 +150,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
             await _sender.RunAsync().ConfigureAwait(false);
             await Carrier.EndWritesAsync().ConfigureAwait(false);
         }
-        catch (OutOfMemoryException e) when (!_hasEnded)
+        catch (OutOfMemoryException e) when (_end is null)
         {
             // The thread may be a writer's, which must not run a logger. The socket still works, so the peer can be told.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -181,8 +181,9 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     {
         lock (_gate)
         {
-            if (_hasEnded)
+            if (_end is { } why)
             {
+                FinishEnd(why);
                 return;
             }
 
@@ -218,18 +219,32 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     {
         lock (_gate)
         {
-            if (!_hasEnded)
+            if (_end is null)
             {
-                _hasEnded = true;
+                _end = why;
                 _receiver.End();
-                _liveness.OnEnded(why);
-                _streams.End(why);
-                _budget.Close();
-                _memory.Dispose();
-                _liveness.Dispose();
-                _closed.TrySetResult(why);
                 _sender.End(last);
+                FinishEnd(why);
             }
+        }
+    }
+
+    /// <summary>Tells the application of the end. That needs memory, so each step can be repeated, and the timer tries again.</summary>
+    private void FinishEnd(TransportException why)
+    {
+        try
+        {
+            _liveness.OnEnded(why);
+            _streams.End(why);
+            _budget.Close();
+            _memory.Dispose();
+            _closed.TrySetResult(why);
+            _sender.Wake();
+            _liveness.Dispose();
+        }
+        catch (OutOfMemoryException)
+        {
+            _liveness.FireSoon();
         }
     }
 

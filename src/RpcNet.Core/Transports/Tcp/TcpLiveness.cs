@@ -134,6 +134,9 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(isHurried: false);
     }
 
+    /// <summary>Lets the timer repeat work that has run out of memory.</summary>
+    public void FireSoon() => _timer?.Set(LivenessTimer.RetryDelay);
+
     public void Dispose() => _timer?.Dispose();
 
     // The kernel doubles the time between retransmissions, so calls would go on long after the network is back.

@@ -4,16 +4,16 @@ namespace RpcNet.Transports.Tcp;
 /// The receiving side of a stream. It owns the unread data, the pending read and the peer's credit. The connection's lock
 /// guards it: <see cref="ReadAsync"/> takes the lock, and callers of the other members hold it, unless a member says otherwise.
 /// </summary>
-internal sealed class TcpReceivingSide(StreamControl control, StreamContext context) : TcpStreamSide<int>(control, context)
+internal sealed class TcpReceivingSide(StreamControl control) : TcpStreamSide<int>(control)
 {
-    private ByteQueue _received = new(context.Memory);
+    private ByteQueue _received = new(control.Context.Memory);
     private Memory<byte> _target;
 
     /// <summary>Bytes that the stream holds or can still receive, and those that were read since the last credit.</summary>
-    private int _allowance = context.Budget.Share;
+    private int _allowance = control.Context.Budget.Share;
 
     private int _readSinceCredit;
-    private long _receiveCredit = context.Budget.Share;
+    private long _receiveCredit = control.Context.Budget.Share;
 
     /// <summary>Whether the peer's last data has arrived.</summary>
     private bool _allReceived;
@@ -169,18 +169,18 @@ internal sealed class TcpReceivingSide(StreamControl control, StreamContext cont
     /// <summary>Fails pending and later reads and drops the unread data. The peer isn't told.</summary>
     public void Fail(TransportException error)
     {
-        if (_error is not null || _endRead || !Control.CanRead)
+        if (_endRead || !Control.CanRead)
         {
             return;
         }
 
-        _error = error;
+        _error ??= error;
         _received.Clear();
         Context.Budget.Return(ref _allowance, 0, counts: Control.IsBidirectional);
         if (IsPending)
         {
             _target = default;
-            FailPending(error.Again());
+            FailPending(_error.Again());
         }
     }
 

@@ -5,7 +5,7 @@ namespace RpcNet.Transports.Tcp;
 /// guards it: <see cref="WriteAsync"/> and <see cref="WritesClosed"/> take the lock, and callers of the other members hold
 /// it, unless a member says otherwise.
 /// </summary>
-internal sealed class TcpSendingSide(StreamControl control, StreamContext context) : TcpStreamSide<bool>(control, context)
+internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool>(control)
 {
     /// <summary>Bytes that a stream buffers while the peer gives no credit. Then writers wait.</summary>
     private const int MaxBacklog = 256 * 1024;
@@ -13,13 +13,13 @@ internal sealed class TcpSendingSide(StreamControl control, StreamContext contex
     private TaskCompletionSource? _writesClosed;
 
     /// <summary>What completed writes have left.</summary>
-    private ByteQueue _backlog = new(context.Memory);
+    private ByteQueue _backlog = new(control.Context.Memory);
 
     /// <summary>What a pending write has left, which comes after the backlog. It's the caller's buffer.</summary>
     private ReadOnlyMemory<byte> _unsent;
 
     private bool _unsentIsLast;
-    private long _sendCredit = context.PeerWindow;
+    private long _sendCredit = control.Context.PeerWindow;
 
     /// <summary>Whether a write with the end of the stream has completed.</summary>
     private bool _isFinished;
@@ -208,17 +208,17 @@ internal sealed class TcpSendingSide(StreamControl control, StreamContext contex
     /// <summary>Fails pending and later writes and drops the unsent data. The peer isn't told.</summary>
     public void Fail(TransportException error)
     {
-        if (_error is not null || Control.HasSendingEnded)
+        if (Control.HasSendingEnded)
         {
             return;
         }
 
-        _error = error;
+        _error ??= error;
         _backlog.Clear();
         _unsent = default;
         if (IsPending)
         {
-            FailPending(error.Again());
+            FailPending(_error.Again());
         }
 
         CompleteWritesClosed();

@@ -3,11 +3,11 @@ namespace RpcNet.Transports.Tcp;
 /// <summary>
 /// One end of a stream, as the application sees it. Its two sides own the state, which the connection's lock guards.
 /// </summary>
-internal sealed class TcpStream(StreamControl control, StreamContext context) : ITransportStream
+internal sealed class TcpStream(StreamControl control) : ITransportStream
 {
-    public TcpReceivingSide Receiving { get; } = new(control, context);
+    public TcpReceivingSide Receiving { get; } = new(control);
 
-    public TcpSendingSide Sending { get; } = new(control, context);
+    public TcpSendingSide Sending { get; } = new(control);
 
     public long Id => control.Id;
 
@@ -30,7 +30,7 @@ internal sealed class TcpStream(StreamControl control, StreamContext context) : 
     public void AbortRead(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (context.Gate)
+        lock (control.Context.Gate)
         {
             Receiving.Abort(errorCode);
         }
@@ -39,7 +39,7 @@ internal sealed class TcpStream(StreamControl control, StreamContext context) : 
     public void AbortWrite(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
-        lock (context.Gate)
+        lock (control.Context.Gate)
         {
             Sending.Abort(errorCode);
         }
@@ -47,7 +47,7 @@ internal sealed class TcpStream(StreamControl control, StreamContext context) : 
 
     public ValueTask DisposeAsync()
     {
-        lock (context.Gate)
+        lock (control.Context.Gate)
         {
             Sending.Close();
             Receiving.Close();

@@ -6,7 +6,7 @@ namespace RpcNet.Transports.Tcp;
 /// One direction of a stream. This base owns the one read or write that can be pending, and is what its caller awaits, so
 /// that waiting allocates nothing. The connection's lock guards it, unless a member says otherwise.
 /// </summary>
-internal abstract class TcpStreamSide<T>(StreamControl control, StreamContext context) : IValueTaskSource<T>, IValueTaskSource
+internal abstract class TcpStreamSide<T>(StreamControl control) : IValueTaskSource<T>, IValueTaskSource
 {
     private ManualResetValueTaskSourceCore<T> _core;
     private CancellationTokenRegistration _registration;
@@ -16,7 +16,7 @@ internal abstract class TcpStreamSide<T>(StreamControl control, StreamContext co
 
     protected StreamControl Control => control;
 
-    protected StreamContext Context => context;
+    protected StreamContext Context => control.Context;
 
     /// <summary>Whether a caller waits, and nothing has ended its operation.</summary>
     protected bool IsPending { get; private set; }
@@ -64,9 +64,14 @@ internal abstract class TcpStreamSide<T>(StreamControl control, StreamContext co
 
     protected void FailPending(Exception exception)
     {
+        // SetException allocates both before and after it completes the operation. If it fails, this method is called again.
+        if (_core.GetStatus(_core.Version) == ValueTaskSourceStatus.Pending)
+        {
+            _core.RunContinuationsAsynchronously = true;
+            _core.SetException(exception);
+        }
+
         EndPending();
-        _core.RunContinuationsAsynchronously = true;
-        _core.SetException(exception);
     }
 
     /// <summary>The pending operation's token was cancelled. This method must fail the operation.</summary>
@@ -80,7 +85,7 @@ internal abstract class TcpStreamSide<T>(StreamControl control, StreamContext co
 
     private void Cancel(CancellationToken token)
     {
-        lock (context.Gate)
+        lock (control.Context.Gate)
         {
             // The token's operation may have ended in the meantime.
             if (IsPending && _token == token)

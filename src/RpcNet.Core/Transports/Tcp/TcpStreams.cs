@@ -129,7 +129,7 @@ internal sealed class TcpStreams
     }
 
     private TcpStream Create(long id, TransportStreamDirection direction, bool isLocal) =>
-        new(new StreamControl(id, direction, isLocal, _context.Sender, this), _context);
+        new(new StreamControl(id, direction, isLocal, _context, this));
 
     private sealed class PendingOpen()
         : TaskCompletionSource<TcpStream>(TaskCreationOptions.RunContinuationsAsynchronously), IWaiter<TcpStream>;
