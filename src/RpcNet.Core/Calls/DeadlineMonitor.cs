@@ -51,6 +51,7 @@ internal sealed class DeadlineMonitor : IDisposable
                 return;
             }
 
+            var previous = _due;
             _due = deadline;
             var remaining = _time.GetElapsedTime(_time.GetTimestamp(), deadline);
             try
@@ -59,8 +60,8 @@ internal sealed class DeadlineMonitor : IDisposable
             }
             catch
             {
-                // Otherwise every later deadline would rely on a timer that isn't set.
-                _due = long.MaxValue;
+                // The timer has kept its time.
+                _due = previous;
                 throw;
             }
         }

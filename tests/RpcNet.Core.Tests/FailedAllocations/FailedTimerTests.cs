@@ -42,6 +42,26 @@ public sealed class FailedTimerTests
         Assert.Equal(RpcStatusCode.DeadlineExceeded, (await Eventually.Fault(next)).Status);
     }
 
+    [Fact]
+    public async Task LaneCall_WhoseTimerFails_LeavesTheDeadlinesOfOtherCalls()
+    {
+        var time = new FailingClock();
+        await using var fixture = await RpcFixture.StartAsync(time: new FakeTimeProvider());
+        await using var channel = new RpcChannel(fixture.ClientTransport, fixture.ChannelOptions, timeProvider: time);
+        var client = channel.CreateClient<IProbe>();
+        await Eventually.Soon(client.WithTimeout(Timeout.InfiniteTimeSpan).EchoAsync("x"));
+        var waiting = client.WithTimeout(2 * CallTimeout).WaitAsync(1);
+        time.FailsOnce = true;
+        await Eventually.Fault(client.WithTimeout(CallTimeout).WaitAsync(2));
+        var later = client.WithTimeout(3 * CallTimeout).WaitAsync(3);
+
+        time.Advance(2 * CallTimeout);
+
+        Assert.Equal(RpcStatusCode.DeadlineExceeded, (await Eventually.Fault(waiting)).Status);
+        fixture.Service.Gate.SetResult(0);
+        await Eventually.Soon(later);
+    }
+
     [Theory]
     [InlineData("small")]
     [InlineData("large")]
