@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Doors.Protos;
 using Grpc.Core;
+using Grpc.Net.Client;
 
 namespace Doors.Tests.Support;
 
@@ -40,6 +41,8 @@ internal sealed record Call(RpcMethodKind Kind, string Text = "hello")
 /// <summary>Makes the same call through each door, with that door's usual client.</summary>
 internal static class Callers
 {
+    private const int Http2FrameBytes = 16_384;
+
     public static bool IsHttp(this Door door) => door is Door.HttpLocal or Door.HttpForwarded;
 
     public static bool IsOutside(this Door door) => door is not (Door.Contract or Door.Grpc);
@@ -55,7 +58,7 @@ internal static class Callers
             {
                 Door.Contract => CallAsync(deployment.Front.Services.GetRequiredService<IContract>(), call),
                 Door.Grpc => CallAsync(deployment.Front.Services.GetRequiredService<Probe.ProbeClient>(), call),
-                Door.Gateway => CallAsync(new Probe.ProbeClient(deployment.Front.Grpc), call),
+                Door.Gateway => CallAsync(new Probe.ProbeClient(ChooseChannel(deployment.Front, call)), call),
                 Door.GrpcWeb => CallAsync(new Probe.ProbeClient(deployment.Front.GrpcWeb), call),
                 _ => CallAsync(door == Door.HttpLocal ? deployment.Worker.Http : deployment.Front.Http, call),
             });
@@ -142,6 +145,15 @@ internal static class Callers
 
         void Note(RpcMetadata entries) => entries.ToList().ForEach(e => seen[e.Key] = e.Value.ToString());
     }
+
+    /// <summary>
+    /// A call that can be answered while it's still sending gets its own connection. HttpClient may then send DATA after its own RST_STREAM, and
+    /// Kestrel closes the connection for that. Other calls on it would fail, or be sent again without their messages.
+    /// </summary>
+    private static GrpcChannel ChooseChannel(Site site, Call call) =>
+        call.Kind is RpcMethodKind.ClientStreaming or RpcMethodKind.Bidirectional || call.Text.Length > Http2FrameBytes
+            ? site.OpenGrpcChannel()
+            : site.Grpc;
 
     private static async Task<Outcome> CallAsync(HttpClient http, Call call)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Grpc.Net.Client;
 using Grpc.Net.Client.Web;
@@ -14,6 +15,7 @@ namespace Doors.Tests.Support;
 internal sealed class Site : IAsyncDisposable
 {
     private readonly WebApplication _application;
+    private readonly ConcurrentQueue<GrpcChannel> _channels = new();
 
     private Site(WebApplication application, LogCollector log)
     {
@@ -21,11 +23,7 @@ internal sealed class Site : IAsyncDisposable
         var ports = application.Urls.Select(static url => new Uri(url)).ToList();
         Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = ports[0] };
         Http2Address = ports[1];
-        Grpc = GrpcChannel.ForAddress(ports[1], new GrpcChannelOptions
-        {
-            HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true },
-            UnsafeUseInsecureChannelCallCredentials = true,
-        });
+        Grpc = OpenGrpcChannel();
         GrpcWeb = GrpcChannel.ForAddress(ports[0], new GrpcChannelOptions { HttpHandler = new GrpcWebHandler(new SocketsHttpHandler { UseProxy = false }), HttpVersion = HttpVersion.Version11 });
     }
 
@@ -69,10 +67,22 @@ internal sealed class Site : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns a channel with connections of its own, which lives as long as the site.</summary>
+    public GrpcChannel OpenGrpcChannel()
+    {
+        var channel = GrpcChannel.ForAddress(Http2Address, new GrpcChannelOptions
+        {
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true },
+            UnsafeUseInsecureChannelCallCredentials = true,
+        });
+        _channels.Enqueue(channel);
+        return channel;
+    }
+
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
-        Grpc.Dispose();
+        _channels.ToList().ForEach(static channel => channel.Dispose());
         GrpcWeb.Dispose();
         await _application.StopAsync(CancellationToken.None);
         await _application.DisposeAsync();
