@@ -50,16 +50,23 @@ internal static class NetworkNamespace
     /// <param name="enter">The command that enters another namespace; empty for this one.</param>
     /// <param name="commands">The arguments of each command.</param>
     /// <exception cref="IOException">A command failed.</exception>
-    public static void IpBatch(string[] enter, params string[] commands)
+    public static void IpBatch(string[] enter, params string[] commands) => Run(enter, "ip -batch -", commands);
+
+    /// <summary>Runs a line of the shell, which also finds the programs for administrators.</summary>
+    /// <param name="enter">The command that enters another namespace; empty for this one.</param>
+    /// <param name="script">The line.</param>
+    /// <param name="input">The lines of its standard input.</param>
+    /// <exception cref="IOException">The line failed.</exception>
+    public static void Run(string[] enter, string script, params string[] input)
     {
-        string[] command = [.. enter, "sh", "-c", "PATH=$PATH:/usr/sbin:/sbin exec ip -batch -"];
+        string[] command = [.. enter, "sh", "-c", $"PATH=$PATH:/usr/sbin:/sbin; {script}"];
         using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true })!;
-        process.StandardInput.WriteLine(string.Join('\n', commands));
+        process.StandardInput.Write(string.Concat(input.Select(static line => $"{line}\n")));
         process.StandardInput.Close();
         process.WaitForExit();
         if (process.ExitCode != 0)
         {
-            throw new IOException($"ip failed with '{string.Join("; ", commands)}'.");
+            throw new IOException($"'{script}' failed with the input '{string.Join("; ", input)}'.");
         }
     }
 

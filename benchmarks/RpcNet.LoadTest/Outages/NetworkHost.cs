@@ -14,21 +14,17 @@ internal sealed class NetworkHost : IDisposable
     private const string Gateway = "10.75.255.254";
     private const string RouterMac = "02:75:00:00:00:01";
     private const string HostMac = "02:75:00:00:00:02";
+    private const string Device = "eth0";
+    private const string SecondDevice = "eth1";
     private const int HostsPerSubnet = 250;
 
     private static int _count;
 
     private readonly Process _keeper;
-    private readonly string _cable;
 
-    private NetworkHost(Process keeper, int number)
-    {
-        _keeper = keeper;
-        _cable = $"host{number}";
-        Address = $"10.75.{number / HostsPerSubnet}.{(number % HostsPerSubnet) + 1}";
-    }
+    private NetworkHost(Process keeper) => _keeper = keeper;
 
-    public string Address { get; }
+    public string Address { get; } = ReserveAddress();
 
     /// <summary>The words before a command that runs on this host.</summary>
     public string[] Enter => ["nsenter", "--net", "--target", _keeper.Id.ToString(CultureInfo.InvariantCulture)];
@@ -47,6 +43,13 @@ internal sealed class NetworkHost : IDisposable
         NetworkNamespace.IpBatch([], $"address add {Gateway}/32 dev lo", "rule add iif lo priority 1 table main");
     }
 
+    /// <summary>Returns a private address that nothing else in the router's network has.</summary>
+    public static string ReserveAddress()
+    {
+        var number = Interlocked.Increment(ref _count);
+        return $"10.75.{number / HostsPerSubnet}.{(number % HostsPerSubnet) + 1}";
+    }
+
     public static NetworkHost Create()
     {
         var keeper = Process.Start(new ProcessStartInfo("unshare", ["--net", "sh", "-c", "echo && exec cat"])
@@ -57,8 +60,8 @@ internal sealed class NetworkHost : IDisposable
 
         // Before this line, the process may still be in the router's namespace.
         _ = keeper.StandardOutput.ReadLine() ?? throw new IOException("A host's network namespace can't be created.");
-        var host = new NetworkHost(keeper, Interlocked.Increment(ref _count));
-        host.Connect();
+        var host = new NetworkHost(keeper);
+        host.Connect(Device, host.Address);
         return host;
     }
 
@@ -66,7 +69,7 @@ internal sealed class NetworkHost : IDisposable
     {
         if (fault == LinkFault.Device)
         {
-            NetworkNamespace.IpBatch(Enter, "link set eth0 down", $"address delete {Address}/32 dev eth0");
+            NetworkNamespace.IpBatch(Enter, $"link set {Device} down", $"address delete {Address}/32 dev {Device}");
         }
         else
         {
@@ -78,12 +81,22 @@ internal sealed class NetworkHost : IDisposable
     {
         if (fault == LinkFault.Device)
         {
-            StartDevice();
+            StartDevice(Device, Address);
         }
         else
         {
             ChangeRules("delete", fault);
         }
+    }
+
+    /// <summary>
+    /// Moves the default route to a second device with another address, as a VPN does. The host keeps its first
+    /// address, but the router drops the packets from and to that address.
+    /// </summary>
+    public void ChangeRoute()
+    {
+        Connect(SecondDevice, ReserveAddress());
+        Cut(LinkFault.Drop);
     }
 
     public void Dispose()
@@ -108,25 +121,26 @@ internal sealed class NetworkHost : IDisposable
             [.. directions.Select(direction => $"rule {verb} {direction} {Address} priority 2 {action}")]);
     }
 
-    private void Connect()
+    private void Connect(string device, string address)
     {
+        var cable = $"to{address}";
         NetworkNamespace.IpBatch(
             [],
-            $"link add {_cable} address {RouterMac} type veth peer name eth0 address {HostMac} netns {_keeper.Id}",
-            $"link set {_cable} up",
-            $"neighbour replace {Address} lladdr {HostMac} dev {_cable} nud permanent",
-            $"route add {Address}/32 dev {_cable}");
-        StartDevice();
+            $"link add {cable} address {RouterMac} type veth peer name {device} address {HostMac} netns {_keeper.Id}",
+            $"link set {cable} up",
+            $"neighbour replace {address} lladdr {HostMac} dev {cable} nud permanent",
+            $"route add {address}/32 dev {cable}");
+        StartDevice(device, address);
     }
 
-    private void StartDevice()
+    private void StartDevice(string device, string address)
     {
         NetworkNamespace.IpBatch(
             Enter,
             "link set lo up",
-            "link set eth0 up",
-            $"address add {Address}/32 dev eth0",
-            $"neighbour replace {Gateway} lladdr {RouterMac} dev eth0 nud permanent",
-            $"route add default via {Gateway} dev eth0 onlink");
+            $"link set {device} up",
+            $"address add {address}/32 dev {device}",
+            $"neighbour replace {Gateway} lladdr {RouterMac} dev {device} nud permanent",
+            $"route replace default via {Gateway} dev {device} onlink");
     }
 }
