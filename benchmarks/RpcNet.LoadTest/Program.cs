@@ -39,8 +39,15 @@ const string Help = """
       --systems NAMES              default: rpcnet,grpc; rpcnet has Engine=Auto; rpcnet/Ngtcp2, rpcnet/SystemNetQuic and
                                    rpcnet/Tcp name an engine; variables such as RpcNet__Transport__IdleTimeout change settings
       --at-once N                  deployments that run at the same time (default: two for each core)
+      --beside NAME=FOLDER         adds a row for each engine of rpcnet in which the servers run the RpcNet.LoadTest.dll in FOLDER;
+                                   for a release from 0.5 on: --beside 0.5=$(eng/build-release.sh 0.5 RpcNet.LoadTest)
       --logs FOLDER                writes the log of each process
       --json FILE                  writes the rows
+
+    compare --scenarios networks   has the options of outages, and events in which the caller and a server are both alive: service
+                                   (needs nft and conntrack), vpn, client-frozen, restart-storm (needs root, for a control group),
+                                   dns-loss and subscriptions; grpc has EnableMultipleHttp2Connections, and Kestrel a
+                                   HandshakeTimeout of 100 s
 
     bottlenecks                    shares slow lines between the ngtcp2 engine and TCP downloads, and counts lost packets
       --controls NAMES             values of CongestionControl (default: Cubic,Bbr)
@@ -113,7 +120,7 @@ try
                 Console.WriteLine($"{scenario.Name,-17} {scenario.Title}");
             }
 
-            foreach (var outage in Outage.All)
+            foreach (var outage in Outage.All.Concat(Outage.Networks))
             {
                 Console.WriteLine($"{outage.Name,-17} {outage.Title}");
             }

@@ -12,6 +12,7 @@ internal static class LineProtocol
     public const string Meter = "meter";
     public const string Collect = "collect";
     public const string Run = "run";
+    public const string Script = "script";
     public const string Begin = "begin";
     public const string Measured = "measured";
     public const string End = "end";

@@ -26,6 +26,9 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
+    /// <summary>The processor time that the child has used. The child must still run.</summary>
+    public TimeSpan ProcessorTime => _process.TotalProcessorTime;
+
     /// <summary>The command that starts this program.</summary>
     public static string[] ThisProgram => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
         ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
@@ -45,15 +48,15 @@ internal sealed class ChildProcess : IAsyncDisposable
         return Start(name, command, environment, arguments, logFile: null);
     }
 
-    /// <summary>Starts this program again behind a command that replaces itself with the program, such as nsenter.</summary>
-    /// <param name="wrapper">The command.</param>
+    /// <summary>Starts a build of this program behind commands that replace themselves, such as nsenter.</summary>
+    /// <param name="command">Those commands and the program.</param>
     /// <param name="name">The child's name in errors.</param>
     /// <param name="environment">Further variables.</param>
     /// <param name="logFile">The file for the child's standard error; null for none.</param>
     /// <param name="arguments">The program's arguments.</param>
     public static ChildProcess StartBehind(
-        string[] wrapper, string name, IReadOnlyDictionary<string, string> environment, string? logFile, params IReadOnlyList<string> arguments) =>
-        Start(name, [.. wrapper, .. ThisProgram], environment, arguments, logFile);
+        string[] command, string name, IReadOnlyDictionary<string, string> environment, string? logFile, params IReadOnlyList<string> arguments) =>
+        Start(name, command, environment, arguments, logFile);
 
     private static ChildProcess Start(
         string name, string[] command, IReadOnlyDictionary<string, string> environment, IReadOnlyList<string> arguments, string? logFile)
@@ -132,6 +135,20 @@ internal sealed class ChildProcess : IAsyncDisposable
         await kill.WaitForExitAsync();
     }
 
+    /// <summary>Waits until the child ends by itself.</summary>
+    /// <exception cref="ChildFailedException">The child still runs.</exception>
+    public async Task WaitForExitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _process.WaitForExitAsync(cancellationToken).WaitAsync(timeout, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            throw new ChildFailedException($"{_name} didn't end within {timeout.TotalSeconds:0} s");
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         try
@@ -152,6 +169,7 @@ internal sealed class ChildProcess : IAsyncDisposable
             catch (OperationCanceledException)
             {
                 _process.Kill();
+                await _process.WaitForExitAsync();
             }
         }
 

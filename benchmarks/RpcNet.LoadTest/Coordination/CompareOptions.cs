@@ -106,10 +106,10 @@ internal sealed record CompareOptions
             throw new UsageException("the outages have no --html; use --json");
         }
 
-        var hasLoadOptions = options is { Processors: not null } or { MeasuresThreads: true } or { OtherBuilds.Count: > 0 };
+        var hasLoadOptions = options is { Processors: not null } or { MeasuresThreads: true };
         if (options.Outages.Count > 0 && hasLoadOptions)
         {
-            throw new UsageException("the outages have no --processors, --threads or --beside");
+            throw new UsageException("the outages have no --processors or --threads");
         }
 
         return options;

@@ -32,4 +32,14 @@ internal interface IOutageCalls : IAsyncDisposable
 
     /// <summary>A stream of the numbers from 0 up.</summary>
     IAsyncEnumerable<int> CountAsync(long id, int items, TimeSpan timeout);
+
+    /// <summary>A call with a large request that must not run twice.</summary>
+    Task<int> UploadAsync(long id, byte[] payload, TimeSpan timeout);
+
+    /// <summary>A stream with one item, which then stays open until it's canceled.</summary>
+    IAsyncEnumerable<int> SubscribeAsync(TimeSpan timeout, CancellationToken cancellationToken);
+
+    /// <summary>Opens another channel with the same settings and its own connections. The caller disposes it.</summary>
+    /// <param name="server">The server's name or IP address.</param>
+    IOutageCalls OpenChannel(string server);
 }

@@ -12,6 +12,14 @@ internal static class OutageComparison
     public static async Task<IReadOnlyList<OutageRow>> RunAsync(CompareOptions options, CancellationToken cancellationToken)
     {
         var systems = options.OutageSystems.Select(OutageSystem.Find).Distinct().ToList();
+        var builds = options.OtherBuilds.Select(LoadBuild).ToList();
+        systems.AddRange(
+        [
+            .. from build in builds
+               from system in systems
+               where system.Name == "rpcnet"
+               select system with { ServerBuild = build },
+        ]);
         NetworkHost.StartRouter();
         if (options.LogFolder is { } folder)
         {
@@ -19,10 +27,15 @@ internal static class OutageComparison
         }
 
         List<OutageRow> rows = [];
-        foreach (var batch in options.Outages.SelectMany(_ => systems, static (outage, system) => (outage, system)).Chunk(options.AtOnce))
+        var pairs =
+            from outage in options.Outages
+            from system in systems
+            where CanServe(system.ServerBuild, outage)
+            select (outage, system);
+        foreach (var batch in pairs.Chunk(options.AtOnce))
         {
-            Console.Error.WriteLine($"Running {string.Join(", ", batch.Select(static pair => $"{pair.outage.Name} {pair.system.Id}"))}");
-            var runs = batch.Select(pair => new OutageRun(pair.outage, pair.system, options.LogFolder)).ToList();
+            Console.Error.WriteLine($"Running {string.Join(", ", batch.Select(static pair => $"{pair.outage.Name} {pair.system.Label}"))}");
+            var runs = batch.Select(pair => CreateRun(pair.outage, pair.system, options.LogFolder)).ToList();
             try
             {
                 await Task.WhenAll(runs.Select(run => run.PrepareAsync(cancellationToken)));
@@ -36,4 +49,22 @@ internal static class OutageComparison
 
         return rows;
     }
+
+    private static OtherBuild LoadBuild(string value)
+    {
+        var build = OtherBuild.Load(value);
+        if (!build.Scenarios.Any(Outage.IsName))
+        {
+            throw new UsageException($"the build '{build.Name}' has no outages; they need 0.5 or later");
+        }
+
+        return build;
+    }
+
+    // The subscriptions call methods that only the builds with that event have.
+    private static bool CanServe(OtherBuild? build, Outage outage) =>
+        build is null || outage.Disturbance != Disturbance.Subscribe || build.Scenarios.Contains(outage.Name);
+
+    private static IOutageRun CreateRun(Outage outage, OutageSystem system, string? logFolder) =>
+        outage.IsScripted ? new ScriptedRun(outage, system, logFolder) : new OutageRun(outage, system, logFolder);
 }

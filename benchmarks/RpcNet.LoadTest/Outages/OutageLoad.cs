@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using RpcNet.LoadTest.Measuring;
+using static RpcNet.LoadTest.Outages.OutageCall;
 
 namespace RpcNet.LoadTest.Outages;
 
@@ -16,15 +17,13 @@ internal sealed class OutageLoad(IOutageCalls calls)
 
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(50);
 
-    private long _lastId;
-
     /// <summary>Calls until each server has answered.</summary>
     public async Task WaitForServersAsync(int servers)
     {
         HashSet<int> answered = [];
         while (answered.Count < servers)
         {
-            if (await CallAsync(CallKind.Read, Stopwatch.GetTimestamp(), () => calls.ReadAsync(Deadline)) is { Failure: null } call)
+            if (await MakeAsync(CallKind.Read, Stopwatch.GetTimestamp(), () => calls.ReadAsync(Deadline)) is { Failure: null } call)
             {
                 answered.Add(call.Server);
             }
@@ -40,12 +39,12 @@ internal sealed class OutageLoad(IOutageCalls calls)
         List<Task<OutageCall>> running = [];
         for (var i = 0; i < LongCalls; i++)
         {
-            running.Add(CallAsync(CallKind.Long, start, () => calls.WorkAsync(-NextId(), length, length + Deadline)));
+            running.Add(MakeAsync(CallKind.Long, start, () => calls.WorkAsync(-NextId(), length, length + Deadline)));
         }
 
         for (var i = 0; i < LongCalls; i++)
         {
-            running.Add(CallAsync(CallKind.Stream, start, () => ReadStreamAsync(length)));
+            running.Add(MakeAsync(CallKind.Stream, start, () => ReadStreamAsync(length)));
         }
 
         var schedule = new CallSchedule(CallsPerSecond, workers: 1, () => Stopwatch.GetElapsedTime(start) >= length);
@@ -53,31 +52,16 @@ internal sealed class OutageLoad(IOutageCalls calls)
         {
             if (running.Count % 2 == 0)
             {
-                running.Add(CallAsync(CallKind.Read, due, () => calls.ReadAsync(Deadline)));
+                running.Add(MakeAsync(CallKind.Read, due, () => calls.ReadAsync(Deadline)));
             }
             else
             {
-                running.Add(CallAsync(CallKind.Write, due, () => calls.WriteAsync(NextId(), Deadline)));
+                running.Add(MakeAsync(CallKind.Write, due, () => calls.WriteAsync(NextId(), Deadline)));
             }
         }
 
         return await Task.WhenAll(running);
     }
-
-    private static async Task<OutageCall> CallAsync(CallKind kind, long due, Func<Task<int>> call)
-    {
-        try
-        {
-            var server = await call();
-            return new(kind, due, Stopwatch.GetTimestamp(), server, Failure: null);
-        }
-        catch (Exception e)
-        {
-            return new(kind, due, Stopwatch.GetTimestamp(), Server: -1, e.Message);
-        }
-    }
-
-    private long NextId() => Interlocked.Increment(ref _lastId);
 
     private async Task<int> ReadStreamAsync(TimeSpan length)
     {

@@ -38,14 +38,19 @@ internal static class OutageProcess
 
     private static async Task CallAsync(IOutageProgram program, HostPlan plan)
     {
-        var orders = Channel.CreateUnbounded<TimeSpan>();
-        ReadCommands(json => orders.Writer.TryWrite(LineProtocol.Parse<TimeSpan>(json)));
+        var orders = Channel.CreateUnbounded<string>();
+        ReadCommands(line => orders.Writer.TryWrite(line));
         await using var calls = await ConnectAsync(program, plan);
         var load = new OutageLoad(calls);
+        var scripts = new ScriptRunner(calls, plan);
         LineProtocol.Send(LineProtocol.Ready, calls.Protocols);
-        await foreach (var length in orders.Reader.ReadAllAsync())
+        await foreach (var order in orders.Reader.ReadAllAsync())
         {
-            LineProtocol.Send(LineProtocol.Measured, await load.RunAsync(length));
+            var (word, json) = LineProtocol.Split(order);
+            var running = word == LineProtocol.Script
+                ? scripts.RunAsync(LineProtocol.Parse<CallerScript>(json))
+                : load.RunAsync(LineProtocol.Parse<TimeSpan>(json));
+            LineProtocol.Send(LineProtocol.Measured, await running);
         }
     }
 
@@ -74,7 +79,7 @@ internal static class OutageProcess
         {
             while (Console.In.ReadLine() is { } line)
             {
-                onCommand(LineProtocol.Split(line).Json);
+                onCommand(line);
             }
 
             Environment.Exit(0);

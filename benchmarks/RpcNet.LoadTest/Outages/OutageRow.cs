@@ -5,6 +5,9 @@ namespace RpcNet.LoadTest.Outages;
 /// <summary>What the caller of one system saw during one event.</summary>
 internal sealed record OutageRow(string Scenario, string System, string Engine)
 {
+    /// <summary>The name of the build that the servers ran; null for this build.</summary>
+    public string? ServerBuild { get; init; }
+
     /// <summary>The protocols of the caller's connections before the event.</summary>
     public string Protocols { get; init; } = "";
 
@@ -40,6 +43,9 @@ internal sealed record OutageRow(string Scenario, string System, string Engine)
     /// <summary>Whether calls were slow before the event, so that the times say little about the system.</summary>
     public bool IsMachineBusy { get; init; }
 
+    /// <summary>A result that only this event has, as text.</summary>
+    public string? Remark { get; init; }
+
     /// <summary>The messages of the failures with their counts, the most frequent first.</summary>
     public IReadOnlyList<string> Failures { get; init; } = [];
 
@@ -58,6 +64,7 @@ internal sealed record OutageRow(string Scenario, string System, string Engine)
         var answers = cutOff.Select(FindFirstAnswer).ToList();
         return new(outage.Name, system.Name, system.Engine)
         {
+            ServerBuild = system.ServerBuild?.Name,
             Calls = shortCalls.Count,
             FailedReads = failed.Count(static call => call.Kind == CallKind.Read),
             FailedWrites = failed.Count(static call => call.Kind == CallKind.Write),

@@ -3,8 +3,8 @@ using RpcNet.LoadTest.Children;
 
 namespace RpcNet.LoadTest.Outages;
 
-/// <summary>One event for one system.</summary>
-internal sealed class OutageRun(Outage outage, OutageSystem system, string? logFolder) : IAsyncDisposable
+/// <summary>One event for one system, while the caller sends the <see cref="OutageLoad"/>.</summary>
+internal sealed class OutageRun(Outage outage, OutageSystem system, string? logFolder) : IOutageRun
 {
     // The JIT compiler has compiled the paths of all four kinds of calls by then.
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
@@ -15,31 +15,25 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
     // Ten times a call's work. An idle machine stays far below it.
     private static readonly TimeSpan BusyLatency = 10 * OutageWork.CallTime;
 
-    private readonly Deployment _deployment = new(
-        system, logFolder is null ? null : Path.Combine(logFolder, $"{outage.Name}-{system.Id.Replace('/', '-')}"));
-
+    private readonly Deployment _deployment = new(outage, system, logFolder);
     private readonly List<long> _begun = [];
 
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
-        await _deployment.StartAsync(outage.Servers, cancellationToken);
+        await _deployment.StartAsync(cancellationToken);
         await RunLoadAsync(WarmUp, cancellationToken);
     }
 
     public async Task<OutageRow> MeasureAsync(CancellationToken cancellationToken)
     {
-        foreach (var server in _deployment.Servers)
-        {
-            server.Process.TakeAll<long>(LineProtocol.Begin);
-        }
-
+        _deployment.TakeBegun();
         var load = RunLoadAsync(Lead + TimeSpan.FromSeconds(outage.Seconds + outage.SecondsAfter), cancellationToken);
         await Task.Delay(Lead, cancellationToken);
         var worker = ChooseWorker();
         var disturbed = Stopwatch.GetTimestamp();
         var linkReturned = await DisturbAsync(_deployment.Servers[worker], cancellationToken);
         var calls = await load;
-        _begun.AddRange(_deployment.Servers.SelectMany(static server => server.Process.TakeAll<long>(LineProtocol.Begin)));
+        _begun.AddRange(_deployment.TakeBegun());
         int[] cutOff = outage.Disturbance == Disturbance.CutCaller ? [.. Enumerable.Range(0, outage.Servers)] : [worker];
         return OutageRow.Create(outage, system, calls, _begun, linkReturned, cutOff) with
         {
@@ -85,6 +79,12 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
                 return null;
             case Disturbance.Terminate:
                 await worker.Process.SignalAsync("TERM");
+                return null;
+            case Disturbance.ReplaceReplica:
+                _deployment.Service!.SendTo(_deployment.Servers[1].Host);
+                return null;
+            case Disturbance.ChangeRoute:
+                _deployment.Caller.Host.ChangeRoute();
                 return null;
             default:
                 await worker.Process.SignalAsync("STOP");

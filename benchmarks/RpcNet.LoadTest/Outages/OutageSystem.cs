@@ -21,6 +21,12 @@ internal sealed record OutageSystem(string Name, string Engine, Func<HostPlan, I
 
     public string Id => $"{Name}/{Engine}";
 
+    /// <summary>The build that the servers run; null for this build. The caller always runs this build.</summary>
+    public OtherBuild? ServerBuild { get; init; }
+
+    /// <summary>The name in tables, such as "rpcnet/Auto to 0.5".</summary>
+    public string Label => ServerBuild is null ? Id : $"{Id} to {ServerBuild.Name}";
+
     /// <exception cref="UsageException">There's no such system.</exception>
     public static OutageSystem Find(string name) => All.FirstOrDefault(system => system.Id == name || system.Name == name)
         ?? throw new UsageException($"the outages have no system '{name}'; known are {string.Join(", ", All.Select(static s => s.Id))}");

@@ -24,6 +24,16 @@ internal sealed class OutageWork(HostPlan plan)
         return plan.Number;
     }
 
+    public Task<int> UploadAsync(long id, CancellationToken cancellationToken) =>
+        WriteAsync(id, (int)CallTime.TotalMilliseconds, cancellationToken);
+
+    public static async IAsyncEnumerable<int> SubscribeAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        yield return 0;
+        await Task.Delay(Timeout.Infinite, cancellationToken);
+    }
+
     public static async IAsyncEnumerable<int> CountAsync(long id, int items, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         LineProtocol.Send(LineProtocol.Begin, id);

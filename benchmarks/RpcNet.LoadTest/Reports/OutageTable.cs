@@ -25,10 +25,15 @@ internal static class OutageTable
             output.WriteLine("* Calls were slow before the event. Repeat it on an idle machine, or with a lower --at-once.");
         }
 
-        foreach (var row in rows.Where(static row => row.Failures.Count > 0))
+        foreach (var row in rows.Where(static row => row.Failures.Count > 0 || row.Remark is not null))
         {
             output.WriteLine();
-            output.WriteLine($"{row.Scenario}, {row.System}/{row.Engine}:");
+            output.WriteLine($"{row.Scenario}, {Label(row)}:");
+            if (row.Remark is not null)
+            {
+                output.WriteLine($"  {row.Remark}");
+            }
+
             foreach (var failure in row.Failures.Take(FailuresShown))
             {
                 output.WriteLine($"  {failure[..Math.Min(failure.Length, FailureLength)]}");
@@ -38,11 +43,14 @@ internal static class OutageTable
 
     private static string[] Cells(OutageRow row) =>
     [
-        row.Scenario, $"{row.System}/{row.Engine}{(row.IsMachineBusy ? " *" : "")}", row.Protocols,
+        row.Scenario, $"{Label(row)}{(row.IsMachineBusy ? " *" : "")}", row.Protocols,
         Count(row.Calls), Count(row.FailedReads), Count(row.FailedWrites),
         Count(row.FailedLongCalls), Count(row.FailedStreams), Count(row.RanTwice), Count(row.SlowCalls), Seconds(row.SlowestSeconds),
         AfterReturn(row, row.FirstAnswerSeconds), AfterReturn(row, row.AllAnswerSeconds),
     ];
+
+    private static string Label(OutageRow row) =>
+        row.ServerBuild is null ? $"{row.System}/{row.Engine}" : $"{row.System}/{row.Engine} to {row.ServerBuild}";
 
     private static string Count(int value) => value.ToString("N0", CultureInfo.InvariantCulture);
 

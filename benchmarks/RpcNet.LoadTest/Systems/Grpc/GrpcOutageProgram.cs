@@ -1,5 +1,7 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Grpc.Net.Client.Balancer;
@@ -9,6 +11,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RpcNet.LoadTest.Outages;
 using RpcNet.LoadTest.Systems.GrpcContract;
 
@@ -28,6 +31,9 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
         RetryableStatusCodes = { StatusCode.Unavailable },
     };
 
+    // All channels share the factory, because each console logger has a thread of its own.
+    private readonly ILoggerFactory _loggers = LoggerFactory.Create(plan.Configure);
+
     public IHost CreateServer()
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = plan.Certificates });
@@ -36,7 +42,14 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Parse(plan.Address), HostPlan.Port, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            listen.UseHttps(X509Certificate2.CreateFromPemFile(FindFile("tls.crt"), FindFile("tls.key")));
+            listen.UseHttps(X509Certificate2.CreateFromPemFile(FindFile("tls.crt"), FindFile("tls.key")), https =>
+            {
+                // With its default of 10 s, Kestrel abandons most handshakes of a storm, and their clients begin again.
+                if (plan.TunesGrpc)
+                {
+                    https.HandshakeTimeout = RestartStorm.Limit;
+                }
+            });
         }));
 
         // With its minimum data rates, Kestrel aborts a connection that stalls for 5 s in the middle of a message.
@@ -51,9 +64,11 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
         return application;
     }
 
-    public Task<IOutageCalls> StartCallerAsync()
+    public Task<IOutageCalls> StartCallerAsync() => Task.FromResult<IOutageCalls>(CreateCalls(plan.Servers));
+
+    private Calls CreateCalls(string[] servers)
     {
-        var handler = new SocketsHttpHandler();
+        var handler = new SocketsHttpHandler { EnableMultipleHttp2Connections = plan.TunesGrpc };
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -61,19 +76,20 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
             RevocationMode = X509RevocationMode.NoCheck,
         };
         var read = new MethodName { Service = OutageService.Descriptor.FullName, Method = "Read" };
-        var resolver = new StaticResolverFactory(_ => plan.Servers.Select(static server => new BalancerAddress(server, HostPlan.Port)));
+        var resolver = new StaticResolverFactory(_ => servers.Select(static server => new BalancerAddress(server, HostPlan.Port)));
         var channel = GrpcChannel.ForAddress("static:///localhost", new GrpcChannelOptions
         {
             HttpHandler = handler,
             Credentials = ChannelCredentials.SecureSsl,
-            ServiceProvider = new ServiceCollection().AddLogging(plan.Configure).AddSingleton<ResolverFactory>(resolver).BuildServiceProvider(),
+            ServiceProvider = new ServiceCollection().AddSingleton<ResolverFactory>(resolver).BuildServiceProvider(),
+            LoggerFactory = _loggers,
             ServiceConfig = new ServiceConfig
             {
                 LoadBalancingConfigs = { new RoundRobinConfig() },
                 MethodConfigs = { new MethodConfig { Names = { read }, RetryPolicy = ReadRetries } },
             },
         });
-        return Task.FromResult<IOutageCalls>(new Calls(channel, new OutageService.OutageServiceClient(channel)));
+        return new Calls(this, channel, new OutageService.OutageServiceClient(channel));
     }
 
     private string FindFile(string name) => Path.Combine(plan.Certificates, name);
@@ -93,9 +109,22 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
                 await responseStream.WriteAsync(new Answer { Value = item });
             }
         }
+
+        public override async Task<Answer> Upload(Job request, ServerCallContext context) =>
+            new() { Value = await work.UploadAsync(request.Id, context.CancellationToken) };
+
+        public override async Task Subscribe(
+            Job request, IServerStreamWriter<Answer> responseStream, ServerCallContext context)
+        {
+            await foreach (var item in OutageWork.SubscribeAsync(context.CancellationToken))
+            {
+                await responseStream.WriteAsync(new Answer { Value = item });
+            }
+        }
     }
 
-    private sealed class Calls(GrpcChannel channel, OutageService.OutageServiceClient client) : IOutageCalls
+    private sealed class Calls(GrpcOutageProgram program, GrpcChannel channel, OutageService.OutageServiceClient client)
+        : IOutageCalls
     {
         public string Protocols => "tcp";
 
@@ -106,6 +135,8 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
             channel.Dispose();
             return ValueTask.CompletedTask;
         }
+
+        public IOutageCalls OpenChannel(string server) => program.CreateCalls([server]);
 
         public async Task<int> ReadAsync(TimeSpan timeout) => (await client.ReadAsync(new Job(), deadline: DateTime.UtcNow + timeout)).Value;
 
@@ -121,6 +152,22 @@ internal sealed class GrpcOutageProgram(HostPlan plan) : IOutageProgram
         {
             using var call = client.Count(new Job { Id = id, Size = items }, deadline: DateTime.UtcNow + timeout);
             await foreach (var answer in call.ResponseStream.ReadAllAsync())
+            {
+                yield return answer.Value;
+            }
+        }
+
+        public async Task<int> UploadAsync(long id, byte[] payload, TimeSpan timeout)
+        {
+            var job = new Job { Id = id, Payload = ByteString.CopyFrom(payload) };
+            return (await client.UploadAsync(job, deadline: DateTime.UtcNow + timeout)).Value;
+        }
+
+        public async IAsyncEnumerable<int> SubscribeAsync(
+            TimeSpan timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            using var call = client.Subscribe(new Job(), headers: null, DateTime.UtcNow + timeout, cancellationToken);
+            await foreach (var answer in call.ResponseStream.ReadAllAsync(cancellationToken))
             {
                 yield return answer.Value;
             }

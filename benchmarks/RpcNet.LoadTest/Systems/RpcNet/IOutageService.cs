@@ -13,4 +13,8 @@ public interface IOutageService
     Task<int> WorkAsync(long id, int milliseconds, CancellationToken cancellationToken = default);
 
     IAsyncEnumerable<int> CountAsync(long id, int items, CancellationToken cancellationToken = default);
+
+    Task<int> UploadAsync(long id, byte[] payload, CancellationToken cancellationToken = default);
+
+    IAsyncEnumerable<int> SubscribeAsync(CancellationToken cancellationToken = default);
 }

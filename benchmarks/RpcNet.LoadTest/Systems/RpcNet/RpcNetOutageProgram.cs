@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RpcNet.Client;
+using RpcNet.Hosting;
 using RpcNet.LoadTest.Outages;
 
 namespace RpcNet.LoadTest.Systems;
@@ -49,7 +51,15 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
             ContentRootPath = plan.Certificates,
         });
         plan.Configure(builder.Logging);
-        builder.Configuration["RpcNet:Certificates:Directory"] = plan.Certificates;
+        if (plan is { IsAnonymous: true, Number: < 0 })
+        {
+            builder.Configuration["RpcNet:Certificates:TrustedCaPath"] = Path.Combine(plan.Certificates, "ca.crt");
+        }
+        else
+        {
+            builder.Configuration["RpcNet:Certificates:Directory"] = plan.Certificates;
+        }
+
         builder.Configuration["RpcNet:Transport:Engine"] = engine;
         if (IsCluster)
         {
@@ -62,7 +72,7 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
         return builder;
     }
 
-    private Hosting.IRpcNetBuilder AddListener(HostApplicationBuilder builder)
+    private IRpcNetBuilder AddListener(HostApplicationBuilder builder)
     {
         builder.Configuration["RpcNet:Listen:Address"] = $"{plan.Address}:{HostPlan.Port}";
         return builder.Services.AddRpcNet();
@@ -80,15 +90,30 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
 
         public IAsyncEnumerable<int> CountAsync(long id, int items, CancellationToken cancellationToken) =>
             OutageWork.CountAsync(id, items, cancellationToken);
+
+        public Task<int> UploadAsync(long id, byte[] payload, CancellationToken cancellationToken) =>
+            work.UploadAsync(id, cancellationToken);
+
+        public IAsyncEnumerable<int> SubscribeAsync(CancellationToken cancellationToken) =>
+            OutageWork.SubscribeAsync(cancellationToken);
     }
 
     private sealed class Calls(IHost host, IOutageService client, bool prefersQuic) : IOutageCalls
     {
+        /// <summary>The channel that <see cref="OpenChannel"/> made; null for the calls that own the host.</summary>
+        private RpcChannel? Channel { get; init; }
+
         public string Protocols => ConnectionMeter.FindProtocols();
 
         public bool HasFallenBack => prefersQuic && Protocols != "quic";
 
-        public async ValueTask DisposeAsync() => await LoadHost.StopAsync(host);
+        public ValueTask DisposeAsync() => Channel?.DisposeAsync() ?? new ValueTask(LoadHost.StopAsync(host));
+
+        public IOutageCalls OpenChannel(string server)
+        {
+            var channel = host.Services.GetRequiredService<IRpcChannelFactory>().Create($"{server}:{HostPlan.Port}");
+            return new Calls(host, channel.CreateClient<IOutageService>(), prefersQuic) { Channel = channel };
+        }
 
         public Task<int> ReadAsync(TimeSpan timeout) => client.WithTimeout(timeout).ReadAsync();
 
@@ -99,5 +124,11 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
             client.WithTimeout(timeout).WorkAsync(id, (int)length.TotalMilliseconds);
 
         public IAsyncEnumerable<int> CountAsync(long id, int items, TimeSpan timeout) => client.WithTimeout(timeout).CountAsync(id, items);
+
+        public Task<int> UploadAsync(long id, byte[] payload, TimeSpan timeout) =>
+            client.WithTimeout(timeout).UploadAsync(id, payload);
+
+        public IAsyncEnumerable<int> SubscribeAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+            client.WithTimeout(timeout).SubscribeAsync(cancellationToken);
     }
 }
