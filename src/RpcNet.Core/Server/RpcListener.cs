@@ -87,7 +87,15 @@ public sealed partial class RpcListener : IAsyncDisposable
             ApplicationProtocols = [.. handlers.Select(static h => h.ApplicationProtocol)],
             DefaultStreamErrorCode = RpcErrorCode.Cancelled,
             DefaultCloseErrorCode = RpcErrorCode.NoError,
+            MaxInboundBidirectionalStreams = CountCallStreams(handlers),
         };
+
+    /// <summary>A client expects as many streams as the server's limit says. With fewer, its calls would wait without a warning.</summary>
+    private static int CountCallStreams(IEnumerable<IConnectionHandler> handlers)
+    {
+        var limits = handlers.OfType<RpcServer>().Select(static server => server.Options.Limits).Append(new RpcLimits());
+        return Math.Min(limits.Max(static l => l.CallsPerConnection), ushort.MaxValue);
+    }
 
     private async Task StopAsync()
     {
