@@ -35,6 +35,32 @@ public abstract partial class CallSuite
         Assert.All(answers, static a => Assert.Single(a));
     }
 
+    /// <summary>The channel opens another connection, as grpc-dotnet does with EnableMultipleHttp2Connections.</summary>
+    [Fact(Timeout = Limit)]
+    [Turn(111)]
+    public async Task Streams_MoreThanAConnectionTakes_DontBlockOtherCalls()
+    {
+        const int Subscriptions = 1030;
+        var client = await StartAsync();
+        var end = new TaskCompletionSource();
+        Exchange.OnCall = (_, token) => new(end.Task.WaitAsync(token));
+        var subscriptions = Task.WhenAll(Enumerable.Range(0, Subscriptions).Select(_ => client.CallAsync(RpcMethodKind.ServerStreaming, new([]))));
+        await Eventually.True(() => Exchange.Running == Subscriptions);
+        Exchange.OnCall = null;
+
+        var large = OfSize(100_000);
+        Exchange.Ask = (_, _) => new(large);
+        foreach (var kind in Enum.GetValues<RpcMethodKind>())
+        {
+            Assert.Single(await client.CallAsync(kind, new Message([])));
+            Assert.Single(await client.CallAsync(kind, large));
+        }
+
+        end.SetResult();
+        await subscriptions;
+        await NothingInFlightAsync();
+    }
+
     /// <summary>Each caller reads a stream of 4 MB and makes a call for each item, which ordinary code does: nothing may wait for itself.</summary>
     [Fact(Timeout = Limit)]
     [Turn(60)]

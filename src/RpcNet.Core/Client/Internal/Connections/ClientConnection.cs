@@ -153,9 +153,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     /// <inheritdoc cref="UnarySender.TryStart"/>
     public bool TryStart<TRequest, TResponse>(
-        RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, TimeSpan? timeout,
+        RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, IStreamOverflow overflow, TimeSpan? timeout,
         CancellationToken cancellationToken, out ValueTask<TResponse> response, out bool tookSlot) =>
-        _unarySender.TryStart(method, request, setup, timeout, cancellationToken, out response, out tookSlot);
+        _unarySender.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
 
     /// <inheritdoc cref="UnarySender.WaitForCapacityAsync"/>
     public ValueTask WaitForCapacityAsync(CancellationToken cancellationToken) => _unarySender.WaitForCapacityAsync(cancellationToken);
@@ -163,9 +163,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     /// <inheritdoc cref="LaneRoom.WakeNextWaiter"/>
     public void WakeNextWaiter() => _room.WakeNextWaiter();
 
-    /// <inheritdoc cref="StreamCalls.OpenAsync"/>
-    public ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
-        _streamCalls.OpenAsync(method, setup, cancellationToken);
+    /// <summary>The calls that have a stream of their own.</summary>
+    public StreamCalls Streams => _streamCalls;
 
     /// <summary>Ends the calls that a filter chooses with Unavailable, and cancels them at the server. The connection stays open.</summary>
     public void Recall(Func<ICallOwner, bool> filter, string message)
@@ -292,7 +291,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             .ConfigureAwait(false);
         var requests = new RequestWriter(_settings, _options, _stalls);
         var responses = new ResponseReader(_settings, _options, _memory);
-        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, requests, responses);
+        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, requests, responses, _settings);
         _unarySender = new UnarySender(_lanes, _room, _laneCalls, _streamCalls, _yielding, _settings, requests, responses);
         _following = PeerStatus.FollowAsync(PeerStatus.HopsOf(_transport), OnPeerChanged, Ended);
         ConnectionMetrics.Client.Add(this);

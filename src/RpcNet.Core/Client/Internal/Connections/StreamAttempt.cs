@@ -58,6 +58,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
     /// <summary>The room that a forwarded or built-in call takes until it ends.</summary>
     public IDisposable? Place { get; set; }
 
+    /// <summary>Keeps an additional connection open until the call ends.</summary>
+    public IDisposable? ConnectionLease { get; set; }
+
+    /// <summary>What's known about the server that the stream leads to.</summary>
+    public ServerParameters Parameters => _requests.Parameters;
+
     /// <summary>Sends <see cref="ServerParameters.Probe"/> and ends the attempt. Returns the fault that it got, or null.</summary>
     public static async ValueTask<RpcFaultException?> ProbeAsync(StreamAttempt probe)
     {
@@ -87,6 +93,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static async ValueTask<TResponse> UnaryAsync<TRequest, TResponse>(
         StreamCalls calls,
+        IStreamOverflow overflow,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
         SerializedMessage? serialized,
@@ -94,7 +101,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
         CancellationToken cancellationToken)
     {
         using var buffer = serialized?.Buffer;
-        var opening = calls.OpenAsync(method, setup, cancellationToken);
+        var opening = calls.OpenAsync(method, setup, overflow, cancellationToken);
         if (!opening.IsCompleted)
         {
             // Any number of calls may wait for a stream, so they mustn't hold a second copy of their request.
@@ -105,6 +112,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
         var call = await opening.ConfigureAwait(false);
         await using (call.ConfigureAwait(false))
         {
+            if (call._calls != calls)
+            {
+                // Another connection may have another server, with other limits and another compression.
+                serialized = null;
+            }
+
             if (call._requests.IsSmall(serialized))
             {
                 call._stream.Prioritize();
@@ -179,6 +192,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             await _lifetime.Limit(CloseAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _lifetime.Dispose();
             Place?.Dispose();
+            ConnectionLease?.Dispose();
         }
     }
 
@@ -208,7 +222,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
             _reader.Dispose();
             _writer.Dispose();
             _memory.Dispose();
-            _calls.OnClosed();
+            _calls.Leave(_method);
         }
     }
 

@@ -1,36 +1,128 @@
 using RpcNet.Framing;
+using RpcNet.Threading;
 using RpcNet.Transports;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>
 /// Owns the calls of a connection that have a stream of their own, or wait for one: it opens, counts and recalls them. Any thread may use
-/// it. Its lock guards only the set of open calls.
+/// it. Its lock guards the set of open calls, and the decision whether a call has room.
 /// </summary>
 internal sealed class StreamCalls(
     ITransportConnection transport, ConnectionStatus status, YieldingCalls yielding, DrainWatch drain,
-    RequestWriter requests, ResponseReader responses)
+    RequestWriter requests, ResponseReader responses, NegotiatedSettings settings)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<StreamAttempt> _open = [];
+    private readonly Signal _allHaveAsked = new();
     private CancellationTokenSource _interrupted = new();
     private int _count;
+    private int _streamingCount;
+
+    /// <summary>Calls that have entered, but haven't asked the transport for their stream yet.</summary>
+    private int _entering;
+
+    public NegotiatedSettings Settings => settings;
+
+    /// <summary>How many calls on streams the server runs at once.</summary>
+    public int Limit => settings.Peer.MaxCallsPerConnection;
 
     /// <summary>Includes the calls that wait for a stream, and those that are closing theirs.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>Whether a new call gets a stream without any streaming call having to end.</summary>
+    public bool HasRoom => Count < Limit || !IsHeldByStreamingCalls;
+
+    /// <summary>Whether calls wait for a stream, and may do so for as long as the streaming calls last.</summary>
+    public bool HasBlockedCalls => Count > Limit && IsHeldByStreamingCalls;
+
     /// <summary>Cancelled when the calls that wait for a stream should look for another connection.</summary>
     public CancellationToken Interrupted => Volatile.Read(ref _interrupted).Token;
 
+    // A streaming call may never end. Unary calls do, so while they have most of the streams, the line keeps moving.
+    private bool IsHeldByStreamingCalls => 2 * Volatile.Read(ref _streamingCount) >= Limit;
+
     public void Interrupt() => _ = Interlocked.Exchange(ref _interrupted, new CancellationTokenSource()).CancelAsync();
 
-    /// <summary>Opens the stream of an attempt. The caller disposes the attempt.</summary>
-    public ValueTask<StreamAttempt> OpenAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken) =>
-        requests.Parameters.NeedsProbe(method)
-            ? ProbeAndOpenAsync(method, setup, cancellationToken)
-            : OpenStreamAsync(method, setup, cancellationToken);
+    /// <summary>Opens the stream of an attempt, here or through the overflow. The caller disposes the attempt.</summary>
+    public async ValueTask<StreamAttempt> OpenAsync(
+        RpcMethod method, CallSetup setup, IStreamOverflow overflow, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var call = TryEnter(method)
+                ? await OpenEnteredAsync(method, setup, cancellationToken).ConfigureAwait(false)
+                : await overflow.OpenAsync(this, method, setup, cancellationToken).ConfigureAwait(false);
+            if (!call.Parameters.NeedsProbe(method))
+            {
+                return call;
+            }
 
-    /// <summary>The call can't be recalled any more. It still counts until <see cref="OnClosed"/>.</summary>
+            call.Parameters.Learn(method, await StreamAttempt.ProbeAsync(call).ConfigureAwait(false));
+        }
+    }
+
+    /// <summary>Counts a call if there's room. The caller then calls <see cref="OpenEnteredAsync"/> or <see cref="CancelEntry"/>.</summary>
+    public bool TryEnter(RpcMethod method)
+    {
+        lock (_gate)
+        {
+            if (!HasRoom)
+            {
+                return false;
+            }
+
+            AddToCounts(method, 1);
+            _entering++;
+            return true;
+        }
+    }
+
+    /// <summary>Opens the stream of a call that has entered. A call that fails here has left.</summary>
+    public ValueTask<StreamAttempt> OpenEnteredAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // It asks the transport before it first waits.
+            return OpenStreamAsync(method, setup, leaveLine: default, cancellationToken);
+        }
+        finally
+        {
+            EndEntry();
+        }
+    }
+
+    public void CancelEntry(RpcMethod method)
+    {
+        EndEntry();
+        Leave(method);
+    }
+
+    /// <summary>Opens the stream of a call that has found no room, when the server allows it.</summary>
+    /// <param name="leaveLine">Ends the wait with a fault. It has no effect on an open stream.</param>
+    public async Task<StreamAttempt> WaitInLineAsync(
+        RpcMethod method, CallSetup setup, CancellationToken leaveLine, CancellationToken cancellationToken)
+    {
+        Task? allHaveAsked = null;
+        lock (_gate)
+        {
+            AddToCounts(method, 1);
+            if (_entering > 0)
+            {
+                allHaveAsked = _allHaveAsked.Next;
+            }
+        }
+
+        // The transport serves calls in the order in which they ask. This one must not take the stream that another was promised.
+        if (allHaveAsked is not null)
+        {
+            await allHaveAsked.WaitAsync(leaveLine).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await OpenStreamAsync(method, setup, leaveLine, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The call can't be recalled any more. It still counts until <see cref="Leave"/>.</summary>
     public void OnClosing(StreamAttempt call)
     {
         lock (_gate)
@@ -39,9 +131,9 @@ internal sealed class StreamCalls(
         }
     }
 
-    public void OnClosed()
+    public void Leave(RpcMethod method)
     {
-        Interlocked.Decrement(ref _count);
+        AddToCounts(method, -1);
         drain.OnCallEnded();
     }
 
@@ -60,21 +152,35 @@ internal sealed class StreamCalls(
         }
     }
 
-    private async ValueTask<StreamAttempt> ProbeAndOpenAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    private void EndEntry()
     {
-        var probe = await OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
-        requests.Parameters.Learn(method, await StreamAttempt.ProbeAsync(probe).ConfigureAwait(false));
-        return await OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _entering--;
+            if (_entering == 0)
+            {
+                _allHaveAsked.Raise();
+            }
+        }
     }
 
-    private async ValueTask<StreamAttempt> OpenStreamAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    private void AddToCounts(RpcMethod method, int change)
+    {
+        Interlocked.Add(ref _count, change);
+        if (method.Kind != RpcMethodKind.Unary)
+        {
+            Interlocked.Add(ref _streamingCount, change);
+        }
+    }
+
+    private async ValueTask<StreamAttempt> OpenStreamAsync(
+        RpcMethod method, CallSetup setup, CancellationToken leaveLine, CancellationToken cancellationToken)
     {
         var interrupted = Interrupted;
-        Interlocked.Increment(ref _count);
         yielding.MakeRoom(Count);
         if (!status.IsReady)
         {
-            OnClosed();
+            Leave(method);
             throw status.CreateLostFault(error: null, mayHaveExecuted: false);
         }
 
@@ -84,6 +190,7 @@ internal sealed class StreamCalls(
         {
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted);
+            using var leaving = leaveLine.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), either);
             opening = transport.OpenStreamAsync(TransportStreamDirection.Bidirectional, either.Token).AsTask();
             using var warning = opening.IsCompleted ? null : setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
             var stream = await lifetime.Limit(opening).ConfigureAwait(false);
@@ -102,7 +209,7 @@ internal sealed class StreamCalls(
                 static late => late.Exception is null ? late.Result.DisposeAsync().AsTask() : Task.CompletedTask,
                 CancellationToken.None, TaskContinuationOptions.NotOnCanceled, TaskScheduler.Default);
             lifetime.Dispose();
-            OnClosed();
+            Leave(method);
             lifetime.ThrowIfEnded(mayHaveExecuted: false);
             if (e is OutOfMemoryException)
             {

@@ -23,6 +23,7 @@ internal sealed class UnarySender(
         RpcUnaryMethod<TRequest, TResponse> method,
         in TRequest request,
         in CallSetup setup,
+        IStreamOverflow overflow,
         TimeSpan? timeout,
         CancellationToken cancellationToken,
         out ValueTask<TResponse> response,
@@ -32,7 +33,7 @@ internal sealed class UnarySender(
         tookSlot = false;
         if (requests.Parameters.NeedsProbe(method) || requests.IsLarge(setup))
         {
-            response = StreamAttempt.UnaryAsync(streamCalls, method, request, serialized: null, setup, cancellationToken);
+            response = StreamAttempt.UnaryAsync(streamCalls, overflow, method, request, serialized: null, setup, cancellationToken);
             return true;
         }
 
@@ -58,7 +59,7 @@ internal sealed class UnarySender(
                 SerializedMessage? message = payloadLength > settings.MessageLimit.Bytes
                     ? null
                     : new SerializedMessage(buffer, extensionLength, flags).Detach();
-                response = StreamAttempt.UnaryAsync(streamCalls, method, request, message, setup, cancellationToken);
+                response = StreamAttempt.UnaryAsync(streamCalls, overflow, method, request, message, setup, cancellationToken);
                 if (tookSlot)
                 {
                     response = room.KeepAsync(slot, response);

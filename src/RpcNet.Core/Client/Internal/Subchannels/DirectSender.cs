@@ -14,8 +14,10 @@ namespace RpcNet.Client.Internal;
 /// <param name="main">The channel's own connections to the server; the same array unless this sender's are additional.</param>
 /// <param name="forwarded">The places of forwarded calls.</param>
 /// <param name="builtIn">The places of RpcNet's own calls.</param>
+/// <param name="overflow">Takes the calls that open streams would block.</param>
 internal sealed class DirectSender(
-    EndPoint endPoint, Connector[] connectors, Connector[] main, ForwardedCalls forwarded, ForwardedCalls builtIn, TimeProvider time)
+    EndPoint endPoint, Connector[] connectors, Connector[] main, ForwardedCalls forwarded, ForwardedCalls builtIn,
+    IStreamOverflow overflow, TimeProvider time)
 {
     private uint _next;
     private uint _nextAwaited;
@@ -112,7 +114,7 @@ internal sealed class DirectSender(
     }
 
     /// <summary>Sends the call on a lane or on its own stream. Returns false when there's no room.</summary>
-    private static bool TryStart<TRequest, TResponse>(
+    private bool TryStart<TRequest, TResponse>(
         ClientConnection connection,
         RpcUnaryMethod<TRequest, TResponse> method,
         TRequest request,
@@ -122,10 +124,13 @@ internal sealed class DirectSender(
         out ValueTask<TResponse> response,
         out bool tookSlot)
     {
-        var hasStarted = connection.TryStart(method, request, setup, timeout, cancellationToken, out response, out tookSlot);
-        if (hasStarted && setup.Context is { } context)
+        // Set first, because the overflow may name another connection.
+        var previous = setup.Context?.Connection;
+        setup.Context?.Connection = connection;
+        var hasStarted = connection.TryStart(method, request, setup, overflow, timeout, cancellationToken, out response, out tookSlot);
+        if (!hasStarted)
         {
-            context.Connection = connection;
+            setup.Context?.Connection = previous;
         }
 
         return hasStarted;
@@ -140,7 +145,7 @@ internal sealed class DirectSender(
             setup = setup with { HasPlace = place is not null };
             var connection = await (place?.Sender ?? this).GetConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
             setup.Context?.Connection = connection;
-            var attempt = await connection.OpenStreamAsync(method, setup, cancellationToken).ConfigureAwait(false);
+            var attempt = await connection.Streams.OpenAsync(method, setup, overflow, cancellationToken).ConfigureAwait(false);
             attempt.Place = place;
             return attempt;
         }

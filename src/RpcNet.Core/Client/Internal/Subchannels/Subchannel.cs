@@ -17,6 +17,7 @@ internal sealed class Subchannel : ISubchannel
     private readonly Connector[] _connectors;
     private readonly ForwardedCalls _forwarded;
     private readonly ForwardedCalls _builtIn;
+    private readonly StreamOverflow _overflow;
     private readonly FilteredSender _filtered;
 
     /// <param name="transport">The QUIC engine.</param>
@@ -25,7 +26,7 @@ internal sealed class Subchannel : ISubchannel
     /// <param name="time">The clock.</param>
     /// <param name="random">The source of jitter.</param>
     /// <param name="stateChanged">Called when a connection changes its state. Must not block.</param>
-    /// <param name="main">Null, or the subchannel for whose forwarded or built-in calls this is one more connection.</param>
+    /// <param name="main">Null, or the subchannel for which this is one more connection.</param>
     public Subchannel(
         ITransport transport,
         RpcChannelOptions options,
@@ -35,7 +36,14 @@ internal sealed class Subchannel : ISubchannel
         Action<RpcChannelStateChange> stateChanged,
         Subchannel? main = null)
     {
-        var createAdditional = () => new Subchannel(transport, options, logger, time, random, static _ => { }, main: this);
+        var createAdditional = () =>
+        {
+            // Its callers have different locks, and a Random isn't thread-safe.
+            lock (random)
+            {
+                return new Subchannel(transport, options, logger, time, random, static _ => { }, main: this);
+            }
+        };
         _forwarded = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: false);
         _builtIn = new ForwardedCalls(this, options, createAdditional, isForBuiltIn: true);
         Telemetry = new ClientTelemetry(options.EndPoint.ToString() ?? "", options.EndPoint, host: null, time, logger);
@@ -47,7 +55,8 @@ internal sealed class Subchannel : ISubchannel
             _connectors[i] = new Connector(transport, options, time, new RandomSource((ulong)random.NextInt64()), changes, logger);
         }
 
-        Sender = new DirectSender(options.EndPoint, _connectors, (main ?? this)._connectors, _forwarded, _builtIn, time);
+        _overflow = new StreamOverflow(_connectors, options, createAdditional, time, logger);
+        Sender = new DirectSender(options.EndPoint, _connectors, (main ?? this)._connectors, _forwarded, _builtIn, _overflow, time);
         _filtered = new FilteredSender(options, Sender);
     }
 
@@ -73,7 +82,10 @@ internal sealed class Subchannel : ISubchannel
 
     public IEnumerable<ClientConnection> Connections =>
         _connectors.Select(static c => c.Usable).OfType<ClientConnection>()
-            .Concat(_forwarded.Additional.Concat(_builtIn.Additional).SelectMany(static s => s.Connections));
+            .Concat(Additional.SelectMany(static s => s.Connections));
+
+    /// <summary>The first connection, if it's ready for new calls. An additional subchannel has no other.</summary>
+    public ClientConnection? FirstReady => _connectors[0].Ready;
 
     /// <summary>The calls that one connection takes at a time; null until the server has said so.</summary>
     public int? CallCapacity => _connectors[0].Usable?.CallCapacity;
@@ -83,6 +95,8 @@ internal sealed class Subchannel : ISubchannel
     public bool IsUnhealthy =>
         Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: true })
         && !Array.Exists(_connectors, static c => c.Usable is { IsServerUnhealthy: false });
+
+    private List<Subchannel> Additional => [.. _forwarded.Additional, .. _builtIn.Additional, .. _overflow.Additional];
 
     public ValueTask<TResponse> InvokeUnaryAsync<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method,
@@ -137,13 +151,12 @@ internal sealed class Subchannel : ISubchannel
     public void Recall(Func<ICallOwner, bool> filter, string? reason)
     {
         Array.ForEach(_connectors, c => c.Recall(filter, reason));
-        _forwarded.Additional.ForEach(s => s.Recall(filter, reason));
-        _builtIn.Additional.ForEach(s => s.Recall(filter, reason));
+        Additional.ForEach(s => s.Recall(filter, reason));
     }
 
     public async ValueTask CloseAsync(string? reason)
     {
-        var closing = Task.WhenAll(_forwarded.CloseAsync(reason), _builtIn.CloseAsync(reason));
+        var closing = Task.WhenAll(_forwarded.CloseAsync(reason), _builtIn.CloseAsync(reason), _overflow.CloseAsync(reason));
         foreach (var connection in _connectors)
         {
             await connection.CloseAsync(reason).ConfigureAwait(false);
