@@ -21,6 +21,8 @@ internal sealed class ServiceResolver(ServiceEndpointResolver services, string n
 
     private volatile TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public bool LooksUpNames => true;
+
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

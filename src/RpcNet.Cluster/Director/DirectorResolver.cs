@@ -71,6 +71,8 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 
     public bool WatchesHealth => true;
 
+    public bool LooksUpNames => true;
+
     public bool IsFollowing => _followed?.Watches.Exists(static w => w.View is not null) == true;
 
     public IReadOnlyList<string> Directors => _directors;

@@ -15,6 +15,8 @@ internal sealed class DnsResolver(DnsEndPoint name, ITransport transport, TimePr
 
     private volatile TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public bool LooksUpNames => true;
+
     public async IAsyncEnumerable<IReadOnlyList<ResolvedEndpoint>> ResolveAsync(
         Func<string, bool> isConnected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

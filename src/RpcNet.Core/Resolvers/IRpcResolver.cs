@@ -14,6 +14,13 @@ public interface IRpcResolver
     /// <value>Default false.</value>
     bool WatchesHealth => false;
 
+    /// <summary>
+    /// Whether the first list needs a lookup that fails by itself if a name is wrong. Calls then wait for it for up to 20 s instead of
+    /// 5 s, because the system repeats a lost DNS query only after 5 s.
+    /// </summary>
+    /// <value>Default false.</value>
+    bool LooksUpNames => false;
+
     /// <summary>Yields the complete list of servers as soon as it's known, and again after each change.</summary>
     /// <param name="isConnected">
     /// Returns whether the channel has a working connection to the server with an id. A resolver can use it to keep a server that has

@@ -18,8 +18,16 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
 
     public ConcurrentQueue<ITransportConnection> Connections { get; } = new();
 
-    public ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken) =>
-        resolve(name.Host) is { Count: > 0 } addresses ? new(addresses) : throw new TransportException(TransportError.HostNotFound, $"'{name.Host}' is unknown");
+    /// <summary>Runs before each lookup.</summary>
+    public Func<CancellationToken, Task> LookupDelay { get; set; } = static _ => Task.CompletedTask;
+
+    public async ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken)
+    {
+        await LookupDelay(cancellationToken).ConfigureAwait(false);
+        return resolve(name.Host) is { Count: > 0 } addresses
+            ? addresses
+            : throw new TransportException(TransportError.HostNotFound, $"'{name.Host}' is unknown");
+    }
 
     public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
         engine.ListenAsync(options, cancellationToken);

@@ -52,7 +52,7 @@ internal sealed class ScriptedCall(params ScriptedServer[] servers) : IServerVie
     /// <summary>The server that has answered, or the status that the call has failed with.</summary>
     public string? Result { get; private set; }
 
-    public bool IsResolving => false;
+    public TimeSpan? ResolveWait => null;
 
     public EndpointSnapshot Snapshot { get; } = new([.. servers], static _ => RpcEndpointState.Ready, static _ => null);
 

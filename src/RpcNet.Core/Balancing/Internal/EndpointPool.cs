@@ -113,6 +113,9 @@ internal sealed class EndpointPool : IAsyncDisposable
     /// <summary>Completes when the first attempt to resolve has succeeded or failed.</summary>
     public Task Attempted => _resolution.Attempted;
 
+    /// <inheritdoc cref="ResolverLoop.MaxWait"/>
+    public TimeSpan MaxResolveWait => _resolution.MaxWait;
+
     /// <summary>Whether the pool has a list of endpoints, or has asked for one.</summary>
     public bool IsStarted => IsFixed || _resolution.IsStarted;
 

@@ -35,6 +35,9 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
     /// <summary>Completes when the first attempt has succeeded or failed.</summary>
     public Task Attempted => _attempted.Task;
 
+    /// <summary>How long a call waits for <see cref="Attempted"/>.</summary>
+    public TimeSpan MaxWait => TimeSpan.FromSeconds(Resolver is { LooksUpNames: true } ? 20 : 5);
+
     /// <summary>Why the last attempt failed, or why the list would be empty; null if nothing is known.</summary>
     public string? Failure => _failure ?? (Resolver as IExplainingResolver)?.ExplainEmptyList();
 

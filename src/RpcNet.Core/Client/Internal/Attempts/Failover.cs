@@ -13,8 +13,6 @@ namespace RpcNet.Client.Internal;
 /// <remarks>It has no task, lock, clock or logger. The two runs of a hedged call share it, one at a time.</remarks>
 internal sealed class Failover(CallTraits call, IServerView servers, RandomSource random)
 {
-    public static readonly TimeSpan MaxResolveWait = TimeSpan.FromSeconds(5);
-
     private const int MaxReconnects = 3;
 
     /// <summary>A call that waits for a connection notices a new server after at most this share of its wait.</summary>
@@ -52,7 +50,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private int _attempts;
     private int _returns;
     private int? _outage;
-    private TimeSpan? _resolveUntil;
+    private TimeSpan? _resolvingSince;
     private TimeSpan? _waitingSince;
 
     /// <summary>Until when a call that has lost all servers waits for one to come back.</summary>
@@ -314,10 +312,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     /// <summary>The picker has found nothing. These are the call's hopes, the best one first.</summary>
     private Step FindServer(CallTime now)
     {
-        _resolveUntil ??= now.Time + MaxResolveWait;
-        if (servers.IsResolving && now.Time < _resolveUntil)
+        _resolvingSince ??= now.Time;
+        if (_resolvingSince + servers.ResolveWait - now.Time is { Ticks: > 0 } wait)
         {
-            return new Step(StepKind.WaitForResolver, "the servers aren't known yet", _resolveUntil.Value - now.Time);
+            return new Step(StepKind.WaitForResolver, "the servers aren't known yet", wait);
         }
 
         var mayReturn = _returns < _attempts + MaxReconnects;

@@ -16,7 +16,7 @@ internal sealed class ServerPicker(
     private readonly CallLine _canaryLine = new();
     private readonly ConditionalWeakTable<RpcEndpoint, CallLine> _ownerLines = [];
 
-    public bool IsResolving => !selector.Pool.Attempted.IsCompleted;
+    public TimeSpan? ResolveWait => selector.Pool.Attempted.IsCompleted ? null : selector.Pool.MaxResolveWait;
 
     public EndpointSnapshot Snapshot => selector.Snapshot;
 

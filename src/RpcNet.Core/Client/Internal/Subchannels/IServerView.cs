@@ -5,8 +5,8 @@ namespace RpcNet.Client.Internal;
 /// <summary>A target's servers as they are now.</summary>
 internal interface IServerView
 {
-    /// <summary>Whether the first answer of the target's resolver is still missing.</summary>
-    bool IsResolving { get; }
+    /// <summary>How long a call waits for the first answer of the target's resolver; null once that has come.</summary>
+    TimeSpan? ResolveWait { get; }
 
     /// <summary>The number of the <see cref="Outage"/> that a call without a server is in; null unless it's recent.</summary>
     int? RecentOutage { get; }
