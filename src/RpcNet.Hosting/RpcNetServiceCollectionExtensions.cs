@@ -246,6 +246,7 @@ public static partial class RpcNetServiceCollectionExtensions
                 Compression = new RpcNet.RpcCompressionOptions { Algorithm = options.Compression },
                 MaxConcurrentCalls = serving.MaxConcurrentCalls,
                 MaxConnections = options.Server.MaxConnections,
+                MaxConnectionAge = options.Server.MaxConnectionAge,
                 Memory = provider.GetRequiredService<RpcNetSettings>().Memory,
                 MaxArrivingBytes = options.Server.MaxArrivingBytes,
                 PauseTimeout = options.Transport.GetPauseTimeout(provider.GetService<IHostEnvironment>()),

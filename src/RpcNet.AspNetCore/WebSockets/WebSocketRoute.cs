@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
-using RpcNet.Balancing;
 using RpcNet.Lifetime;
+using RpcNet.Server.Internal;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -11,7 +11,7 @@ namespace RpcNet.AspNetCore.WebSockets;
 /// <summary>Turns requests into carriers. Of a request, only its addresses go further.</summary>
 internal sealed class WebSocketRoute(Func<Carrier, Task> serve, LocalHost host, TimeSpan maxAge, TimeProvider time)
 {
-    private readonly RandomSource _random = new((ulong)time.GetTimestamp());
+    private readonly ConnectionAge _age = new(maxAge, time);
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -25,10 +25,8 @@ internal sealed class WebSocketRoute(Func<Carrier, Task> serve, LocalHost host, 
         var remote = new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort);
         var socket = await context.WebSockets.AcceptWebSocketAsync(WebSocketCarrier.SubProtocol).ConfigureAwait(false);
 
-        // Clients that connected together must not all return together.
-        var age = maxAge == Timeout.InfiniteTimeSpan ? maxAge : maxAge * (1 - (0.2 * _random.NextDouble()));
         var outdated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var timer = time.CreateTimer(_ => outdated.TrySetResult(), null, age, Timeout.InfiniteTimeSpan);
+        using var timer = time.CreateTimer(_ => outdated.TrySetResult(), null, _age.Draw(), Timeout.InfiniteTimeSpan);
         using var carrier = new WebSocketCarrier(new WebSocketBytes(socket, context.Abort), local, remote)
         {
             Outdated = outdated.Task,

@@ -26,6 +26,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _drainStarted = new();
+    private readonly ConnectionAge _age;
     private volatile RpcLimits _limits;
     private volatile bool _isUnhealthy;
 
@@ -44,6 +45,7 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
         _limits = options.Limits;
         _logger = SafeLogger.Create<RpcServer>(loggerFactory);
         _time = timeProvider ?? TimeProvider.System;
+        _age = new ConnectionAge(options.MaxConnectionAge ?? Timeout.InfiniteTimeSpan, _time);
         Gate = new ServerGate(options.MaxConcurrentCalls);
         Memory = new MemoryGate(_time, _logger);
         var callers = new CallerKeys(options.CallerKey);
@@ -192,6 +194,9 @@ public sealed partial class RpcServer : IConnectionHandler, IRenewingHandler
     /// <summary>As <see cref="DrainAsync"/>, but the server's own host can still call it.</summary>
     internal Task<bool> DrainOthersAsync(string reason, TimeSpan timeout, CancellationToken cancellationToken) =>
         DrainDoorsAsync(reason, timeout, includesOwnHost: false, cancellationToken);
+
+    /// <inheritdoc cref="ConnectionAge.Draw"/>
+    internal TimeSpan DrawConnectionAge() => _age.Draw();
 
     /// <summary>Follows a change of the methods' limits. Clients must know which methods have one.</summary>
     internal void OnLimitsChanged()

@@ -35,6 +35,14 @@ public sealed class RpcServerOptions
     public int? MaxConnections { get; init; }
 
     /// <summary>
+    /// The age at which a connection's new calls move to a new connection. Running calls finish on the old one. Set it behind
+    /// a load balancer, so that new replicas get calls. Each connection gets up to a fifth less.
+    /// </summary>
+    /// <value>2 s … 30 days; default null: no limit.</value>
+    [AllowedRange("00:00:02", "30.00:00:00")]
+    public TimeSpan? MaxConnectionAge { get; init; }
+
+    /// <summary>
     /// Memory for requests and items over 4 KiB that have only arrived in part, on all connections together. One client address can use half of
     /// it, one connection an eighth, but always for at least one message. Further clients wait. Raise it when many clients upload at the same
     /// time over slow networks and the machine has the memory.

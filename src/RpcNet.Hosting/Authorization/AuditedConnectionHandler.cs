@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Server;
+using RpcNet.Server.Internal;
 using RpcNet.Transports;
 using RpcNet.Transports.Tcp;
 
@@ -70,7 +71,7 @@ internal sealed class AuditedConnectionHandler : IConnectionHandler
     {
         if (Carrier.Of(connection)?.Outdated is { } outdated && await Task.WhenAny(serving, outdated).ConfigureAwait(false) == outdated)
         {
-            _server.AskToReconnect(connection, "the connection has reached its maximum age");
+            _server.AskToReconnect(connection, ConnectionAge.Reason);
         }
     }
 

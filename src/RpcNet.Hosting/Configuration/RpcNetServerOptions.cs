@@ -58,6 +58,14 @@ public sealed class RpcNetServerOptions
     public int? MaxConnections { get; set; }
 
     /// <summary>
+    /// The age at which a connection's new calls move to a new connection. Running calls finish on the old one. Set it behind
+    /// a load balancer, so that new replicas get calls. Each connection gets up to a fifth less.
+    /// </summary>
+    /// <value>2 s … 30 days; null (the default): no limit.</value>
+    [AllowedRange("00:00:02", "30.00:00:00")]
+    public TimeSpan? MaxConnectionAge { get; set; }
+
+    /// <summary>
     /// Memory for requests and stream items over 4 KiB that have arrived only in part, in bytes, for all connections of a server together. One
     /// client address can use half of it and one connection an eighth, but always enough for one message. Further clients wait. Raise it when
     /// many clients upload over slow networks at the same time. Web requests to HTTP methods and the gRPC gateway can use as much again,

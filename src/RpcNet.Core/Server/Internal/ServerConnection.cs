@@ -78,7 +78,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             PeerStatus.HopsOf(_transport), state => _server.SilentClients.Set(_transport, state == PeerState.Silent), closed.Token);
         try
         {
-            _tasks.Add(_control.OpenAsync(_calls.Ended));
+            _tasks.Add(_control.RunAsync(_server.DrawConnectionAge(), _time, _calls.Ended));
             _tasks.Add(IStreamLossReporter.WatchAsync(_transport, () => AskToReconnect(IStreamLossReporter.Reason)));
             while (true)
             {

@@ -6,7 +6,7 @@ namespace RpcNet.Server.Internal;
 
 /// <summary>Owns the server's control stream on one connection: SETTINGS, and then LIMITS, HEALTH and GOAWAY.</summary>
 /// <remarks>
-/// Any thread may send. A frame from before the stream is open is dropped, so <see cref="OpenAsync"/> looks again for news.
+/// Any thread may send. A frame from before the stream is open is dropped, so <see cref="RunAsync"/> looks again for news.
 /// </remarks>
 /// <param name="describeServer">Returns the server's SETTINGS as they are now.</param>
 internal sealed class ServerControl(
@@ -15,8 +15,8 @@ internal sealed class ServerControl(
 {
     private ControlStream? _stream;
 
-    /// <summary>Sends SETTINGS when the client may call, and GOAWAY if the server drains.</summary>
-    public async Task OpenAsync(CancellationToken connectionEnded)
+    /// <summary>Sends SETTINGS when the client may call, and GOAWAY if the server drains or the connection gets too old.</summary>
+    public async Task RunAsync(TimeSpan maxAge, TimeProvider time, CancellationToken connectionEnded)
     {
         try
         {
@@ -34,6 +34,11 @@ internal sealed class ServerControl(
             if (await gate.DrainsAsync(connectionEnded).ConfigureAwait(false))
             {
                 await _stream.SendGoAwayAsync(gate.DrainReason!, connectionEnded).ConfigureAwait(false);
+            }
+            else if (maxAge != Timeout.InfiniteTimeSpan)
+            {
+                await Task.Delay(maxAge, time, connectionEnded).ConfigureAwait(false);
+                await SendGoAwayAsync(ConnectionAge.Reason, connectionEnded).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)

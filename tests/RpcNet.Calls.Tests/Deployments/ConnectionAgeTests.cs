@@ -1,0 +1,28 @@
+using System.Collections.Concurrent;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Server.Internal;
+
+namespace RpcNet.Calls.Tests.Deployments;
+
+/// <summary>A connection's maximum age moves new calls, and costs none of them an attempt.</summary>
+[Tier(Tier.System)]
+public sealed class ConnectionAgeTests : TargetTests
+{
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task Calls_WhileConnectionsGetTooOld_RunOnceAndSucceed(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1, static w => w.Before = static b => b.Configuration["RpcNet:Server:MaxConnectionAge"] = "2s");
+        var connections = new ConcurrentDictionary<object, bool>();
+        d.OnJob = async (_, _, _) => connections[((ServerCall)((ServerCallContext)Context).Call).Peer] = true;
+        var client = d.Client(kind, static o => o.Retries.MaxAttempts = 1);
+        var running = await d.BeginAsync(client, new Job(JobKind.Converse, Milliseconds: 9000));
+
+        // Some are sent while GOAWAY is on its way.
+        var outcomes = await d.OfferAsync(2100, milliseconds: 3, i => client.RunAsync(new Job(JobKinds[i % JobKinds.Length], Milliseconds: 20)));
+
+        Assert.Equal([d.Workers[0].Name], outcomes.Concat(await d.FinishAsync(running)).Distinct());
+        Assert.Equal(2101, d.Runs.Count);
+        Assert.InRange(connections.Count, 4, 5);
+    }
+}
