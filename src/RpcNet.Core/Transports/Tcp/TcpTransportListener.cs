@@ -22,6 +22,7 @@ internal sealed class TcpTransportListener : ITransportListener
     private readonly TimeProvider _time;
     private readonly LogLimiter _refusals;
     private readonly ClientLimit _handshakes = new(MaxHandshakes);
+    private readonly HandshakeTurns _turns;
     private readonly BackgroundTasks _running = new();
     private readonly Channel<TcpConnection> _ready;
     private readonly CancellationTokenSource _stop = new();
@@ -41,6 +42,7 @@ internal sealed class TcpTransportListener : ITransportListener
         _socket = socket;
         _options = options;
         _handshake = new TcpHandshake(policy, logger, time);
+        _turns = new HandshakeTurns(time);
         _logger = logger;
         _time = time;
         _refusals = new LogLimiter(time, TimeSpan.FromSeconds(1));
@@ -150,9 +152,12 @@ internal sealed class TcpTransportListener : ITransportListener
             return;
         }
 
+        // The wait for a turn isn't the client's fault.
+        timeout.CancelAfter(Timeout.InfiniteTimeSpan);
         var carrier = new SocketCarrier(socket);
-        var connection = await _handshake.RunAsync(
-            carrier, () => _handshake.AcceptAsync(carrier, _options), limit.Token).ConfigureAwait(false);
+        var accepting = await _turns.BeginAsync(socket, () => _handshake.AcceptAsync(carrier, _options), _stop.Token).ConfigureAwait(false);
+        timeout.CancelAfter(_options.HandshakeTimeout);
+        var connection = await _handshake.RunAsync(carrier, () => accepting, limit.Token).ConfigureAwait(false);
         if (!_ready.Writer.TryWrite(connection))
         {
             if (!_stop.IsCancellationRequested)
