@@ -44,21 +44,41 @@ public sealed class AgentTests
 
         string LastStay() => worker.Log.Split("through the member at ")[^1];
 
-        Pod Start(NetworkHost host, string role)
+        Pod Start(NetworkHost host, string role) => StartTutorial(host, role, Directors, folder, authority);
+    }
+
+    [Fact]
+    public async Task Worker_ThatReachesItsMemberThroughAService_UsesTcp()
+    {
+        await Requirements.CheckAsync();
+        var name = $"{NetworkNamespace.OwnPrefix}service";
+        var folder = Path.Combine(Requirements.Folder, name);
+        using var authority = ClusterAuthority.Create(Path.Combine(folder, "ca"), "tutorial");
+        await using var network = await HostNetwork.CreateAsync($"{name}-", IpVersions.V4);
+        await using var director = StartTutorial(await network.AddAsync("a", 1), "director", "10.42.0.1:61000", folder, authority);
+        await network.TranslateAsync("10.96.0.1", director.Host);
+
+        await using var worker = StartTutorial(await network.AddAsync("worker-1", 9), "worker", "10.96.0.1:61000", folder, authority);
+
+        await WaitAsync(worker, () => Count(worker, "through the member at ") > 0);
+        Assert.Contains("isn't the server's own. A load balancer", worker.Log, StringComparison.Ordinal);
+        Assert.True(Count(worker, "(quic)") == 0, worker.Log);
+    }
+
+    private static Pod StartTutorial(NetworkHost host, string role, string directors, string folder, ClusterAuthority authority)
+    {
+        var home = Directory.CreateDirectory(Path.Combine(folder, host.Name, "etc")).Parent!.FullName;
+        File.WriteAllText(Path.Combine(home, "etc", "hosts"), $"127.0.0.1 localhost\n{host.Address} {host.Name}\n");
+        (role == "worker" ? authority.IssueAgent(home, host.Name) : authority.IssueMember(home, host.Name)).Dispose();
+        return Pod.Start(host, Repository.Executable("samples", "ClusterTutorial"), home, new Dictionary<string, string>
         {
-            var home = Directory.CreateDirectory(Path.Combine(folder, host.Name, "etc")).Parent!.FullName;
-            File.WriteAllText(Path.Combine(home, "etc", "hosts"), $"127.0.0.1 localhost\n{host.Address} {host.Name}\n");
-            (role == "worker" ? authority.IssueAgent(home, host.Name) : authority.IssueMember(home, host.Name)).Dispose();
-            return Pod.Start(host, Repository.Executable("samples", "ClusterTutorial"), home, new Dictionary<string, string>
-            {
-                ["DOTNET_ENVIRONMENT"] = "Production",
-                ["ROLE"] = role,
-                ["AGENTS"] = "true",
-                ["RpcNet__Certificates__Directory"] = home,
-                ["RpcNet__Listen__Address"] = $"{host.Address}:61000",
-                [role == "director" ? "RpcNet__Cluster__Seeds" : "DIRECTOR_ADDR"] = Directors,
-            });
-        }
+            ["DOTNET_ENVIRONMENT"] = "Production",
+            ["ROLE"] = role,
+            ["AGENTS"] = "true",
+            ["RpcNet__Certificates__Directory"] = home,
+            ["RpcNet__Listen__Address"] = $"{host.Address}:61000",
+            [role == "director" ? "RpcNet__Cluster__Seeds" : "DIRECTOR_ADDR"] = directors,
+        });
     }
 
     private static int Count(Pod pod, string text) => pod.Log.AsSpan().Count(text);

@@ -7,6 +7,9 @@ namespace RpcNet.Cluster.Agents;
 /// <summary>A connection of an agent or a caller that a hub has accepted.</summary>
 internal sealed class HubConnection(ITransportConnection transport, PauseTolerance pauses, Link control, int streams) : IAsyncDisposable
 {
+    /// <summary>For a hub that is slow to answer. With the default timeout, it's gRPC's 20 s.</summary>
+    private const int LateFactor = 4;
+
     private readonly int _maxTunnels = streams - 1;
 
     public ITransportConnection Transport => transport;
@@ -29,10 +32,9 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
     public static async Task<HubConnection> OpenAsync(
         ITransport engine, TransportConnectOptions options, Action<BinaryWriter> request, TimeProvider time, CancellationToken stop)
     {
-        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+        using var limit = new ConnectLimit(options.EndPoint, options.HandshakeTimeout, LateFactor, onLate: null, time, stop);
         options.DefersIdleTimeout = true;
-        var transport = await CarriedEndPoint.ConnectAsync(engine, options, timeout, limit.Token).ConfigureAwait(false);
+        var transport = await ConnectAsync(engine, options, limit).ConfigureAwait(false);
         var pauses = new PauseTolerance(transport, options.PauseTimeout, time);
         try
         {
@@ -86,5 +88,18 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
         await transport.DisposeAsync().ConfigureAwait(false);
         await pauses.DisposeAsync().ConfigureAwait(false);
         await control.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static async Task<ITransportConnection> ConnectAsync(ITransport engine, TransportConnectOptions options, ConnectLimit limit)
+    {
+        var first = await limit.ConnectAsync(engine, options).ConfigureAwait(false);
+        if (await QuicAndTcpTransport.FindSaferAsync(engine, first, serverAddress: null, options, limit.Token).ConfigureAwait(false)
+            is not { } safer)
+        {
+            return first;
+        }
+
+        await first.DisposeAsync().ConfigureAwait(false);
+        return safer;
     }
 }

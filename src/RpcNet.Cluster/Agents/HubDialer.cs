@@ -55,6 +55,7 @@ internal sealed class HubDialer(
                 }
 
                 var options = createOptions(way[^1], (way[0] as DnsEndPoint)?.Host);
+                options.AvoidsTranslation = true;
                 return new Found(await HubConnection.OpenAsync(transport, options, request, time, token).ConfigureAwait(false), way);
             }
             catch (Exception e)

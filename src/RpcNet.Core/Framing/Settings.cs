@@ -23,7 +23,9 @@ internal readonly record struct PeerSettings(
     bool AcceptsUsers = false,
     string? MemberId = null,
     SlotSettings? Slots = null,
-    bool IsUnhealthy = false)
+    bool IsUnhealthy = false,
+    ushort? OwnAddress = null,
+    TimeSpan? PauseTimeout = null)
 {
     public const int MaxBytes = 4096;
 
@@ -61,6 +63,8 @@ internal readonly record struct PeerSettings(
             (SettingKey.Clock, Clock ?? 0, Clock is not null),
             (SettingKey.AcceptsUsers, 1, AcceptsUsers),
             (SettingKey.Unhealthy, 1, IsUnhealthy),
+            (SettingKey.OwnAddress, OwnAddress ?? 0, OwnAddress is not null),
+            (SettingKey.PauseTimeout, int.CreateSaturating(PauseTimeout?.TotalMilliseconds ?? 0), PauseTimeout is not null),
             .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
             (SettingKey.SlotServer, Slots?.ServerId ?? 0, Slots is not null),
             .. (Slots?.Methods ?? []).Select(static (hash, i) => (SettingKey.LimitedMethod + i, (long)hash, true)),
@@ -118,6 +122,8 @@ internal readonly record struct PeerSettings(
         SettingKey.Clock => this with { Clock = reader.ReadUInt32() },
         SettingKey.AcceptsUsers => this with { AcceptsUsers = ReadLimit(ref reader, 0) != 0 },
         SettingKey.Unhealthy => this with { IsUnhealthy = ReadLimit(ref reader, 0) != 0 },
+        SettingKey.OwnAddress => this with { OwnAddress = reader.ReadUInt16() },
+        SettingKey.PauseTimeout => this with { PauseTimeout = TimeSpan.FromMilliseconds(ReadLimit(ref reader, Timeout.Infinite)) },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
         >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>

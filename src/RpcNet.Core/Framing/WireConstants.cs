@@ -75,6 +75,8 @@ internal static class SettingKey
     public const int AcceptsUsers = 17;
     public const int SlotServer = 18;
     public const int Unhealthy = 19;
+    public const int OwnAddress = 20;
+    public const int PauseTimeout = 21;
     public const int MemberId = 32;
     public const int LastOfMemberId = 39;
     public const int LimitedMethod = 1024;

@@ -11,6 +11,7 @@ public abstract class TransportConnectionOptions
     private static readonly TimeSpan MinIdleTimeout = TimeSpan.FromMilliseconds(100);
 
     private bool _hasNoTimeout;
+    private TimeSpan _handshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The application protocols (ALPN) to offer or accept, in order of preference. At least one.</summary>
     public required IReadOnlyList<SslApplicationProtocol> ApplicationProtocols { get; init; }
@@ -31,7 +32,7 @@ public abstract class TransportConnectionOptions
 
     /// <summary>The time within which a handshake must complete.</summary>
     /// <value>Default 10 s.</value>
-    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan HandshakeTimeout { get => _handshakeTimeout; init => _handshakeTimeout = value; }
 
     /// <summary>The number of bidirectional streams that the peer can have open at the same time.</summary>
     /// <value>Default 1,024; 0 … 65,535.</value>
@@ -123,6 +124,8 @@ public abstract class TransportConnectionOptions
     /// <param name="idleTimeout">The smaller idle timeout of both sides.</param>
     internal virtual TimeSpan GetKeepAliveInterval(TimeSpan idleTimeout) => KeepAliveInterval;
 
+    private protected void SetHandshakeTimeout(TimeSpan timeout) => _handshakeTimeout = timeout;
+
     private protected static void Require(bool condition, string property, string requirement)
     {
         if (!condition)
@@ -172,6 +175,7 @@ public sealed class TransportConnectOptions : TransportConnectionOptions
 {
     private EndPoint _endPoint = null!;
     private TlsClientOptions _tls = null!;
+    private TimeSpan? _answerTimeout;
 
     /// <summary>
     /// An <see cref="IPEndPoint"/> or a <see cref="DnsEndPoint"/>. A name is resolved for each connection, and its addresses are tried in
@@ -190,6 +194,24 @@ public sealed class TransportConnectOptions : TransportConnectionOptions
 
     /// <summary>For the layer above: how long it waits for a silent peer.</summary>
     internal TimeSpan PauseTimeout { get; init; }
+
+    /// <summary>Whether TCP is the better choice if something translates a private address.</summary>
+    internal bool AvoidsTranslation { get; set; }
+
+    /// <summary>How long callers wait. The handshake timeout is longer if a <see cref="ConnectLimit"/> ends the try.</summary>
+    internal TimeSpan AnswerTimeout => _answerTimeout ?? HandshakeTimeout;
+
+    /// <summary>An engine calls it when the server's machine has answered, before the handshake is complete. It doesn't block.</summary>
+    internal Action? OnAnswered { get; private set; }
+
+    /// <summary>These options with other times.</summary>
+    internal TransportConnectOptions WithLimits(TimeSpan answerTimeout, TimeSpan handshakeTimeout, Action onAnswered)
+    {
+        var copy = (TransportConnectOptions)MemberwiseClone();
+        (copy._answerTimeout, copy.OnAnswered) = (answerTimeout, onAnswered);
+        copy.SetHandshakeTimeout(handshakeTimeout);
+        return copy;
+    }
 
     /// <summary>These options with another address and other TLS options.</summary>
     internal TransportConnectOptions With(EndPoint endPoint, TlsClientOptions tls)

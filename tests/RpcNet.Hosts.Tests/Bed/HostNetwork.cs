@@ -154,6 +154,16 @@ internal sealed class HostNetwork : IAsyncDisposable
         }
         """);
 
+    /// <summary>Lets an address without a host lead to a host, as a Kubernetes Service's does.</summary>
+    public Task TranslateAsync(string service, NetworkHost host) => Shell.RunAsync("nsenter", Router.Enter("nft", "-f", "-"), $$"""
+        table ip services {
+            chain in {
+                type nat hook prerouting priority -100
+                ip daddr {{service}} dnat to {{host.Address}}
+            }
+        }
+        """);
+
     /// <summary>All packets arrive again.</summary>
     public Task HealAsync() => SetFaultsAsync();
 

@@ -1,5 +1,5 @@
-using RpcNet.Transports.Ngtcp2;
 using RpcNet.Transports.SystemNetQuic;
+using static RpcNet.Transports.Tests.Paths.IsolatedPeer;
 
 namespace RpcNet.Transports.Tests.Paths;
 
@@ -91,26 +91,8 @@ public sealed class PathChangeTests
         Assert.Contains(areSmall ? "large: answered" : "large: Unavailable", output, StringComparison.Ordinal);
     }
 
-    private static async Task<string> ChangePathAsync(int mtu, string engine, string command, string kind, string start = "warm")
-    {
-        var lack = engine.StartsWith("Ngtcp2", StringComparison.Ordinal) ? Ngtcp2Transport.UnsupportedReason
-            : engine.StartsWith("SystemNetQuic", StringComparison.Ordinal) ? SystemNetQuicTransport.UnsupportedReason
-            : null;
-        Assert.SkipWhen(lack is not null, lack ?? "");
-        if ((await RunInNamespaceAsync(mtu, "nft", "list", "ruleset")).ExitCode != 0)
-        {
-            Assert.NotEqual("1", Environment.GetEnvironmentVariable("RPCNET_REQUIRE_HOSTS"));
-            Assert.Skip("The test needs a network namespace, ip and nft.");
-        }
-
-        var peer = Path.Combine(AppContext.BaseDirectory, "RpcNet.Transports.Peer.dll");
-        var (code, output, errors) = await RunInNamespaceAsync(mtu, "dotnet", peer, "change-path", engine, command, kind, start);
-
-        TestContext.Current.TestOutputHelper!.WriteLine(output + errors);
-        Assert.True(code == 0, $"The peer ended with {code}.");
-        Assert.Contains("change: 0", output, StringComparison.Ordinal);
-        return output;
-    }
+    private static Task<string> ChangePathAsync(int mtu, string engine, string command, string kind, string start = "warm") =>
+        RunAsync($"ip link set lo mtu {mtu}", "change-path", engine, command, kind, start);
 
     // A stream isn't sent again, so it fails with its connection.
     private static bool KeepsConnection(string engine, string change) => engine switch
@@ -136,15 +118,5 @@ public sealed class PathChangeTests
             from kind in s_kinds.Index()
             where isSweep || kind.Index == change.Index % s_kinds.Length || (change.Item, kind.Item) is ("mtu-1000", "stream")
             select (engine, change.Item, kind.Item);
-    }
-
-    private static string Drop(string match) =>
-        $"nft 'add table inet path; add chain inet path in {{ type filter hook input priority 0; }}; add rule inet path in {match} drop'";
-
-    private static Task<ProcessResult> RunInNamespaceAsync(int mtu, params string[] command)
-    {
-        var script = $"export PATH=$PATH:/usr/sbin:/sbin; ip link set lo mtu {mtu} up && exec timeout 120 \"$@\"";
-        string[] user = Environment.IsPrivilegedProcess ? [] : ["--map-root-user"];
-        return Shell.TryAsync("unshare", [.. user, "--net", "sh", "-c", script, "sh", .. command]);
     }
 }

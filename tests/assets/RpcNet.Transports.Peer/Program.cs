@@ -17,6 +17,18 @@ if (args[0] == "change-path")
     return;
 }
 
+if (args[0] == "disturb-calls")
+{
+    await RunningCalls.RunAsync(engine: args[1], target: IPAddress.Parse(args[2]), command: args[3]);
+    return;
+}
+
+if (args[0] == "call-on-request")
+{
+    await RunningCalls.CallOnRequestAsync(engine: args[1], port: int.Parse(args[2], CultureInfo.InvariantCulture));
+    return;
+}
+
 if (args[0] == "library")
 {
     await LibraryReport.PrintAsync(connect: args is [_, "connect"]);

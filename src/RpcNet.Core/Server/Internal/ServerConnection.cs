@@ -164,6 +164,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         AcceptsUsers = _server.Options.AcceptsUsers,
         Slots = _server.Slots?.Settings ?? SlotSettings.None,
         IsUnhealthy = _server.IsUnhealthy,
+        OwnAddress = TcpRoute.HashOf(_transport.LocalEndPoint.Address),
+        PauseTimeout = _server.Options.PauseTimeout,
     };
 
     private ConnectionParts Negotiate(PeerSettings client)

@@ -34,7 +34,7 @@ internal sealed class ConnectRace(ITransport first, ITransport second, ITranspor
             var last = winner == favourite ? other : favourite;
 
             // A refusal says more than a timeout, so it's reported before the caller gives up.
-            var left = TimeSpan.FromTicks(Math.Max(0, ((0.8 * options.HandshakeTimeout) - time.GetElapsedTime(start)).Ticks));
+            var left = TimeSpan.FromTicks(Math.Max(0, ((0.8 * options.AnswerTimeout) - time.GetElapsedTime(start)).Ticks));
             await HasEndedAsync(last, IsRefusal(winner) ? left : Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
             winner = last.IsCompletedSuccessfully || IsAnswer(last) ? last
                 : IsRefusal(other) && !IsRefusal(favourite) ? other

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RpcNet.Transports.QuicAndTcp;
 
-/// <summary>Event ids 1310–1313.</summary>
+/// <summary>Event ids 1310–1315.</summary>
 internal static partial class QuicAndTcpLog
 {
     [LoggerMessage(1310, LogLevel.Information, "Reached {Server} by TCP, because QUIC didn't connect: {Reason} The next connections use TCP at once, for {Memory}")]
@@ -26,4 +26,18 @@ internal static partial class QuicAndTcpLog
         + "certificate is validated. Clients that have only QUIC can't connect. Install libmsquic 2.5.10 or later. "
         + "On Windows, update .NET to 10.0.12 or later")]
     public static partial void MsQuicMayCrash(ILogger logger, EndPoint address, string library);
+
+    [LoggerMessage(
+        1314,
+        LogLevel.Information,
+        "Calling {Server} by TCP, because that private address isn't the server's own. A load balancer such as a Kubernetes "
+        + "Service can send a QUIC connection's packets to another server")]
+    public static partial void Translated(ILogger logger, EndPoint server);
+
+    [LoggerMessage(
+        1315,
+        LogLevel.Information,
+        "Calling {Server} by QUIC, although that private address isn't the server's own, because TCP didn't connect. If a load "
+        + "balancer has the address, forward its TCP port too")]
+    public static partial void TranslatedWithoutTcp(ILogger logger, EndPoint server);
 }

@@ -13,7 +13,8 @@ namespace RpcNet.Transports;
 /// A client tries QUIC first. If there's no connection after <see cref="HeadStart"/>, it tries TCP beside it, as Happy Eyeballs does for addresses
 /// (RFC 8305), and uses the first that completes. For the next <see cref="Memory"/>, connections to that server use TCP at once. The TCP port of a
 /// fixed number may belong to another program; then only QUIC is served. With msquic 2.4 to 2.5.9, a listener that asks for client
-/// certificates serves only TCP, because those versions can crash in its handshakes.
+/// certificates serves only TCP, because those versions can crash in its handshakes. Channels and agents prefer TCP for a private address that
+/// isn't the server's own, such as that of a Kubernetes Service.
 /// </remarks>
 public sealed class QuicAndTcpTransport : ITransport
 {
@@ -22,6 +23,7 @@ public sealed class QuicAndTcpTransport : ITransport
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly RecentFailures _withoutQuic;
+    private readonly TranslatedAddresses _translated;
 
     /// <summary>Creates the transport.</summary>
     /// <param name="quic">The QUIC engine.</param>
@@ -35,6 +37,7 @@ public sealed class QuicAndTcpTransport : ITransport
         (_quic, _tcp, _time) = (quic, tcp, time ?? TimeProvider.System);
         _logger = SafeLogger.Create<QuicAndTcpTransport>(loggers);
         _withoutQuic = new RecentFailures(_time, Memory);
+        _translated = new TranslatedAddresses(tcp, HeadStart, Memory, _logger, _time);
     }
 
     /// <summary>How long a connection by QUIC may take before TCP is tried beside it: 250 ms.</summary>
@@ -79,11 +82,19 @@ public sealed class QuicAndTcpTransport : ITransport
         }
 
         var known = _withoutQuic.Find(options.EndPoint);
-        var race = new ConnectRace(known is null ? _quic : _tcp, known is null ? _tcp : _quic, _quic, HeadStart, _time);
+        var isTranslated = _translated.IsKnown(options);
+        var race = isTranslated ? new ConnectRace(_tcp, _quic, _quic, TranslatedAddresses.TimeForTcp(options), _time)
+            : known is not null ? new ConnectRace(_tcp, _quic, _quic, HeadStart, _time)
+            : new ConnectRace(_quic, _tcp, _quic, HeadStart, _time);
         var (connection, winner) = await race.RunAsync(options, cancellationToken).ConfigureAwait(false);
         if (winner == _quic)
         {
             Forget(options.EndPoint);
+            return connection;
+        }
+
+        if (_translated.Examine(connection, options) || isTranslated)
+        {
             return connection;
         }
 
@@ -94,6 +105,13 @@ public sealed class QuicAndTcpTransport : ITransport
 
         return new SecondChoiceConnection(connection, known ?? race.FirstFailure!.Error);
     }
+
+    /// <inheritdoc cref="TranslatedAddresses.FindSaferAsync"/>
+    internal static Task<ITransportConnection?> FindSaferAsync(
+        ITransport transport, ITransportConnection current, ushort? serverAddress, TransportConnectOptions options, CancellationToken cancellationToken) =>
+        transport is QuicAndTcpTransport both
+            ? both._translated.FindSaferAsync(current, serverAddress, options, cancellationToken)
+            : Task.FromResult<ITransportConnection?>(null);
 
     private async ValueTask<ITransportListener> ListenOnBothAsync(TransportListenerOptions options, bool isFixed, CancellationToken cancellationToken)
     {

@@ -22,6 +22,9 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
         Route = 5,
     }
 
+    /// <summary>The connection's ends as it sees them; null before version 0.4.</summary>
+    public TcpRoute? Route { get; private init; }
+
     public static async Task SendAsync(Stream stream, TransportConnectionOptions options, TcpRoute route, CancellationToken cancellationToken)
     {
         var idle = options.IdleTimeout == Timeout.InfiniteTimeSpan ? 0 : (long)options.IdleTimeout.TotalMilliseconds;
@@ -92,6 +95,7 @@ internal sealed record PeerSettings(TimeSpan IdleTimeout, long StreamWindow, lon
                 Id.StreamWindow => settings with { StreamWindow = value },
                 Id.BidirectionalStreams => settings with { BidirectionalStreams = value },
                 Id.UnidirectionalStreams => settings with { UnidirectionalStreams = value },
+                Id.Route => settings with { Route = new TcpRoute(value) },
                 _ => settings,
             };
         }

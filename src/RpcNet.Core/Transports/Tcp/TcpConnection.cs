@@ -48,6 +48,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
         TimeProvider time)
     {
         Carrier = carrier;
+        RouteOfPeer = peerSettings.Route;
         _tls = tls;
         _certificateCheck = certificateCheck;
         _logger = logger;
@@ -67,6 +68,9 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     public SslApplicationProtocol ApplicationProtocol { get; }
 
     public Carrier Carrier { get; }
+
+    /// <inheritdoc cref="PeerSettings.Route"/>
+    public TcpRoute? RouteOfPeer { get; }
 
     public TransportPath Path => Carrier.Path;
 

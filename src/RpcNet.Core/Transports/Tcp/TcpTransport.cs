@@ -152,6 +152,7 @@ public sealed class TcpTransport : ITransport
         var targetHost = options.Tls.TargetHost ?? host;
         var check = new PeerCertificateCheck(options.Tls.ValidateServer, targetHost, target, acceptAbsent: false);
         var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        using var late = new CancellationTokenSource(options.AnswerTimeout, _time);
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, _time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
@@ -163,9 +164,10 @@ public sealed class TcpTransport : ITransport
             }
 
             await socket.ConnectAsync(target, limit.Token).ConfigureAwait(false);
+            options.OnAnswered?.Invoke();
 
             // Certificates can already need large packets.
-            using var noting = timeout.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
+            using var noting = late.Token.Register(() => _stalls.Add(target, TransportError.HandshakeTimeout));
             var carrier = new SocketCarrier(socket);
             var connection = await Handshake.RunAsync(
                 carrier, () => Handshake.ConnectAsync(carrier, options, targetHost, check), limit.Token).ConfigureAwait(false);

@@ -16,9 +16,6 @@ internal sealed class UpgradeRequest(
     /// <summary>The default ConnectTimeout times this is 60 s, which is how long nginx waits for an answer by default.</summary>
     private const int TimeoutFactor = 12;
 
-    /// <summary>The largest ConnectTimeout.</summary>
-    private static readonly TimeSpan s_longestTimeout = TimeSpan.FromMinutes(5);
-
     private volatile bool _isAccepted;
     private volatile bool _hasEnded;
 
@@ -29,18 +26,7 @@ internal sealed class UpgradeRequest(
     public bool IsPending => _isAccepted && !_hasEnded;
 
     /// <summary>The limit while it's pending. Whatever accepted the connection is there, and may be starting an instance.</summary>
-    private TimeSpan UpgradeTimeout
-    {
-        get
-        {
-            if (connectTimeout > s_longestTimeout)
-            {
-                return connectTimeout;
-            }
-
-            return TimeSpan.FromTicks(Math.Min(TimeoutFactor * connectTimeout.Ticks, s_longestTimeout.Ticks));
-        }
-    }
+    private TimeSpan UpgradeTimeout => ConnectLimit.Extend(connectTimeout, TimeoutFactor);
 
     /// <exception cref="TransportException">The WebSocket didn't open.</exception>
     public async Task<Carrier> SendAsync(CancellationToken cancellationToken)

@@ -10,6 +10,9 @@ namespace RpcNet.Transports;
 /// </remarks>
 internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOptions options)
 {
+    /// <summary>The system's resolver repeats a lost query only after 5 s, which is the default ConnectTimeout.</summary>
+    private const int LookupFactor = 4;
+
     private readonly ConcurrentQueue<UpgradeRequest> _requests = [];
 
     /// <summary>Whether a web server or proxy has accepted a connection, and hasn't answered yet.</summary>
@@ -67,7 +70,8 @@ internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOp
 
     private async Task<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, Time);
+        var longest = ConnectLimit.Extend(options.HandshakeTimeout, LookupFactor);
+        using var timeout = new CancellationTokenSource(longest, Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
@@ -78,7 +82,7 @@ internal sealed class WebSocketDial(WebSocketEndPoint server, TransportConnectOp
         {
             throw new TransportException(
                 TransportError.HostNotFound,
-                $"the name '{name.Host}' wasn't resolved within {options.HandshakeTimeout.TotalSeconds:0.###} s");
+                $"the name '{name.Host}' wasn't resolved within {longest.TotalSeconds:0.###} s");
         }
     }
 

@@ -100,7 +100,7 @@ internal sealed class ClientEndpoint : ConnectionOwner
     private async Task<Connection> AttemptAsync(
         Attempt attempt, TransportConnectOptions options, IPEndPoint remote, string host, long start, CancellationToken cancellationToken)
     {
-        var sink = new Sink();
+        var sink = new Sink(options.OnAnswered);
         var shard = Acquire();
         var started = new TaskCompletionSource<Connection>(TaskCreationOptions.RunContinuationsAsynchronously);
         shard.Post(() => Start(shard, sink, options, remote, host, started));
@@ -186,12 +186,18 @@ internal sealed class ClientEndpoint : ConnectionOwner
         public Connection? Connection { get; set; }
     }
 
-    private sealed class Sink : IPacketSink
+    private sealed class Sink(Action? onAnswered) : IPacketSink
     {
+        private Action? _onFirstPacket = onAnswered;
+
         public Connection? Connection { get; set; }
 
-        public unsafe void OnPacket(UdpSocket socket, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length) =>
+        public unsafe void OnPacket(UdpSocket socket, in SockAddr local, in SockAddr remote, byte ecn, byte* data, int length)
+        {
+            _onFirstPacket?.Invoke();
+            _onFirstPacket = null;
             Connection?.ReceiveConnected(ecn, data, length);
+        }
 
         public void OnSocketError(int error) => Connection?.Path.OnSocketError(error);
     }

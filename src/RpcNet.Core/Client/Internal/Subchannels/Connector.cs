@@ -65,6 +65,9 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.WatchHealth"/>
     public Action? HealthChanged { get; set; }
 
+    private PendingDials Dials => field ??= new PendingDials(
+        () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure }, options.ConnectTimeout, _background, time);
+
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 
     /// <summary>Returns a connector whose connection takes new calls, now or after a silence.</summary>
@@ -200,6 +203,7 @@ internal sealed partial class Connector(
             await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        Dials.Clear();
         if (_ready is { } ready)
         {
             await ready.CloseAsync(ClosedMessage).ConfigureAwait(false);
@@ -287,7 +291,7 @@ internal sealed partial class Connector(
         changes.Raise();
         try
         {
-            var connection = await EstablishAsync(isQuicRequired: false, CancellationToken.None).ConfigureAwait(false);
+            var connection = await Dials.ConnectAsync(_disposing.Token).ConfigureAwait(false);
             connection.Retired = OnRetired;
             lock (_gate)
             {
@@ -309,13 +313,32 @@ internal sealed partial class Connector(
                 e);
             lock (_gate)
             {
+                // A starting server may be ready at any moment, so the backoff doesn't grow. The timeout already spaces the attempts.
+                _failures = e is TransportException { Error: TransportError.HandshakeTimeout } && Dials.LastWasAccepted ? 0 : _failures;
                 _connecting = null;
                 Postpone(failure);
                 changes.Add(RpcChannelState.TransientFailure, failure.Message);
             }
 
             changes.Raise();
+            _background.Add(TakeLateConnectionAsync());
             throw failure;
+        }
+    }
+
+    /// <summary>Uses a connection that comes after its callers have stopped waiting.</summary>
+    private async Task TakeLateConnectionAsync()
+    {
+        if (await Dials.WaitForLateAsync().ConfigureAwait(false))
+        {
+            lock (_gate)
+            {
+                if (!_disposed && _ready is null && _connecting is null)
+                {
+                    _retryAt = time.GetTimestamp();
+                    StartOrJoin(isUrgent: false);
+                }
+            }
         }
     }
 
@@ -405,20 +428,7 @@ internal sealed partial class Connector(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(_disposing.Token, giveUp);
         var dial = new Dial(transport, options, time, logger) { IsQuicRequired = isQuicRequired, LastFailure = _lastFailure };
-        try
-        {
-            return await dial.RunAsync(stop.Token).ConfigureAwait(false);
-        }
-        catch (TransportException) when (dial.MayBeStarting)
-        {
-            lock (_gate)
-            {
-                // A starting server may be ready at any moment, so the backoff doesn't grow. The timeout already spaces the attempts.
-                _failures = 0;
-            }
-
-            throw;
-        }
+        return await dial.RunAsync(stop.Token).ConfigureAwait(false);
     }
 
     private void Postpone(RpcFaultException failure)

@@ -1,21 +1,32 @@
 using Microsoft.Extensions.Logging;
 using RpcNet.Framing;
 using RpcNet.Transports;
+using RpcNet.Transports.QuicAndTcp;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>One try to connect to a server: the handshake, the exchange of settings, and the check of its identity.</summary>
 internal sealed partial class Dial(ITransport transport, RpcChannelOptions options, TimeProvider time, ILogger logger)
 {
-    private bool _isAccepted;
+    /// <summary>With the default ConnectTimeout, a minute.</summary>
+    private const int LateFactor = 12;
+
+    private readonly TaskCompletionSource _late = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isAccepted;
+
+    /// <summary>Whether the try goes on after ConnectTimeout if the server's machine has answered.</summary>
+    public bool MayBeLate { get; init; }
+
+    /// <summary>Completes when ConnectTimeout is over and the try goes on.</summary>
+    public Task Late => _late.Task;
 
     public bool IsQuicRequired { get; init; }
 
     /// <summary>The failure of the previous try, so that a repeated one isn't logged again.</summary>
     public RpcFaultException? LastFailure { get; init; }
 
-    /// <summary>Whether the try has timed out after the server had accepted the connection.</summary>
-    public bool MayBeStarting { get; private set; }
+    /// <summary>Whether the server has accepted the connection. If it sends no settings, it may be starting.</summary>
+    public bool IsAccepted => _isAccepted;
 
     /// <summary>Says why a try has failed, as the end of a sentence.</summary>
     public static string Describe(Exception e) => e switch
@@ -33,39 +44,42 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
             await prepare(cancellationToken).ConfigureAwait(false);
         }
 
-        using var limit = new CancellationTokenSource(options.ConnectTimeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        var factor = MayBeLate ? LateFactor : 1;
+        using var limit = new ConnectLimit(options.EndPoint, options.ConnectTimeout, factor, _late.SetResult, time, cancellationToken);
         try
         {
             var defersIdleTimeout = options.PauseTimeout != TimeSpan.Zero;
-            var started = await StartAsync(defersIdleTimeout, limit, linked.Token).ConfigureAwait(false);
+            var started = await StartAsync(defersIdleTimeout, limit).ConfigureAwait(false);
             if (!started.Pauses.IsIgnoredByPeer)
             {
                 return started;
             }
 
             await started.CloseAsync("The server needs the idle timeout in the handshake.").ConfigureAwait(false);
-            return await StartAsync(defersIdleTimeout: false, limit, linked.Token).ConfigureAwait(false);
+            return await StartAsync(defersIdleTimeout: false, limit).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        catch (OperationCanceledException) when (limit.HasExpired)
         {
-            MayBeStarting = _isAccepted;
-            var hint = _isAccepted ? ". The server accepted the connection, so its application may still be starting" : "";
-            throw new TransportException(
-                TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s{hint}");
+            throw CreateTimeout();
         }
     }
 
-    private async Task<ClientConnection> StartAsync(
-        bool defersIdleTimeout, CancellationTokenSource limit, CancellationToken cancellationToken)
+    /// <summary>Creates the error of a caller that has waited for ConnectTimeout.</summary>
+    public TransportException CreateTimeout()
     {
-        var connection = await CarriedEndPoint.ConnectAsync(transport, CreateOptions(defersIdleTimeout), limit, cancellationToken)
-            .ConfigureAwait(false);
+        var hint = _isAccepted ? ". The server accepted the connection, so its application may still be starting" : "";
+        return new(TransportError.HandshakeTimeout, $"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s{hint}");
+    }
+
+    private async Task<ClientConnection> StartAsync(bool defersIdleTimeout, ConnectLimit limit)
+    {
+        var connectOptions = CreateOptions(defersIdleTimeout);
+        var connection = await limit.ConnectAsync(transport, connectOptions).ConfigureAwait(false);
         _isAccepted = true;
-        var started = await ClientConnection.StartAsync(connection, options, time, logger, cancellationToken).ConfigureAwait(false);
+        var started = await ClientConnection.StartAsync(connection, options, time, logger, limit.Token).ConfigureAwait(false);
         if (options.Resolved?.Expected?.FindMismatch(started.Peer.Member) is not { } mismatch)
         {
-            return started;
+            return await AvoidTranslationAsync(started, connectOptions, limit.Token).ConfigureAwait(false);
         }
 
         // Other servers take the calls, so no caller may ever see this fault.
@@ -79,8 +93,38 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         throw refusal;
     }
 
+    /// <summary>Changes to TCP if QUIC has come through a load balancer. If TCP fails, QUIC is better than nothing.</summary>
+    private async Task<ClientConnection> AvoidTranslationAsync(
+        ClientConnection first, TransportConnectOptions connectOptions, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        ClientConnection second;
+        try
+        {
+            var finding = QuicAndTcpTransport.FindSaferAsync(transport, first.Transport, first.Peer.OwnAddress, connectOptions, limit.Token);
+            if (await finding.ConfigureAwait(false) is not { } safer)
+            {
+                return first;
+            }
+
+            // TCP may have reached another replica, which is still starting.
+            timeout.CancelAfter(TranslatedAddresses.TimeForTcp(connectOptions));
+            second = await ClientConnection.StartAsync(safer, options, time, logger, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TransportException or RpcFaultException or OperationCanceledException || e.IsOutOfMemory())
+        {
+            return first;
+        }
+
+        await first.CloseAsync("The server is called by TCP.").ConfigureAwait(false);
+        return second;
+    }
+
     private TransportConnectOptions CreateOptions(bool defersIdleTimeout) => new()
     {
+        // A member's address leads to that member alone.
+        AvoidsTranslation = options.Resolved?.Expected is null,
         DefersIdleTimeout = defersIdleTimeout,
         Memory = options.Memory,
         RequireQuic = IsQuicRequired,
