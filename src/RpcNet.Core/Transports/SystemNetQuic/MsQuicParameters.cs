@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Quic;
 using System.Reflection;
 using System.Runtime.InteropServices;
@@ -20,6 +21,7 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const int GetParam = 4;
     private const uint RetryMemoryParameter = 0x01000000;
     private const uint VersionParameter = 0x01000004;
+    private const uint LocalAddressParameter = 0x05000001;
     private const uint SettingsParameter = 0x05000004;
     private const uint CertificateValidParameter = 0x05000011;
     private const uint StatisticsParameter = 0x05000016;
@@ -36,6 +38,7 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     private const ulong HasSendBuffering = 1 << 24;
     private const ushort Bbr = 1;
     private const byte SendBufferingSwitch = 1;
+    private const int AddressBytes = 28;
     private const uint LongestDisconnectTimeoutMs = 600_000;
 
     private static readonly FieldInfo? s_handle = typeof(QuicConnection).GetField("_handle", Private);
@@ -89,6 +92,16 @@ internal sealed unsafe class MsQuicParameters(QuicConnection connection)
     {
         var settings = new Settings { IsSet = HasKeepAliveInterval, KeepAliveIntervalMs = (uint)Math.Max(1, interval.TotalMilliseconds) };
         TryCall(SetParam, SettingsParameter, sizeof(Settings), &settings);
+    }
+
+    /// <summary>Migrates a client's connection to a new port at another local address. Returns whether msquic has done it.</summary>
+    public bool TrySetLocalAddress(IPAddress address)
+    {
+        // QUIC_ADDR is a union of the system's socket addresses.
+        var native = stackalloc byte[AddressBytes];
+        var serialized = new IPEndPoint(address, 0).Serialize();
+        serialized.Buffer.Span[..serialized.Size].CopyTo(new Span<byte>(native, AddressBytes));
+        return TryCall(SetParam, LocalAddressParameter, AddressBytes, native);
     }
 
     /// <summary>Sets how the buffers of a connection that has started may grow. What they hold already stays.</summary>

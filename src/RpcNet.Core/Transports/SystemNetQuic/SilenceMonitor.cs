@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Quic;
 using System.Runtime.Versioning;
 using RpcNet.Threading;
@@ -26,6 +27,9 @@ internal sealed class SilenceMonitor : IDisposable
     private readonly Action _onLost;
     private readonly LivenessTimer _timer;
     private readonly UdpPortProbe? _portProbe;
+    private readonly SourceAddress? _source;
+    private readonly IPEndPoint _server;
+    private IPAddress _local;
     private PathCounts _counts;
     private long _probedAt;
     private long _heardAt = TimeProvider.System.GetTimestamp();
@@ -38,6 +42,8 @@ internal sealed class SilenceMonitor : IDisposable
         _keepAliveInterval = options.KeepAliveInterval;
         _onLost = onLost;
         _portProbe = options is TransportConnectOptions ? new UdpPortProbe(connection.RemoteEndPoint) : null;
+        _source = options is TransportConnectOptions ? new SourceAddress(TimeProvider.System) : null;
+        (_local, _server) = (connection.LocalEndPoint.Address, connection.RemoteEndPoint);
         _timer = new LivenessTimer(TimeProvider.System, Poll);
         Watch = new PeerWatch(options.IdleTimeout, TimeProvider.System)
         {
@@ -118,8 +124,17 @@ internal sealed class SilenceMonitor : IDisposable
             return;
         }
 
+        FollowRoute();
         var interval = Watch.Status.State == PeerState.Doubted ? s_intervalInDoubt : Watch.IdleTimeout / PollsPerIdleTimeout;
         _timer.Set(wait < interval ? wait : interval);
+    }
+
+    private void FollowRoute()
+    {
+        if (Watch.Status.State != PeerState.Alive && _source?.FindOther(_local, _server) is { } other && _parameters.TrySetLocalAddress(other))
+        {
+            _local = other;
+        }
     }
 
     /// <summary>Without a tether, only ICMP tells a crash from silence.</summary>

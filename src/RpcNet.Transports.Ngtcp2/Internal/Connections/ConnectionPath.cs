@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using RpcNet.Transports.Liveness;
 using RpcNet.Transports.Ngtcp2.Internal.Io;
 using RpcNet.Transports.Ngtcp2.Internal.Native;
 
@@ -19,6 +20,7 @@ internal sealed unsafe class ConnectionPath
     private SockAddr _local;
     private SockAddr _remote;
     private ulong _nextMigrationAt;
+    private SourceAddress? _source;
 
     public ConnectionPath(Connection connection, ConnectionOwner owner, UdpSocket? socket, in SockAddr local, in SockAddr remote)
     {
@@ -100,6 +102,16 @@ internal sealed unsafe class ConnectionPath
         }
     }
 
+    /// <summary>The peer doesn't answer. A client migrates if its route to the server now has another local address.</summary>
+    public void OnSilence()
+    {
+        _source ??= new SourceAddress(TimeProvider.System);
+        if (!_connection.IsServer && _source.FindOther(LocalEndPoint.Address, RemoteEndPoint) is not null)
+        {
+            _connection.Shard.Post(() => Migrate());
+        }
+    }
+
     /// <summary>Moves a client's connection to a new socket with a local address of its own. Must not be called from a callback.</summary>
     /// <returns>
     /// False when the connection isn't established on both sides, when no socket can be opened, and while the peer has given no spare
@@ -128,6 +140,7 @@ internal sealed unsafe class ConnectionPath
         OwnSocket = next;
         _local = local;
         LocalEndPoint = local.ToEndPoint();
+        _connection.Prober.OnMigrated();
         loop.ScheduleWrite(_connection);
         return true;
     }

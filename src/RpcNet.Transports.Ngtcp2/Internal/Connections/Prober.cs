@@ -37,11 +37,24 @@ internal sealed unsafe class Prober(Connection connection)
         _repeatAt = 0;
     }
 
+    /// <summary>The last probe belongs to the old path.</summary>
+    public void OnMigrated()
+    {
+        connection.Native.Clock.IsStopped = false;
+        _last = null;
+        _owesPing = true;
+    }
+
     /// <summary>Called before other packets are written.</summary>
     /// <returns>0, or an error of libngtcp2.</returns>
     public int Send()
     {
         var state = connection.Watch?.Status.State ?? PeerState.Alive;
+        if (state != PeerState.Alive)
+        {
+            connection.Path.OnSilence();
+        }
+
         var isInTrouble = _owesPing || state != PeerState.Alive || connection.Delivery.IsSlow;
         var result = isInTrouble ? SendNew(state) : 0;
         var now = connection.Loop.Now;
