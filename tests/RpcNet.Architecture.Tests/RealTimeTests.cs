@@ -12,7 +12,7 @@ public sealed class RealTimeTests
 
     [Fact]
     public void RealTime_MattersOnlyToTheMonitorAndToOwnersOfThreads() => Assert.Equal(
-        ["ClusterNode.cs", "HeldLease.cs", "LivenessTimer.cs", "LoopClock.cs", "StallMonitor.cs"],
+        ["ClusterNode.cs", "HeldLease.cs", "LivenessTimer.cs", "LoopClock.cs", "SleepClock.cs", "StallMonitor.cs"],
         FindFiles(@"\.IsRealTime\("));
 
     private static IEnumerable<string> FindFiles(string pattern) =>

@@ -17,6 +17,8 @@ internal sealed class PauseTolerance : IAsyncDisposable
     private readonly TimeSpan _pauseTimeout;
     private readonly CancellationTokenSource _ended = new();
     private Task _dialing = Task.CompletedTask;
+    private SleepClock? _sleep;
+    private TimeSpan _forgottenAt;
     private bool _isDisposed;
 
     public PauseTolerance(ITransportConnection connection, TimeSpan pauseTimeout, TimeProvider time)
@@ -37,6 +39,12 @@ internal sealed class PauseTolerance : IAsyncDisposable
 
     /// <summary>Whether the peer ignores <see cref="Settings"/>, so that it would notice late if this process were killed.</summary>
     public bool IsIgnoredByPeer { get; private set; }
+
+    /// <summary>
+    /// Whether this process has slept for about as long as the server waits for it. The server may have ended the connection
+    /// without a word, so a new call would be lost.
+    /// </summary>
+    public bool MayBeForgotten => _sleep?.Slept > _forgottenAt;
 
     public static bool IsWithinMachine(ITransportConnection connection) =>
         IPAddress.IsLoopback(connection.RemoteEndPoint.Address) || connection.RemoteEndPoint.Address.Equals(connection.LocalEndPoint.Address);
@@ -64,6 +72,23 @@ internal sealed class PauseTolerance : IAsyncDisposable
         {
             _watch.SetTimeouts(TimeSpan.FromMilliseconds(ofPeer.IdleMilliseconds), _pauseTimeout);
         }
+    }
+
+    /// <summary>Begins to count this process's sleep, at a client. See <see cref="MayBeForgotten"/>.</summary>
+    /// <param name="ofServer">The server's pause timeout; null if it hasn't said, so that it's taken to be this side's.</param>
+    public void WatchSleep(TimeSpan? ofServer)
+    {
+        TimeSpan[] limits = [.. new[] { _pauseTimeout, ofServer ?? _pauseTimeout }.Where(static t => t != Timeout.InfiniteTimeSpan)];
+        if (limits is [] || SleepClock.For(_time) is not { } clock)
+        {
+            return;
+        }
+
+        // The server's wait begins with the last keep-alive before the sleep, and the next call needs time to get there.
+        var allowed = limits.Min() - (_watch?.IdleTimeout ?? SleepClock.Shortest);
+        clock.AddUser();
+        _sleep = clock;
+        _forgottenAt = clock.Slept + (allowed > TimeSpan.Zero ? allowed : TimeSpan.Zero);
     }
 
     /// <summary>Applies a server's settings, and attaches the tether that it offers.</summary>
@@ -95,6 +120,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
     {
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
+            _sleep?.RemoveUser();
             await _ended.CancelAsync().ConfigureAwait(false);
             await _dialing.ConfigureAwait(false);
             _ended.Dispose();

@@ -40,7 +40,7 @@ internal sealed partial class Connector(
     private string? _closeReason;
 
     /// <summary>The connection, if it's ready for new calls; otherwise null.</summary>
-    public ClientConnection? Ready => _ready is { IsReady: true } ready ? ready : null;
+    public ClientConnection? Ready => _ready is { IsReady: true, Pauses.MayBeForgotten: false } ready ? ready : null;
 
     /// <summary>As <see cref="Ready"/>, but also while the server is silent.</summary>
     public ClientConnection? Usable => _ready is { IsUsable: true } usable ? usable : null;
@@ -130,7 +130,7 @@ internal sealed partial class Connector(
     /// <inheritdoc cref="ISubchannel.StartConnecting"/>
     public PendingConnection? StartConnecting(bool isUrgent)
     {
-        if (Usable is not null)
+        if (Usable is { Pauses.MayBeForgotten: false })
         {
             return FindSilenceEnd() is { } silence ? new(silence, StartedAt: null) : null;
         }
@@ -241,12 +241,12 @@ internal sealed partial class Connector(
             if (_ready is { } current)
             {
                 // Connected since the caller checked.
-                if (current.IsUsable)
+                if (current is { IsUsable: true, Pauses.MayBeForgotten: false })
                 {
                     return (Task.FromResult(current), default, null);
                 }
 
-                // The connection has ended, but its Retired callback hasn't run yet. Retire it first, so that state changes stay in order.
+                // The connection takes no calls, but its Retired callback hasn't run yet. Retire it first, so that state changes stay in order.
                 Retire(current);
             }
 
@@ -463,7 +463,7 @@ internal sealed partial class Connector(
     /// </summary>
     private void Retire(ClientConnection connection)
     {
-        var isOutdated = WhenOutdated(connection.Transport)?.IsCompleted == true;
+        var isOutdated = WhenOutdated(connection.Transport)?.IsCompleted == true || connection.Pauses.MayBeForgotten;
         _hasLostConnection = !isOutdated;
         _ready = null;
         if (!isOutdated && connection.HasCrashed)
@@ -492,6 +492,11 @@ internal sealed partial class Connector(
 
     private async Task RetireAsync(ClientConnection connection)
     {
+        if (connection.IsUsable)
+        {
+            connection.StandDown();
+        }
+
         // Let calls in flight finish. This side closes the connection, because only it knows when all responses have arrived.
         var drained = connection.WaitUntilDrainedAsync(_disposing.Token);
 

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using System.Net;
+using Microsoft.Extensions.Time.Testing;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Transports.Liveness;
+using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.Peer;
+using RpcNet.Transports.Tests.Paths;
+
+namespace RpcNet.Transports.Tests.Liveness;
+
+/// <summary>A client that has slept for longer than its server waits mustn't give a call to the old connection.</summary>
+public sealed class SleepingClientTests
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(40);
+
+    private static CancellationToken Limit => TestContext.Current.CancellationToken;
+
+    [Theory(Timeout = 90_000)]
+    [Tier(Tier.System)]
+    [InlineData("Ngtcp2")]
+    [InlineData("SystemNetQuic")]
+    [InlineData("Tcp")]
+    public async Task FirstCall_AfterTheServerHasDroppedTheFrozenClient_IsAnswered(string engine)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test needs SIGSTOP.");
+        IsolatedPeer.SkipWithout(engine);
+        var server = new RpcServer(new RpcServiceMap().AddService<IOnce>(new Once()), new RpcServerOptions { PauseTimeout = TimeSpan.FromSeconds(4) });
+        await using var listener = await RpcListener.StartAsync(
+            engine switch { "Ngtcp2" => new Ngtcp2Transport(), "Tcp" => new TcpTransport(), _ => new SystemNetQuicTransport() },
+            new IPEndPoint(IPAddress.Loopback, 0),
+            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None },
+            [server],
+            cancellationToken: Limit);
+        string[] arguments = [IsolatedPeer.Program, "call-on-request", engine, $"{listener.LocalEndPoint.Port}"];
+        await using var client = new ChildProcess(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true });
+        await client.Input.WriteLineAsync();
+        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
+
+        client.Signal(ProcessSignal.Stop);
+        await Eventually.True(() => server.Connections == 0, Limit);
+        await client.Input.WriteLineAsync();
+        client.Signal(ProcessSignal.Continue);
+
+        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
+    }
+
+    [Fact]
+    public void SleepClock_CountsGapsBetweenItsTicks_EvenBeforeTheNextOne()
+    {
+        var time = new FakeTimeProvider();
+        var clock = new SleepClock(time);
+        clock.AddUser();
+        for (var i = 0; i < 100; i++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(TimeSpan.Zero, clock.Slept);
+
+        // A sleeping machine's timers stand still.
+        time.AdjustTime(time.GetUtcNow().AddSeconds(50));
+        Assert.Equal(TimeSpan.FromSeconds(50), clock.Slept);
+
+        time.AdjustTime(time.GetUtcNow().AddHours(-1));
+        time.Advance(TimeSpan.FromSeconds(1));
+        clock.RemoveUser();
+        time.Advance(TimeSpan.FromHours(2));
+        clock.AddUser();
+        Assert.Equal(TimeSpan.FromSeconds(50), clock.Slept);
+    }
+}
