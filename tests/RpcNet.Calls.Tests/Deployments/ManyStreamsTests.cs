@@ -34,6 +34,7 @@ public sealed class ManyStreamsTests : TargetTests
 
         var count = (workers * connections * DefaultLimit) + 100;
         var subscriptions = await d.BeginAsync(client, Subscription with { Milliseconds = 15_000 }, count);
+        await d.AdvanceAsync(2);
         Assert.Equal(count, d.Workers.Sum(static w => w.Running));
         foreach (var kind in JobKinds)
         {
@@ -62,6 +63,32 @@ public sealed class ManyStreamsTests : TargetTests
         Assert.Equal((DefaultLimit, before), (d.Workers[0].Running, CountConnections(d)));
         await d.FinishAsync(calls);
         Assert.Empty(Warnings);
+    }
+
+    [Fact]
+    [Tier(Tier.System)]
+    public async Task ShortStreams_InALongBurst_QueueOnTheirConnection()
+    {
+        await using var d = await StartAsync(1);
+        var client = (await ConnectAsync(d)).CreateClient<IJobs>();
+        var most = 0;
+        d.OnJob = async (worker, _, _) => most = Math.Max(most, worker.Running);
+
+        await d.FinishAsync(await d.BeginAsync(client, Subscription with { Milliseconds = 1500 }, (2 * DefaultLimit) + 50));
+
+        Assert.InRange(most, 1, DefaultLimit);
+        Assert.Empty(Warnings);
+    }
+
+    [Fact]
+    [Tier(Tier.System)]
+    public async Task Calls_ThatCouldExceedMaxConcurrentCalls_WaitWithOneWarning()
+    {
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=2000");
+        var client = d.Client(TargetKind.Address);
+        await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, DefaultLimit);
+
+        await AssertCallsWaitAsync(d, client, "MaxConcurrentCalls of 2000");
     }
 
     [Theory]
@@ -131,6 +158,7 @@ public sealed class ManyStreamsTests : TargetTests
         await d.BeginAsync(client, Subscription, DefaultLimit);
 
         var calls = await d.BeginAsync(client, new Job(JobKind.Upload, 1000), count: 3);
+        await d.AdvanceAsync(2);
 
         Assert.Equal(DefaultLimit + 1, d.Workers[0].Running);
         await d.FinishAsync(calls);
@@ -142,7 +170,8 @@ public sealed class ManyStreamsTests : TargetTests
     public async Task Server_ThatStops_LetsCallsOnAdditionalConnectionsFinish()
     {
         await using var d = await StartAsync(1);
-        var calls = await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 3000 }, DefaultLimit + 10);
+        var calls = await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 5000 }, DefaultLimit + 10);
+        await d.AdvanceAsync(2);
         Assert.Equal(DefaultLimit + 10, d.Workers[0].Running);
 
         await d.RemoveAsync(d.Workers[0]);
@@ -157,6 +186,7 @@ public sealed class ManyStreamsTests : TargetTests
         await using var d = await StartAsync(1);
         var before = CountConnections(d);
         var calls = await d.BeginAsync(d.Client(TargetKind.Address), Subscription, DefaultLimit + 10);
+        await d.AdvanceAsync(2);
         Assert.Equal(before + 2, CountConnections(d));
 
         await d.CloseChannelsAsync();

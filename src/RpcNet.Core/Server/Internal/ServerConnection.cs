@@ -166,6 +166,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         IsUnhealthy = _server.IsUnhealthy,
         OwnAddress = TcpRoute.HashOf(_transport.LocalEndPoint.Address),
         PauseTimeout = _server.Options.PauseTimeout,
+        MaxConcurrentCalls = _server.Gate.MaxConcurrentCalls,
     };
 
     private ConnectionParts Negotiate(PeerSettings client)

@@ -18,6 +18,8 @@ internal sealed class StreamCalls(
     private CancellationTokenSource _interrupted = new();
     private int _count;
     private int _streamingCount;
+    private TimeSpan? _fullSince;
+    private int _endedSinceFull;
 
     /// <summary>Calls that have entered, but haven't asked the transport for their stream yet.</summary>
     private int _entering;
@@ -43,6 +45,23 @@ internal sealed class StreamCalls(
     private bool IsHeldByStreamingCalls => 2 * Volatile.Read(ref _streamingCount) >= Limit;
 
     public void Interrupt() => _ = Interlocked.Exchange(ref _interrupted, new CancellationTokenSource()).CancelAsync();
+
+    /// <summary>
+    /// Returns how long the connection has been without room, counting from the first time that this is asked. It counts
+    /// anew when half of the streams have ended, because the line then moves.
+    /// </summary>
+    public TimeSpan MeasureStandstill(TimeSpan now)
+    {
+        lock (_gate)
+        {
+            if (_fullSince is null || 2 * _endedSinceFull >= Limit)
+            {
+                (_fullSince, _endedSinceFull) = (now, 0);
+            }
+
+            return now - _fullSince.Value;
+        }
+    }
 
     /// <summary>Opens the stream of an attempt, here or through the overflow. The caller disposes the attempt.</summary>
     public async ValueTask<StreamAttempt> OpenAsync(
@@ -128,6 +147,7 @@ internal sealed class StreamCalls(
         lock (_gate)
         {
             _open.Remove(call);
+            _endedSinceFull = Math.Min(_endedSinceFull + 1, Limit);
         }
     }
 

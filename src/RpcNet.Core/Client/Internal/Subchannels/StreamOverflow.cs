@@ -7,7 +7,7 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>
 /// Keeps open streams from silently blocking other calls to one server. A call that finds no <see cref="StreamCalls.HasRoom">room</see>
-/// takes another connection, which is opened if necessary. If that's forbidden or fails, a warning says why. Meanwhile the call keeps its
+/// takes another connection, which is opened if the line stands still. If that's forbidden or fails, a warning says why. Meanwhile the call keeps its
 /// place in the line of its own connection, so it never waits longer than it would there.
 /// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
@@ -25,6 +25,9 @@ internal sealed partial class StreamOverflow(
 
     /// <summary>How long calls wait before they look for room again. A shorter wait isn't worth a warning.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>A burst of shorter streams keeps queueing, which protects its server.</summary>
+    private static readonly TimeSpan Standstill = TimeSpan.FromSeconds(2);
 
     /// <summary>How long an unused connection stays, so that a series of calls doesn't need a handshake for each.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
@@ -172,6 +175,13 @@ internal sealed partial class StreamOverflow(
             return BackgroundTasks.RunDetached(() => PauseAndWarnAsync(obstacle));
         }
 
+        var now = time.GetElapsedTime(0);
+        var standstill = _additional.Select(static a => a.Ready?.Streams).OfType<StreamCalls>().Append(full).Min(c => c.MeasureStandstill(now));
+        if (standstill < Standstill)
+        {
+            return Task.WhenAny(Task.Delay(Timestamps.RoundUp(Standstill - standstill), time, _closing.Token));
+        }
+
         var additional = _additional.Find(static a => a.Ready is null);
         if (additional is null)
         {
@@ -196,7 +206,13 @@ internal sealed partial class StreamOverflow(
             return $"the client has set Limits:CallsPerConnection to {options.Limits.CallsPerConnection}";
         }
 
-        if (_additional.Count(static a => a.Ready is not null) >= MaxAdditional)
+        var added = _additional.Count(static a => a.Ready is not null);
+        if ((own.Length + added + 1) * full.Limit > full.Settings.Peer.MaxConcurrentCalls)
+        {
+            return $"another one could exceed the server's MaxConcurrentCalls of {full.Settings.Peer.MaxConcurrentCalls}";
+        }
+
+        if (added >= MaxAdditional)
         {
             return $"it already has {MaxAdditional} additional connections";
         }
