@@ -1,22 +1,18 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Time.Testing;
 using RpcNet.Transports.Tcp;
 
 namespace RpcNet.Transports.Tests.Tcp;
 
 public sealed class HandshakeTurnsTests : IDisposable
 {
-    private readonly FakeTimeProvider _time = new();
-    private readonly HandshakeTurns _turns;
+    private readonly HandshakeTurns _turns = new(TimeProvider.System);
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly Socket _client = new(SocketType.Stream, ProtocolType.Tcp);
     private readonly Socket _accepted;
-    private readonly TaskCompletionSource<TcpConnection> _waitsForClient = new();
 
     public HandshakeTurnsTests()
     {
-        _turns = new HandshakeTurns(_time);
         _listener.Start();
         _client.Connect(_listener.LocalEndpoint);
         _accepted = _listener.AcceptSocket();
@@ -31,33 +27,26 @@ public sealed class HandshakeTurnsTests : IDisposable
         _listener.Dispose();
     }
 
-    [Fact(Timeout = 60_000)]
-    public async Task Handshakes_ThatWaitForTheirClients_HoldNoTurn()
+    [Theory(Timeout = 60_000)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Turn_ThatEndsOrBlocks_LetsOneMoreHandshakeBegin(bool blocks)
     {
-        var begun = await Task.WhenAll(
-            Enumerable.Range(0, 3 * Environment.ProcessorCount).Select(_ => _turns.BeginAsync(_accepted, () => _waitsForClient.Task, Limit)));
-
-        Assert.All(begun, static handshake => Assert.False(handshake.IsCompleted));
-    }
-
-    [Fact(Timeout = 60_000)]
-    public async Task Handshakes_ThatBlock_DelayTheNextOneOnlyBriefly()
-    {
-        using var released = new ManualResetEventSlim();
-        var blocked = Enumerable.Range(0, Environment.ProcessorCount).Select(_ => _turns.BeginAsync(_accepted, Block, Limit)).ToList();
-        var next = _turns.BeginAsync(_accepted, () => _waitsForClient.Task, Limit);
+        var running = await Task.WhenAll(Enumerable.Range(0, Environment.ProcessorCount).Select(_ => _turns.WaitAsync(_accepted, Limit)));
+        var (next, last) = (_turns.WaitAsync(_accepted, Limit), _turns.WaitAsync(_accepted, Limit));
         Assert.False(next.IsCompleted);
 
-        _time.Advance(TimeSpan.FromMilliseconds(250));
-        await Task.WhenAll([.. blocked, next]);
-
-        released.Set();
-
-        Task<TcpConnection> Block()
+        using var watch = blocks ? running[0].EndIfBlocked() : null;
+        if (!blocks)
         {
-            released.Wait(Limit);
-            return _waitsForClient.Task;
+            running[0].End();
         }
+
+        await next;
+        running[0].End();
+        await Assert.ThrowsAsync<TimeoutException>(() => last.WaitAsync(TimeSpan.FromMilliseconds(50), Limit));
+        (await next).End();
+        await last;
     }
 
     [Fact(Timeout = 60_000)]
@@ -68,6 +57,6 @@ public sealed class HandshakeTurnsTests : IDisposable
         _client.Dispose();
         await Eventually.True(() => _accepted.Poll(0, SelectMode.SelectError));
 
-        await Assert.ThrowsAsync<SocketException>(() => _turns.BeginAsync(_accepted, static () => throw new InvalidOperationException(), Limit));
+        await Assert.ThrowsAsync<SocketException>(() => _turns.WaitAsync(_accepted, Limit));
     }
 }

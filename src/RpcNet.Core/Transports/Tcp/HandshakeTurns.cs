@@ -4,40 +4,50 @@ using System.Net.Sockets;
 namespace RpcNet.Transports.Tcp;
 
 /// <summary>
-/// Lets a listener's handshakes do their key exchange in turn, one for each processor. If a crowd of them filled the thread
-/// pool's queue, none would finish before the last had begun, and calls would wait behind them all. Thread-safe.
+/// Lets a listener's handshakes do their key exchange in turn, one for each processor. If a crowd of them shared the
+/// processors, none would finish before the last had begun, and QUIC and calls would wait behind them all. Thread-safe.
 /// </summary>
-/// <remarks>A turn ends when its handshake first waits for the client, so a slow client can't hold it.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class HandshakeTurns(TimeProvider time)
 {
-    /// <summary>The application's code in a handshake may block.</summary>
-    private static readonly TimeSpan s_longestTurn = TimeSpan.FromMilliseconds(250);
-
     private readonly SemaphoreSlim _free = new(Environment.ProcessorCount);
 
-    /// <summary>Waits for a turn, and begins a handshake in it.</summary>
-    /// <returns>The handshake.</returns>
+    /// <summary>Waits for a turn. The caller ends it when the handshake first waits, so that a slow client can't hold it.</summary>
     /// <exception cref="SocketException">The client has given up meanwhile, for example because QUIC was faster.</exception>
-    public async Task<Task<TcpConnection>> BeginAsync(Socket client, Func<Task<TcpConnection>> handshake, CancellationToken stop)
+    public async Task<Turn> WaitAsync(Socket client, CancellationToken stop)
     {
+        var turn = new Turn(_free, time);
         await _free.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            if (client.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is not 0)
-            {
-                throw new SocketException((int)SocketError.ConnectionReset);
-            }
-
-            // It goes to the end of the pool's queue, behind the work that has come in the meantime.
-            const TaskCreationOptions Options = TaskCreationOptions.PreferFairness | TaskCreationOptions.DenyChildAttach;
-            var begun = Task.Factory.StartNew(handshake, CancellationToken.None, Options, TaskScheduler.Default);
-            await ((Task)begun).WaitAsync(s_longestTurn, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return begun.Unwrap();
+            // The work that has come in the meantime goes first.
+            await Task.Yield();
+            var hasLeft = client.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is not 0;
+            return hasLeft ? throw new SocketException((int)SocketError.ConnectionReset) : turn;
         }
-        finally
+        catch
         {
-            _free.Release();
+            turn.End();
+            throw;
+        }
+    }
+
+    internal sealed class Turn(SemaphoreSlim free, TimeProvider time)
+    {
+        private static readonly TimeSpan s_blocked = TimeSpan.FromMilliseconds(10);
+
+        private bool _hasEnded;
+
+        /// <summary>Ends the turn unless the result is disposed soon. It's for the application's code, which may block.</summary>
+        public ITimer EndIfBlocked() => time.CreateTimer(_ => End(), state: null, s_blocked, Timeout.InfiniteTimeSpan);
+
+        /// <summary>It may be called again.</summary>
+        public void End()
+        {
+            if (!Interlocked.Exchange(ref _hasEnded, true))
+            {
+                free.Release();
+            }
         }
     }
 }

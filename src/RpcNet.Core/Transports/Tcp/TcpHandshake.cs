@@ -78,7 +78,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         }
     }
 
-    public async Task<TcpConnection> AcceptAsync(Carrier carrier, TransportListenerOptions options)
+    public async Task<TcpConnection> AcceptAsync(Carrier carrier, TransportListenerOptions options, HandshakeTurns.Turn? turn = null)
     {
         var client = carrier.RemoteEndPoint;
         var check = new PeerCertificateCheck(
@@ -87,7 +87,11 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         try
         {
             await tls.AuthenticateAsServerAsync(
-                (_, hello, _, _) => new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check)),
+                (_, hello, _, _) =>
+                {
+                    using var watch = turn?.EndIfBlocked();
+                    return new(CreateOptions(options, SelectIdentity(options.Tls, hello.ServerName, client), check, turn));
+                },
                 state: null,
                 CancellationToken.None).ConfigureAwait(false);
             if (policy.Refuse(tls.SslProtocol, tls.NegotiatedCipherSuite) is { } weakness)
@@ -118,7 +122,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
     }
 
     private SslServerAuthenticationOptions CreateOptions(
-        TransportListenerOptions options, TlsIdentity identity, PeerCertificateCheck check) => new()
+        TransportListenerOptions options, TlsIdentity identity, PeerCertificateCheck check, HandshakeTurns.Turn? turn) => new()
     {
         ApplicationProtocols = [.. options.ApplicationProtocols],
         EnabledSslProtocols = policy.Protocols,
@@ -134,6 +138,7 @@ internal sealed class TcpHandshake(TlsPolicy policy, ILogger logger, TimeProvide
         // before anything else is read or sent.
         RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
+            turn?.End();
             check.Accept(sender, certificate, chain, errors);
             return true;
         },

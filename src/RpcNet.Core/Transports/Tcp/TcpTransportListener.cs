@@ -155,9 +155,18 @@ internal sealed class TcpTransportListener : ITransportListener
         // The wait for a turn isn't the client's fault.
         timeout.CancelAfter(Timeout.InfiniteTimeSpan);
         var carrier = new SocketCarrier(socket);
-        var accepting = await _turns.BeginAsync(socket, () => _handshake.AcceptAsync(carrier, _options), _stop.Token).ConfigureAwait(false);
-        timeout.CancelAfter(_options.HandshakeTimeout);
-        var connection = await _handshake.RunAsync(carrier, () => accepting, limit.Token).ConfigureAwait(false);
+        var turn = await _turns.WaitAsync(socket, _stop.Token).ConfigureAwait(false);
+        TcpConnection connection;
+        try
+        {
+            timeout.CancelAfter(_options.HandshakeTimeout);
+            connection = await _handshake.RunAsync(carrier, Begin, limit.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.End();
+        }
+
         if (!_ready.Writer.TryWrite(connection))
         {
             if (!_stop.IsCancellationRequested)
@@ -166,6 +175,13 @@ internal sealed class TcpTransportListener : ITransportListener
             }
 
             await connection.RefuseAsync().ConfigureAwait(false);
+        }
+
+        Task<TcpConnection> Begin()
+        {
+            var accepting = _handshake.AcceptAsync(carrier, _options, turn);
+            turn.End();
+            return accepting;
         }
     }
 
