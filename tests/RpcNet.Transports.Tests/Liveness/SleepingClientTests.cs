@@ -47,27 +47,26 @@ public sealed class SleepingClientTests
     }
 
     [Fact]
-    public void SleepClock_CountsGapsBetweenItsTicks_EvenBeforeTheNextOne()
+    public void Alarm_NoticesOneLongSleepAtOnce_ButNotManyShortOnes()
     {
         var time = new FakeTimeProvider();
         var clock = new SleepClock(time);
-        clock.AddUser();
-        for (var i = 0; i < 100; i++)
+        using var alarm = clock.Watch(TimeSpan.FromSeconds(37));
+        for (var i = 0; i < 10; i++)
         {
-            time.Advance(TimeSpan.FromSeconds(1));
+            time.Advance(TimeSpan.FromSeconds(30));
         }
-
-        Assert.Equal(TimeSpan.Zero, clock.Slept);
-
-        // A sleeping machine's timers stand still.
-        time.AdjustTime(time.GetUtcNow().AddSeconds(50));
-        Assert.Equal(TimeSpan.FromSeconds(50), clock.Slept);
 
         time.AdjustTime(time.GetUtcNow().AddHours(-1));
         time.Advance(TimeSpan.FromSeconds(1));
-        clock.RemoveUser();
-        time.Advance(TimeSpan.FromHours(2));
-        clock.AddUser();
-        Assert.Equal(TimeSpan.FromSeconds(50), clock.Slept);
+        Assert.False(alarm.HasOverslept);
+
+        // A sleeping machine's timers stand still.
+        time.AdjustTime(time.GetUtcNow().AddSeconds(50));
+        using var later = clock.Watch(TimeSpan.FromSeconds(37));
+        Assert.Equal((true, false), (alarm.HasOverslept, later.HasOverslept));
+
+        time.AdjustTime(time.GetUtcNow().AddSeconds(50));
+        Assert.True(later.HasOverslept);
     }
 }

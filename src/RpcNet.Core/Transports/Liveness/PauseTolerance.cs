@@ -17,8 +17,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
     private readonly TimeSpan _pauseTimeout;
     private readonly CancellationTokenSource _ended = new();
     private Task _dialing = Task.CompletedTask;
-    private SleepClock? _sleep;
-    private TimeSpan _forgottenAt;
+    private SleepClock.Alarm? _sleep;
     private bool _isDisposed;
 
     public PauseTolerance(ITransportConnection connection, TimeSpan pauseTimeout, TimeProvider time)
@@ -44,7 +43,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
     /// Whether this process has slept for about as long as the server waits for it. The server may have ended the connection
     /// without a word, so a new call would be lost.
     /// </summary>
-    public bool MayBeForgotten => _sleep?.Slept > _forgottenAt;
+    public bool MayBeForgotten => _sleep is { HasOverslept: true };
 
     public static bool IsWithinMachine(ITransportConnection connection) =>
         IPAddress.IsLoopback(connection.RemoteEndPoint.Address) || connection.RemoteEndPoint.Address.Equals(connection.LocalEndPoint.Address);
@@ -74,7 +73,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
         }
     }
 
-    /// <summary>Begins to count this process's sleep, at a client. See <see cref="MayBeForgotten"/>.</summary>
+    /// <summary>Begins to watch for this process's sleep, at a client. See <see cref="MayBeForgotten"/>.</summary>
     /// <param name="ofServer">The server's pause timeout; null if it hasn't said, so that it's taken to be this side's.</param>
     public void WatchSleep(TimeSpan? ofServer)
     {
@@ -85,10 +84,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
         }
 
         // The server's wait begins with the last keep-alive before the sleep, and the next call needs time to get there.
-        var allowed = limits.Min() - (_watch?.IdleTimeout ?? SleepClock.Shortest);
-        clock.AddUser();
-        _sleep = clock;
-        _forgottenAt = clock.Slept + (allowed > TimeSpan.Zero ? allowed : TimeSpan.Zero);
+        _sleep = clock.Watch(limits.Min() - (_watch?.IdleTimeout ?? SleepClock.Shortest));
     }
 
     /// <summary>Applies a server's settings, and attaches the tether that it offers.</summary>
@@ -120,7 +116,7 @@ internal sealed class PauseTolerance : IAsyncDisposable
     {
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
-            _sleep?.RemoveUser();
+            _sleep?.Dispose();
             await _ended.CancelAsync().ConfigureAwait(false);
             await _dialing.ConfigureAwait(false);
             _ended.Dispose();
