@@ -71,7 +71,7 @@ internal sealed class DirectorResolver : IRpcResolver, ISubsetResolver
 
     public bool WatchesHealth => true;
 
-    public bool LooksUpNames => true;
+    public bool LooksUpNames => _directors.Any(static director => !IPEndPoint.TryParse(director, out _));
 
     public bool IsFollowing => _followed?.Watches.Exists(static w => w.View is not null) == true;
 

@@ -29,6 +29,16 @@ public sealed class SlowLookupTests
         Assert.Equal(RpcStatusCode.Unavailable, (await d.FaultAsync(() => client.RunAsync(new Job()))).Status);
     }
 
+    [Fact]
+    public async Task FirstCall_ToADirectorAtAWrongAddress_DoesNotWaitForALongConnectTimeout()
+    {
+        await using var d = await Deployment.StartAsync(0);
+        var channel = d.Channel("director:10.99.0.1:61000", static o => o.ConnectTimeout = TimeSpan.FromSeconds(30));
+        var client = channel.CreateClient<IJobs>().WithTimeout(TimeSpan.FromSeconds(5.1));
+
+        Assert.Equal(RpcStatusCode.Unavailable, (await d.FaultAsync(() => client.RunAsync(new Job()))).Status);
+    }
+
     [Theory]
     [InlineData("missing.example:61000", 0.1)]
     [InlineData("director:missing.example:61000", 0.1)]
