@@ -226,6 +226,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         Silence.Close();
         _memory.Dispose();
         _peerSettings.TrySetException(failure);
+
+        // If opening has failed before it waited for them, nobody else sees that.
+        _ = _peerSettings.Task.Exception;
         _laneCalls.FailAll(failure);
         Retire();
         try
