@@ -61,8 +61,7 @@ public sealed class AgentTests
         await using var worker = StartTutorial(await network.AddAsync("worker-1", 9), "worker", "10.96.0.1:61000", folder, authority);
 
         await WaitAsync(worker, () => Count(worker, "through the member at ") > 0);
-        Assert.Contains("isn't the server's own. A load balancer", worker.Log, StringComparison.Ordinal);
-        Assert.True(Count(worker, "(quic)") == 0, worker.Log);
+        Assert.True(Count(worker, "(tcp)") > 0 && Count(worker, "(quic)") == 0, worker.Log);
     }
 
     private static Pod StartTutorial(NetworkHost host, string role, string directors, string folder, ClusterAuthority authority)

@@ -7,9 +7,6 @@ namespace RpcNet.Cluster.Agents;
 /// <summary>A connection of an agent or a caller that a hub has accepted.</summary>
 internal sealed class HubConnection(ITransportConnection transport, PauseTolerance pauses, Link control, int streams) : IAsyncDisposable
 {
-    /// <summary>For a hub that is slow to answer. With the default timeout, it's gRPC's 20 s.</summary>
-    private const int LateFactor = 4;
-
     private readonly int _maxTunnels = streams - 1;
 
     public ITransportConnection Transport => transport;
@@ -28,11 +25,13 @@ internal sealed class HubConnection(ITransportConnection transport, PauseToleran
     /// <summary>Whether it only stays for its open tunnels.</summary>
     public bool IsReplaced { get; set; }
 
+    /// <param name="lateFactor">How many times the handshake timeout a hub may take once its machine has answered.</param>
     /// <exception cref="Exception">One for which <see cref="Link.IsFailure"/> holds.</exception>
     public static async Task<HubConnection> OpenAsync(
-        ITransport engine, TransportConnectOptions options, Action<BinaryWriter> request, TimeProvider time, CancellationToken stop)
+        ITransport engine, TransportConnectOptions options, Action<BinaryWriter> request, TimeProvider time, CancellationToken stop,
+        int lateFactor = 1)
     {
-        using var limit = new ConnectLimit(options.EndPoint, options.HandshakeTimeout, LateFactor, onLate: null, time, stop);
+        using var limit = new ConnectLimit(options.EndPoint, options.HandshakeTimeout, lateFactor, onLate: null, time, stop);
         options.DefersIdleTimeout = true;
         var transport = await ConnectAsync(engine, options, limit).ConfigureAwait(false);
         var pauses = new PauseTolerance(transport, options.PauseTimeout, time);

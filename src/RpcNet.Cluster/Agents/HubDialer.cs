@@ -18,7 +18,11 @@ internal sealed class HubDialer(
     /// <summary>How long an address is tried alone. It leaves time for TCP after QUIC's head start.</summary>
     private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A slow hub gets more time after each failure, as in gRPC's backoff: by default up to 20 s.</summary>
+    private const int MaxLateFactor = 4;
+
     private readonly BackgroundTasks _losers = new();
+    private int _lateFactor = 1;
 
     /// <summary>The way to the last hub, from the configured address to the resolved one. It's tried last.</summary>
     private EndPoint[] _last = [];
@@ -35,11 +39,13 @@ internal sealed class HubDialer(
         {
             var winner = await RaceAsync(hubs, (hub, token) => TryAsync([hub], token), random, stop).ConfigureAwait(false);
             _last = winner.Way;
+            _lateFactor = 1;
             return winner.Connection;
         }
         catch (IOException)
         {
             Failures++;
+            _lateFactor = Math.Min(_lateFactor + 1, MaxLateFactor);
             throw;
         }
 
@@ -56,7 +62,8 @@ internal sealed class HubDialer(
 
                 var options = createOptions(way[^1], (way[0] as DnsEndPoint)?.Host);
                 options.AvoidsTranslation = true;
-                return new Found(await HubConnection.OpenAsync(transport, options, request, time, token).ConfigureAwait(false), way);
+                var connection = await HubConnection.OpenAsync(transport, options, request, time, token, _lateFactor).ConfigureAwait(false);
+                return new Found(connection, way);
             }
             catch (Exception e)
             {

@@ -76,20 +76,34 @@ public sealed class SlowHandshakeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task OldHandshake_IsStuckWhileNewOnesAreRefused_EachAttemptDials()
+    {
+        await TimeOutAsync();
+        for (var dials = 2; dials <= 4; dials++)
+        {
+            var call = _channel.CreateClient<IProbe>().AddAsync(1, 2).AsTask();
+            await Eventually.True(() => Handshakes.Length == dials);
+            Handshakes[^1].Ended.SetException(new TransportException(TransportError.ConnectionRefused, "nobody listens"));
+
+            Assert.Contains("nobody listens", (await Assert.ThrowsAsync<RpcFaultException>(() => call)).Message, StringComparison.Ordinal);
+            _time.Advance(TimeSpan.FromSeconds(2));
+        }
+    }
+
+    [Fact]
     public async Task Handshakes_NeverEnd_AreFewAndEndWithTheChannel()
     {
         var call = _channel.CreateClient<IProbe>(new RpcCallOptions { WaitForReady = true }).AddAsync(1, 2).AsTask();
         var start = _time.GetUtcNow();
         await Eventually.True(() =>
         {
-            Assert.InRange(Handshakes.Count(static h => !h.Token.IsCancellationRequested), 0, 4);
+            Assert.InRange(Handshakes.Count(static h => !h.Token.IsCancellationRequested), 0, 2);
             _time.Advance(TimeSpan.FromSeconds(2.5));
-            return Handshakes.Length > 5;
+            return Handshakes is [{ Token.IsCancellationRequested: true }, ..];
         });
 
-        // Each attempt would have begun one, after 5 s at most.
-        Assert.True(_time.GetUtcNow() - start > TimeSpan.FromSeconds(60));
-        Assert.True(Handshakes[0].Token.IsCancellationRequested);
+        Assert.True(_time.GetUtcNow() - start >= TimeSpan.FromSeconds(60));
+        Assert.InRange(Handshakes.Length, 1, 8);
         await Eventually.Soon(_channel.DisposeAsync().AsTask());
         await Eventually.True(() => call.Exception is not null);
         Assert.All(Handshakes, static h => Assert.True(h.Token.IsCancellationRequested));

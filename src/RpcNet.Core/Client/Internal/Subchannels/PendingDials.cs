@@ -1,4 +1,3 @@
-using System.Numerics;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
@@ -15,7 +14,7 @@ namespace RpcNet.Client.Internal;
 internal sealed class PendingDials(Func<Dial> createDial, TimeSpan timeout, BackgroundTasks background, TimeProvider time)
 {
     private volatile Running[] _running = [];
-    private int _attempts;
+    private long _attempt;
 
     /// <summary>Whether the server had accepted the connection that the last attempt has waited for in vain.</summary>
     public bool LastWasAccepted { get; private set; }
@@ -24,10 +23,8 @@ internal sealed class PendingDials(Func<Dial> createDial, TimeSpan timeout, Back
     public async Task<ClientConnection> ConnectAsync(CancellationToken stop)
     {
         Discard(static r => r.HasFailed);
-        _attempts = _running.Length == 0 ? 1 : _attempts + 1;
-
-        // The pending dials may be stuck at a frozen instance, so new ones start beside them, ever less often.
-        var fresh = BitOperations.IsPow2(_attempts) && FindWinner() is null ? Start(stop) : null;
+        _attempt++;
+        var fresh = NeedsDial() ? Start(stop) : null;
         using var decided = new CancellationTokenSource();
         var over = fresh?.Dial.Late ?? Task.Delay(timeout, time, decided.Token);
         await Task.WhenAny(WaitForLateAsync(), fresh?.Connecting ?? over, over).ConfigureAwait(false);
@@ -85,13 +82,19 @@ internal sealed class PendingDials(Func<Dial> createDial, TimeSpan timeout, Back
         }
     }
 
+    /// <summary>A pending dial may be stuck at a frozen instance, so a second one runs beside it, for two attempts each.</summary>
+    private bool NeedsDial() =>
+        _running is not [.., var newest] || (FindWinner() is null && _attempt - newest.Attempt >= Math.Min(_running.Length, 2));
+
     private Running? FindWinner() => Array.Find(_running, static r => r.Connecting.IsCompletedSuccessfully);
 
     private Running Start(CancellationToken stop)
     {
+        // The oldest dial has the best place in a slow server's queue.
+        Discard(r => r != _running[0] && !r.Connecting.IsCompletedSuccessfully);
         var dial = createDial();
         var own = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var running = new Running(dial, dial.RunAsync(own.Token), own);
+        var running = new Running(_attempt, dial, dial.RunAsync(own.Token), own);
         _running = [.. _running, running];
         return running;
     }
@@ -103,7 +106,7 @@ internal sealed class PendingDials(Func<Dial> createDial, TimeSpan timeout, Back
         Array.ForEach(discarded, loser => background.Add(CloseAsync(loser)));
     }
 
-    private sealed record Running(Dial Dial, Task<ClientConnection> Connecting, CancellationTokenSource Stop)
+    private sealed record Running(long Attempt, Dial Dial, Task<ClientConnection> Connecting, CancellationTokenSource Stop)
     {
         public bool HasFailed => Connecting.IsFaulted || Connecting.IsCanceled;
     }
