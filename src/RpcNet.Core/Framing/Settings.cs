@@ -126,7 +126,7 @@ internal readonly record struct PeerSettings(
         SettingKey.Unhealthy => this with { IsUnhealthy = ReadLimit(ref reader, 0) != 0 },
         SettingKey.OwnAddress => this with { OwnAddress = reader.ReadUInt16() },
         SettingKey.PauseTimeout => this with { PauseTimeout = TimeSpan.FromMilliseconds(ReadLimit(ref reader, Timeout.Infinite)) },
-        SettingKey.MaxConcurrentCalls => this with { MaxConcurrentCalls = ReadLimit(ref reader, 1) },
+        SettingKey.MaxConcurrentCalls => this with { MaxConcurrentCalls = ReadLimit(ref reader, 0) },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
         >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>
