@@ -48,7 +48,8 @@ public class NodeDefectTests
         var node = Create(transport, TimeProvider.System);
         var reading = ReadAllAsync(node);
         await node.StartAsync(new IPEndPoint(IPAddress.Loopback, 7000), cancellationToken: TestContext.Current.CancellationToken);
-        await transport.DialledAsync(0);
+        var connection = await transport.DialledAsync(0);
+        await Eventually.True(() => connection.Opened > 0, "the node's use of the connection");
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => node.DisposeAsync().AsTask());
 
