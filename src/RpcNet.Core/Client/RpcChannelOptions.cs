@@ -43,8 +43,9 @@ public sealed class RpcChannelOptions
 
     /// <summary>The time allowed for establishing a connection.</summary>
     /// <remarks>
-    /// For a URL, it limits each step. A web server that has accepted the connection gets 12 times as long, and at most 5 min, to open
-    /// the WebSocket.
+    /// If the server's machine has answered, calls stop waiting, but the handshake goes on. For a URL, it limits each step: the
+    /// lookup gets 4 times as long, and a web server that has accepted the connection gets 12 times as long to open the
+    /// WebSocket, both at most 5 min.
     /// </remarks>
     /// <value>Default 5 s; 10 ms … 5 min.</value>
     [AllowedRange("00:00:00.01", "00:05:00")]

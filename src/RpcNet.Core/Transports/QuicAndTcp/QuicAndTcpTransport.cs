@@ -89,6 +89,7 @@ public sealed class QuicAndTcpTransport : ITransport
         var (connection, winner) = await race.RunAsync(options, cancellationToken).ConfigureAwait(false);
         if (winner == _quic)
         {
+            _translated.Forget(options.EndPoint);
             Forget(options.EndPoint);
             return connection;
         }

@@ -42,6 +42,9 @@ internal sealed class TranslatedAddresses(ITransport tcp, TimeSpan headStart, Ti
     /// <summary>Whether the last TCP connection to the address was translated.</summary>
     public bool IsKnown(TransportConnectOptions options) => options.AvoidsTranslation && _translated.ContainsKey(options.EndPoint);
 
+    /// <summary>The next connection to the address begins with QUIC again.</summary>
+    public void Forget(EndPoint server) => _translated.TryRemove(server, out _);
+
     /// <summary>Returns whether a new TCP connection is translated, and remembers that. Servers from 0.4 on say it in the handshake.</summary>
     public bool Examine(ITransportConnection connection, TransportConnectOptions options)
     {
@@ -52,7 +55,7 @@ internal sealed class TranslatedAddresses(ITransport tcp, TimeSpan headStart, Ti
 
         if (connection is not TcpConnection { RouteOfPeer: { } route } || !MayBeTranslated(connection, route.ServerAddress))
         {
-            _translated.TryRemove(options.EndPoint, out _);
+            Forget(options.EndPoint);
             return false;
         }
 

@@ -47,8 +47,8 @@ internal sealed class StreamCalls(
     public void Interrupt() => _ = Interlocked.Exchange(ref _interrupted, new CancellationTokenSource()).CancelAsync();
 
     /// <summary>
-    /// Returns how long the connection has been without room, counting from the first time that this is asked. It counts
-    /// anew when half of the streams have ended, because the line then moves.
+    /// Returns how long the connection has been without room, counting from the first time that this is asked. It starts
+    /// again at zero when half of the streams have ended, because the line is then moving.
     /// </summary>
     public TimeSpan MeasureStandstill(TimeSpan now)
     {

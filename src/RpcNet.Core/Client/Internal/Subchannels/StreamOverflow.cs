@@ -176,7 +176,8 @@ internal sealed partial class StreamOverflow(
         }
 
         var now = time.GetElapsedTime(0);
-        var standstill = _additional.Select(static a => a.Ready?.Streams).OfType<StreamCalls>().Append(full).Min(c => c.MeasureStandstill(now));
+        var connections = _additional.Select(static a => a.Ready?.Streams).OfType<StreamCalls>().Append(full);
+        var standstill = connections.Min(c => c.MeasureStandstill(now));
         if (standstill < Standstill)
         {
             return Task.WhenAny(Task.Delay(Timestamps.RoundUp(Standstill - standstill), time, _closing.Token));
