@@ -150,7 +150,7 @@ public sealed class HostileServerTests : IAsyncDisposable
     public async Task LargeResponses_ThatStall_AreReadOnlyOnceForEachWaitingCall(bool isCancelled)
     {
         using var source = new CancellationTokenSource();
-        _ = _client.AddAsync(1, 2, source.Token).AsTask();
+        var call = _client.AddAsync(1, 2, source.Token).AsTask();
         await using var peer = await AcceptAsync();
         var (_, request) = await peer.RequestAsync();
         var preface = new byte[9];
@@ -162,7 +162,12 @@ public sealed class HostileServerTests : IAsyncDisposable
             streams.Add(await peer.Connection.OpenStreamAsync(TransportStreamDirection.Unidirectional));
             await streams[i].WriteAsync(preface.AsMemory(0, length), false);
             await _network.WaitForIdleAsync();
-            await (isCancelled && i == 3 ? source.CancelAsync() : Task.CompletedTask);
+            if (isCancelled && i == 3)
+            {
+                // Only a stream that comes after the call's end stops the earlier one.
+                await source.CancelAsync();
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.Soon(call));
+            }
         }
 
         await Eventually.True(() => streams.Count(static s => !s.WritesClosed.IsFaulted) == (isCancelled ? 0 : 1));
