@@ -47,7 +47,7 @@ const string Help = """
     compare --scenarios networks   has the options of outages, and events in which the caller and a server are both alive: service
                                    (needs nft and conntrack), vpn, client-frozen, restart-storm (needs root, for a control group),
                                    dns-loss and subscriptions; grpc has EnableMultipleHttp2Connections, and Kestrel a
-                                   HandshakeTimeout of 100 s
+                                   HandshakeTimeout of 100 s; in the systems rpcnet-agent and rpcnet-agent/Tcp, the server is an agent
 
     bottlenecks                    shares slow lines between the ngtcp2 engine and TCP downloads, and counts lost packets
       --controls NAMES             values of CongestionControl (default: Cubic,Bbr)

@@ -13,7 +13,8 @@ internal sealed record CompareOptions
     /// <summary>The events to run instead of <see cref="Scenarios"/>.</summary>
     public IReadOnlyList<Outage> Outages { get; private init; } = [];
 
-    public IReadOnlyList<string> OutageSystems { get; private init; } = [.. OutageSystem.All.Select(static s => s.Name).Distinct()];
+    public IReadOnlyList<string> OutageSystems { get; private init; } =
+        [.. OutageSystem.All.Where(static s => !s.HasAgent).Select(static s => s.Name).Distinct()];
 
     /// <summary>Deployments of the outages that run at the same time. Each needs about a quarter of a core.</summary>
     public int AtOnce { get; private init; } = 2 * Environment.ProcessorCount;

@@ -38,14 +38,19 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
 
     public Machine Caller => _machines[^1];
 
-    /// <summary>The address in front of the servers; null if the caller reaches them directly.</summary>
-    public VirtualService? Service { get; private set; }
+    /// <summary>The host that opens the connections.</summary>
+    public NetworkHost Dialer => system.HasAgent ? _hosts[0] : CallerHost;
 
     /// <summary>The caller's DNS server; null if the event needs none.</summary>
     public NameServer? NameServer { get; private set; }
 
     /// <summary>The protocols of the caller's connections after the start.</summary>
     public string Protocols { get; private set; } = "";
+
+    /// <summary>The address in front of the hosts that are dialed; null if they're reached directly.</summary>
+    private VirtualService? Service { get; set; }
+
+    private NetworkHost CallerHost => _hosts[outage.Servers];
 
     // The storm measures handshakes, so both systems must do the same work in them.
     private bool IsAnonymous => outage.Disturbance == Disturbance.Restart;
@@ -58,7 +63,9 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
         foreach (var (index, host) in _hosts.Index())
         {
             var name = FindName(index);
-            authority.IssueMember(FindCertificates(index), name, ListNames(host)).Dispose();
+            using var certificate = system.HasAgent && host == Dialer
+                ? authority.IssueAgent(FindCertificates(index), name)
+                : authority.IssueMember(FindCertificates(index), name, ListNames(host));
             var wrapper = index == outage.Servers ? NameServer?.Enter : null;
             _machines.Add(new Machine(host, StartProcess(index, name, wrapper ?? [])));
             await _machines[index].Process.SendAsync(LineProtocol.Run, CreatePlan(index));
@@ -86,6 +93,9 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
         await started.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
     }
 
+    /// <summary>Lets the Service lead to a host that doesn't know the open connections.</summary>
+    public void ReplaceReplica() => Service!.SendTo(system.HasAgent ? AddHost() : _hosts[1]);
+
     /// <summary>Takes the ids of the calls that handlers have begun on any server.</summary>
     public List<long> TakeBegun() =>
         [.. Servers.SelectMany(static server => server.Process.TakeAll<long>(LineProtocol.Begin))];
@@ -107,20 +117,26 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
     {
         while (_hosts.Count <= outage.Servers)
         {
-            _hosts.Add(NetworkHost.Create());
+            AddHost();
         }
 
         if (outage.Disturbance == Disturbance.ReplaceReplica)
         {
             // The Service begins with one replica, so that all connections go to the replica that will leave.
-            Service = new VirtualService(_hosts[^1]);
-            Service.SendTo(_hosts[0]);
+            Service = new VirtualService(Dialer);
+            Service.SendTo(system.HasAgent ? CallerHost : _hosts[0]);
         }
 
         if (outage.Disturbance == Disturbance.LoseQuery)
         {
             NameServer = new NameServer(_hosts[0], _folder.FullName);
         }
+    }
+
+    private NetworkHost AddHost()
+    {
+        _hosts.Add(NetworkHost.Create());
+        return _hosts[^1];
     }
 
     /// <summary>Lists the names under which a host can be called.</summary>
@@ -161,6 +177,11 @@ internal sealed class Deployment(Outage outage, OutageSystem system, string? log
             TunesGrpc = Outage.Networks.Contains(outage),
             IsAnonymous = IsAnonymous,
         };
+        if (system.HasAgent)
+        {
+            return plan with { Hub = Service?.Address ?? CallerHost.Address };
+        }
+
         if (Service is null)
         {
             return plan;

@@ -18,6 +18,9 @@ internal sealed record HostPlan(string System, string Address, string[] Servers,
     /// <summary>Whether RpcNet's caller presents no certificate. The caller of gRPC never presents one.</summary>
     public bool IsAnonymous { get; init; }
 
+    /// <summary>The address at which the server, as an agent, dials the caller; null if the caller dials.</summary>
+    public string? Hub { get; init; }
+
     /// <summary>The host's index in <see cref="Servers"/>; -1 for the caller.</summary>
     public int Number => Array.IndexOf(Servers, Address);
 

@@ -28,9 +28,10 @@ internal static class OutageComparison
 
         List<OutageRow> rows = [];
         var pairs =
-            from outage in options.Outages
+            from asked in options.Outages
             from system in systems
-            where CanServe(system.ServerBuild, outage)
+            let outage = system.Adapt(asked)
+            where outage is not null
             select (outage, system);
         foreach (var batch in pairs.Chunk(options.AtOnce))
         {
@@ -60,10 +61,6 @@ internal static class OutageComparison
 
         return build;
     }
-
-    // The subscriptions call methods that only the builds with that event have.
-    private static bool CanServe(OtherBuild? build, Outage outage) =>
-        build is null || outage.Disturbance != Disturbance.Subscribe || build.Scenarios.Contains(outage.Name);
 
     private static IOutageRun CreateRun(Outage outage, OutageSystem system, string? logFolder) =>
         outage.IsScripted ? new ScriptedRun(outage, system, logFolder) : new OutageRun(outage, system, logFolder);

@@ -81,10 +81,10 @@ internal sealed class OutageRun(Outage outage, OutageSystem system, string? logF
                 await worker.Process.SignalAsync("TERM");
                 return null;
             case Disturbance.ReplaceReplica:
-                _deployment.Service!.SendTo(_deployment.Servers[1].Host);
+                _deployment.ReplaceReplica();
                 return null;
             case Disturbance.ChangeRoute:
-                _deployment.Caller.Host.ChangeRoute();
+                _deployment.Dialer.ChangeRoute();
                 return null;
             default:
                 await worker.Process.SignalAsync("STOP");

@@ -3,8 +3,8 @@ using RpcNet.LoadTest.Coordination;
 namespace RpcNet.LoadTest.Outages;
 
 /// <summary>A private address that nftables translates to a replica's, as kube-proxy does for a Service.</summary>
-/// <remarks>The rule and the tracked flows are in the caller's namespace, and end with it.</remarks>
-internal sealed class VirtualService(NetworkHost caller)
+/// <remarks>The rule and the tracked flows are in the dialer's namespace, and end with it.</remarks>
+internal sealed class VirtualService(NetworkHost dialer)
 {
     public string Address { get; } = NetworkHost.ReserveAddress();
 
@@ -13,7 +13,7 @@ internal sealed class VirtualService(NetworkHost caller)
     public void SendTo(NetworkHost replica)
     {
         NetworkNamespace.Run(
-            caller.Enter,
+            dialer.Enter,
             "nft -f -",
             "add table ip service",
             "add chain ip service translate { type nat hook output priority -100; }",
@@ -21,6 +21,6 @@ internal sealed class VirtualService(NetworkHost caller)
             $"add rule ip service translate ip daddr {Address} dnat to {replica.Address}");
 
         // conntrack also reports a failure if it finds no flow to delete. Counting fails only if it can't work at all.
-        NetworkNamespace.Run(caller.Enter, "conntrack -D -p udp >/dev/null 2>&1 || conntrack -C >/dev/null");
+        NetworkNamespace.Run(dialer.Enter, "conntrack -D -p udp >/dev/null 2>&1 || conntrack -C >/dev/null");
     }
 }

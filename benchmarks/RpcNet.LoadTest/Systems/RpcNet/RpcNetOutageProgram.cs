@@ -15,7 +15,8 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
     {
         var builder = CreateBuilder();
         builder.Services.AddSingleton(new OutageWork(plan));
-        var rpc = AddListener(builder).AddService<IOutageService, Service>();
+        var rpc = plan.Hub is { } hub ? builder.Services.AddRpcNet().AddAgent($"{hub}:{HostPlan.Port}") : AddListener(builder);
+        rpc.AddService<IOutageService, Service>();
         if (IsCluster)
         {
             builder.Configuration["RpcNet:Cluster:Tags:role"] = "worker";
@@ -28,7 +29,12 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
     public async Task<IOutageCalls> StartCallerAsync()
     {
         var builder = CreateBuilder();
-        if (IsCluster)
+        if (plan.Hub is not null)
+        {
+            AddListener(builder).AddCluster().AcceptAgents();
+            builder.Services.AddRpcClient<IOutageService>("agents:");
+        }
+        else if (IsCluster)
         {
             AddListener(builder).AddCluster();
             builder.Services.AddRpcClient<IOutageService>("cluster:role=worker");
@@ -40,7 +46,7 @@ internal sealed class RpcNetOutageProgram(HostPlan plan, string engine) : IOutag
 
         var host = builder.Build();
         await host.StartAsync();
-        return new Calls(host, host.Services.GetRequiredService<IOutageService>(), prefersQuic: engine == "Auto");
+        return new Calls(host, host.Services.GetRequiredService<IOutageService>(), prefersQuic: engine == "Auto" && plan.Hub is null);
     }
 
     private HostApplicationBuilder CreateBuilder()
