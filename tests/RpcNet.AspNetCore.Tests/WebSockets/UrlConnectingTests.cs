@@ -51,9 +51,20 @@ public sealed class UrlConnectingTests : WebSocketTest
 
         // A client that waits for the first address's timeout fails the test.
         var services = await StartClientAsync(s => s
-            .AddSingleton<ITransport>(new TwoAddresses())
+            .AddSingleton<ITransport>(new Names(TimeSpan.Zero, Other, IPAddress.Loopback))
             .AddRpcClient<IFront>($"ws://localhost:{port}/rpc")
             .Configure(static options => options.ConnectTimeout = TimeSpan.FromMinutes(5)));
+
+        await Eventually.Soon(services.GetRequiredService<IFront>().CallerAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task Call_WhoseDnsQueryIsRepeated_IsAnswered()
+    {
+        var port = PortOf(await ServeAsync());
+        var services = await StartClientAsync(s => s
+            .AddSingleton<ITransport>(new Names(StartTime, IPAddress.Loopback))
+            .AddRpcClient<IFront>($"ws://localhost:{port}/rpc"));
 
         await Eventually.Soon(services.GetRequiredService<IFront>().CallerAsync().AsTask());
     }
@@ -126,12 +137,15 @@ public sealed class UrlConnectingTests : WebSocketTest
         await Eventually.Soon(closed.Task);
     }
 
-    private sealed class TwoAddresses : ITransport
+    private sealed class Names(TimeSpan delay, params IPAddress[] addresses) : ITransport
     {
-        public string Name => "TwoAddresses";
+        public string Name => "Names";
 
-        public ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken) =>
-            new([Other, IPAddress.Loopback]);
+        public async ValueTask<IReadOnlyList<IPAddress>> ResolveAsync(DnsEndPoint name, CancellationToken cancellationToken)
+        {
+            await Task.Delay(delay, cancellationToken);
+            return addresses;
+        }
 
         public ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
