@@ -17,8 +17,8 @@ namespace RpcNet.Client.Internal;
 internal sealed partial class StreamOverflow(
     Connector[] own, RpcChannelOptions options, Func<Subchannel> createAdditional, TimeProvider time, ILogger logger) : IStreamOverflow
 {
-    /// <summary>This many full connections have as many calls as a server runs by default.</summary>
-    private const int MaxAdditional = 64;
+    /// <summary>Servers before 0.6 don't state their MaxConcurrentCalls. This is their default.</summary>
+    private const int UnstatedMaxCalls = 65_536;
 
     /// <summary>Any other value was set on purpose, so further connections must not get around it.</summary>
     private static readonly int DefaultLimit = new RpcLimits().CallsPerConnection;
@@ -208,14 +208,10 @@ internal sealed partial class StreamOverflow(
         }
 
         var added = _additional.Count(static a => a.Ready is not null);
-        if ((own.Length + added + 1) * full.Limit > full.Settings.Peer.MaxConcurrentCalls)
+        var maxCalls = full.Settings.Peer.MaxConcurrentCalls ?? UnstatedMaxCalls;
+        if ((own.Length + added + 1) * full.Limit > maxCalls)
         {
-            return $"another one could exceed the server's MaxConcurrentCalls of {full.Settings.Peer.MaxConcurrentCalls}";
-        }
-
-        if (added >= MaxAdditional)
-        {
-            return $"it already has {MaxAdditional} additional connections";
+            return $"another one could exceed the server's MaxConcurrentCalls of {maxCalls}";
         }
 
         if (_additional.Exists(a => a.Ready is { Streams.HasRoom: true } ready && !CanMove(full, ready.Streams, method, setup)))
