@@ -38,8 +38,9 @@ internal static class IsolatedPeer
     }
 
     /// <summary>Returns a shell command that drops the packets that match from then on.</summary>
-    public static string Drop(string match) =>
-        $"nft 'add table inet path; add chain inet path in {{ type filter hook input priority 0; }}; add rule inet path in {match} drop'";
+    public static string Drop(string match, string hook = "input") =>
+        $"nft 'add table inet path; add chain inet path {hook} {{ type filter hook {hook} priority 0; }}; "
+        + $"add rule inet path {hook} {match} drop'";
 
     private static Task<ProcessResult> RunInNamespaceAsync(string setUp, params string[] command)
     {

@@ -2,26 +2,61 @@ using static RpcNet.Transports.Tests.Paths.IsolatedPeer;
 
 namespace RpcNet.Transports.Tests.Paths;
 
-/// <summary>A VPN comes up: new sockets get another local address, and packets of the old one are dropped without an error.</summary>
+/// <summary>A VPN comes up: new sockets get another local address, and the old address no longer works.</summary>
 [Tier(Tier.System)]
 public sealed class RouteChangeTests
 {
-    private const string SetUp = "for a in 10.1.0.1 10.2.0.1 10.3.0.1; do ip address add $a dev lo; done";
+    private const string Server = "10.1.0.1";
+    private const string Old = "10.2.0.1";
+    private const string New = "10.3.0.1";
+
+    private static readonly string s_setUp = $"for a in {Server} {Old} {New}; do ip address add $a dev lo; done && {RouteFrom(Old)}";
+
+    public enum OldPath { DropsOnTheWay, IsBlockedLocally, LosesItsAddress }
 
     [Theory]
-    [InlineData("Ngtcp2", 0)]
-    [InlineData("Ngtcp2+Tcp+Later", 4)]
-    [InlineData("SystemNetQuic", 0)]
-    [InlineData("SystemNetQuic+Tcp+Later", 4)]
-    public async Task RunningCalls_AfterTheRouteHasChanged_GoOn(string engine, int secondsWithoutRoute)
+    [InlineData("Ngtcp2", OldPath.DropsOnTheWay, 0)]
+    [InlineData("Ngtcp2+Tcp+Later", OldPath.DropsOnTheWay, 4)]
+    [InlineData("SystemNetQuic", OldPath.DropsOnTheWay, 0)]
+    [InlineData("SystemNetQuic+Tcp+Later", OldPath.DropsOnTheWay, 4)]
+    [TierData(Tier.Sweep, "Ngtcp2", OldPath.IsBlockedLocally, 0)]
+    [TierData(Tier.Sweep, "Ngtcp2", OldPath.LosesItsAddress, 0)]
+    [TierData(Tier.Sweep, "SystemNetQuic", OldPath.IsBlockedLocally, 0)]
+    [TierData(Tier.Sweep, "SystemNetQuic", OldPath.LosesItsAddress, 0)]
+    public async Task RunningCalls_AfterTheRouteHasChanged_GoOn(string engine, OldPath path, int secondsWithoutRoute)
     {
-        var change = $"{Drop("ip saddr 10.2.0.1")} && {Drop("ip daddr 10.2.0.1")} "
-            + $"&& {{ (sleep {secondsWithoutRoute}; {RouteFrom("10.3.0.1")}) & }}";
+        var change = $"{Break(path)} && {{ (sleep {secondsWithoutRoute}; {RouteFrom(New)}) & }}";
 
-        var output = await RunAsync($"{SetUp} && {RouteFrom("10.2.0.1")}", "disturb-calls", engine, "10.1.0.1", change);
+        var output = await RunAsync(s_setUp, "disturb-calls", engine, Server, change);
 
         Assert.Contains("running: answered\nnew: answered\nstream: True 2", output, StringComparison.Ordinal);
     }
 
-    private static string RouteFrom(string address) => $"ip route replace local 10.1.0.1 dev lo table local src {address}";
+    [Theory]
+    [InlineData(OldPath.DropsOnTheWay)]
+    [InlineData(OldPath.IsBlockedLocally)]
+    [TierData(Tier.Sweep, OldPath.LosesItsAddress)]
+    public async Task TcpCalls_AfterTheRouteHasChanged_GetANewConnectionBeforeTheIdleTimeout(OldPath path)
+    {
+        var output = await RunAsync(s_setUp, "call-patiently", "Tcp", Server, $"{RouteFrom(New)} && {Break(path)}");
+
+        Assert.Contains("read: 1\nwrite: answered\nconnections: 2", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task TcpConnection_WhoseOldPathStillWorks_Stays()
+    {
+        var output = await RunAsync(s_setUp, "call-patiently", "Tcp", Server, $"{RouteFrom(New)} && sleep 3");
+
+        Assert.Contains("read: 1\nwrite: answered\nconnections: 1", output, StringComparison.Ordinal);
+    }
+
+    private static string Break(OldPath path) => path switch
+    {
+        OldPath.DropsOnTheWay => $"{Drop($"ip saddr {Old}")} && {Drop($"ip daddr {Old}")}",
+        OldPath.IsBlockedLocally => $"{Drop($"ip saddr {Old}", "output")} && {Drop($"ip daddr {Old}")}",
+        _ => $"{RouteFrom(New)} && ip address delete {Old}/32 dev lo",
+    };
+
+    private static string RouteFrom(string address) => $"ip route replace local {Server} dev lo table local src {address}";
 }

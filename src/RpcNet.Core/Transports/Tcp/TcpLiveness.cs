@@ -16,6 +16,7 @@ internal sealed class TcpLiveness : IDisposable
     private readonly TimeProvider _time;
     private readonly TimeSpan _idleTimeout;
     private readonly TcpStall? _stall;
+    private readonly SourceAddress? _source;
     private RecentFailures? _stalls;
     private LivenessTimer? _timer;
     private long _lastHeard;
@@ -36,6 +37,11 @@ internal sealed class TcpLiveness : IDisposable
         {
             _stall = new TcpStall(_idleTimeout);
             Watch = new PeerWatch(_idleTimeout, time) { CanWait = true };
+        }
+
+        if (options is TransportConnectOptions)
+        {
+            _source = new SourceAddress(time);
         }
     }
 
@@ -101,6 +107,7 @@ internal sealed class TcpLiveness : IDisposable
     {
         NoticeUnreadData();
         ExcusePause();
+        NoticeChangedRoute();
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
         if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
         {
@@ -167,6 +174,20 @@ internal sealed class TcpLiveness : IDisposable
         {
             OnHeard();
             _sender.OweSign();
+        }
+    }
+
+    // TCP can't migrate, so each call that starts before the idle timeout would be lost. An answer ends this silence too.
+    private void NoticeChangedRoute()
+    {
+        if (_source is null || Watch is not { IsSilent: false } || _carrier.SocketBelow is not { } socket)
+        {
+            return;
+        }
+
+        if (TcpProgress.Of(socket).IsRetrying && _source.FindOther(_carrier.LocalEndPoint.Address, _carrier.RemoteEndPoint) is not null)
+        {
+            Watch.TryStall();
         }
     }
 

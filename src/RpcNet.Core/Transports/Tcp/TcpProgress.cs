@@ -12,6 +12,7 @@ internal readonly record struct TcpProgress(bool IsWaiting, ulong AcknowledgedBy
     // TCP_INFO and offsets in struct tcp_info (linux/tcp.h).
     private const int TcpInfo = 11;
     private const int RetransmissionsAt = 2;
+    private const int ProbesAt = 3;
     private const int UnacknowledgedAt = 24;
     private const int AcknowledgedBytesAt = 120;
     private const int RepeatedBytesAt = 208;
@@ -19,6 +20,9 @@ internal readonly record struct TcpProgress(bool IsWaiting, ulong AcknowledgedBy
 
     /// <summary>Linux waits at least this long before a timeout (TCP_RTO_MIN).</summary>
     public static TimeSpan ShortestRetransmission { get; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Whether the kernel has tried again in vain. It counts probes instead if its own machine drops the data.</summary>
+    public bool IsRetrying { get; private init; }
 
     /// <summary>Returns the default on other systems than Linux, and for a socket that is closed.</summary>
     public static TcpProgress Of(Socket socket)
@@ -35,7 +39,10 @@ internal readonly record struct TcpProgress(bool IsWaiting, ulong AcknowledgedBy
             var isWindowFull = length == info.Length && BitConverter.ToUInt32(info[SendWindowAt..]) == 0;
             var isWaiting = BitConverter.ToUInt32(info[UnacknowledgedAt..]) > 0 && !isWindowFull;
             var repeated = length < RepeatedBytesAt + sizeof(ulong) ? 0 : BitConverter.ToUInt64(info[RepeatedBytesAt..]);
-            return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytesAt..]), info[RetransmissionsAt], repeated);
+            return new TcpProgress(isWaiting, BitConverter.ToUInt64(info[AcknowledgedBytesAt..]), info[RetransmissionsAt], repeated)
+            {
+                IsRetrying = info[RetransmissionsAt] > 0 || info[ProbesAt] > 0,
+            };
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
