@@ -18,6 +18,9 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
 
     public ConcurrentQueue<ITransportConnection> Connections { get; } = new();
 
+    /// <summary>Whether new connections get no answer at all, as at an address that no machine has.</summary>
+    public bool IsUnanswered { get; set; }
+
     /// <summary>Runs before each lookup.</summary>
     public Func<CancellationToken, Task> LookupDelay { get; set; } = static _ => Task.CompletedTask;
 
@@ -37,6 +40,11 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
         if (options.EndPoint is IPEndPoint { Address: var address } && address.Equals(Unused))
         {
             throw new TransportException(TransportError.ConnectionRefused, "nothing listens there");
+        }
+
+        if (IsUnanswered)
+        {
+            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
         }
 
         var connection = await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
