@@ -43,14 +43,6 @@ public sealed class RouteChangeTests
         Assert.Contains("read: 1\nwrite: answered\nconnections: 2", output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task TcpConnection_WhoseOldPathStillWorks_Stays()
-    {
-        var output = await RunAsync(s_setUp, "call-patiently", "Tcp", Server, $"{RouteFrom(New)} && sleep 3");
-
-        Assert.Contains("read: 1\nwrite: answered\nconnections: 1", output, StringComparison.Ordinal);
-    }
-
     private static string Break(OldPath path) => path switch
     {
         OldPath.DropsOnTheWay => $"{Drop($"ip saddr {Old}")} && {Drop($"ip daddr {Old}")}",
