@@ -25,4 +25,21 @@ public sealed class ConnectionAgeTests : TargetTests
         Assert.Equal(2101, d.Runs.Count);
         Assert.InRange(connections.Count, 4, 5);
     }
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task Calls_ThatWaitInLineForManyAges_RunOnceAndSucceed(TargetKind kind)
+    {
+        await using var d = await Deployment.StartAsync(1, static w => w.Before = static b =>
+        {
+            b.Configuration["RpcNet:Server:MaxConnectionAge"] = "2s";
+            b.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = "4";
+        });
+        var client = d.Client(kind);
+
+        var outcomes = await d.OfferAsync(80, milliseconds: 1, i => client.RunAsync(new Job(JobKinds[i % JobKinds.Length], Milliseconds: 1100)));
+
+        Assert.Equal([d.Workers[0].Name], outcomes.Distinct());
+        Assert.Equal(80, d.Runs.Count);
+    }
 }

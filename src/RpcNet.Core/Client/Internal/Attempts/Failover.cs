@@ -176,6 +176,13 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         var patience = attempt.Server.Resolved.Route?.ReconnectTime ?? (isSilent ? ReconnectAfterSilence : ReconnectAfterClose);
         if (decision.Action == RetryAction.Reconnect && !isSilent)
         {
+            // A call can wait for a stream while many connections reach their maximum age. That's no loop of failures.
+            var hasOnlyWaited = fault is { MayHaveExecuted: false, InnerException: null };
+            if (hasOnlyWaited && now.Time - _lostAt > ReconnectAfterClose)
+            {
+                _returns = 0;
+            }
+
             _lostAt = now.Time;
         }
 
