@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Client;
 using RpcNet.Core.Tests.Support;
+using RpcNet.Framing;
 using RpcNet.Transports;
 
 namespace RpcNet.Core.Tests.Client;
@@ -71,6 +72,20 @@ public sealed class SlowHandshakeTests : IAsyncLifetime
 
         Handshakes[0].Ended.SetException(new TransportException(TransportError.ConnectionRefused, "closed"));
         Handshakes[1].Ended.SetResult();
+
+        Assert.Equal(3, await Eventually.Soon(call));
+    }
+
+    [Fact]
+    public async Task OldHandshake_TakesTheServersLastPlace_CallWaitsForIt()
+    {
+        await TimeOutAsync();
+        var call = _channel.CreateClient<IProbe>().AddAsync(1, 2).AsTask();
+        await Eventually.True(() => Handshakes.Length == 2);
+
+        Handshakes[1].Ended.SetException(new TransportException(TransportError.ConnectionAborted, "full", RpcErrorCode.LimitExceeded));
+        await Assert.ThrowsAsync<TimeoutException>(() => call.WaitAsync(TimeSpan.FromMilliseconds(200)));
+        Handshakes[0].Ended.SetResult();
 
         Assert.Equal(3, await Eventually.Soon(call));
     }

@@ -22,29 +22,20 @@ public sealed class SleepingClientTests
     [InlineData("Ngtcp2")]
     [InlineData("SystemNetQuic")]
     [InlineData("Tcp")]
-    public async Task FirstCall_AfterTheServerHasDroppedTheFrozenClient_IsAnswered(string engine)
-    {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test needs SIGSTOP.");
-        IsolatedPeer.SkipWithout(engine);
-        var server = new RpcServer(new RpcServiceMap().AddService<IOnce>(new Once()), new RpcServerOptions { PauseTimeout = TimeSpan.FromSeconds(4) });
-        await using var listener = await RpcListener.StartAsync(
-            engine switch { "Ngtcp2" => new Ngtcp2Transport(), "Tcp" => new TcpTransport(), _ => new SystemNetQuicTransport() },
-            new IPEndPoint(IPAddress.Loopback, 0),
-            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None },
-            [server],
-            cancellationToken: Limit);
-        string[] arguments = [IsolatedPeer.Program, "call-on-request", engine, $"{listener.LocalEndPoint.Port}"];
-        await using var client = new ChildProcess(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true });
-        await client.Input.WriteLineAsync();
-        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
+    public Task FirstCall_AfterTheServerHasDroppedTheFrozenClient_IsAnswered(string engine) => CallAfterSleepAsync(
+        engine,
+        new RpcServerOptions { PauseTimeout = TimeSpan.FromSeconds(4) },
+        clientPauseSeconds: 40,
+        static server => Eventually.True(() => server.Connections == 0, Limit));
 
-        client.Signal(ProcessSignal.Stop);
-        await Eventually.True(() => server.Connections == 0, Limit);
-        await client.Input.WriteLineAsync();
-        client.Signal(ProcessSignal.Continue);
-
-        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
-    }
+    // One address can have half of MaxConnections.
+    [Theory(Timeout = 90_000)]
+    [Tier(Tier.System)]
+    [InlineData("Tcp")]
+    [TierData(Tier.Sweep, "Ngtcp2")]
+    [TierData(Tier.Sweep, "SystemNetQuic")]
+    public Task FirstCall_WhileTheOldConnectionHasTheServersLastPlace_IsAnswered(string engine) => CallAfterSleepAsync(
+        engine, new RpcServerOptions { MaxConnections = 2 }, clientPauseSeconds: 7, static _ => Task.Delay(TimeSpan.FromSeconds(5), Limit));
 
     [Fact]
     public void Alarm_NoticesOneLongSleepAtOnce_ButNotManyShortOnes()
@@ -68,5 +59,29 @@ public sealed class SleepingClientTests
 
         time.AdjustTime(time.GetUtcNow().AddSeconds(50));
         Assert.True(later.HasOverslept);
+    }
+
+    private static async Task CallAfterSleepAsync(string engine, RpcServerOptions options, int clientPauseSeconds, Func<RpcServer, Task> sleep)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test needs SIGSTOP.");
+        IsolatedPeer.SkipWithout(engine);
+        var server = new RpcServer(new RpcServiceMap().AddService<IOnce>(new Once()), options);
+        await using var listener = await RpcListener.StartAsync(
+            engine switch { "Ngtcp2" => new Ngtcp2Transport(), "Tcp" => new TcpTransport(), _ => new SystemNetQuicTransport() },
+            new IPEndPoint(IPAddress.Loopback, 0),
+            new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None },
+            [server],
+            cancellationToken: Limit);
+        string[] arguments = [IsolatedPeer.Program, "call-on-request", engine, $"{listener.LocalEndPoint.Port}", $"{clientPauseSeconds}"];
+        await using var client = new ChildProcess(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true });
+        await client.Input.WriteLineAsync();
+        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
+
+        client.Signal(ProcessSignal.Stop);
+        await sleep(server);
+        await client.Input.WriteLineAsync();
+        client.Signal(ProcessSignal.Continue);
+
+        Assert.Equal("answered", await client.ReadLineAsync(s_patience));
     }
 }

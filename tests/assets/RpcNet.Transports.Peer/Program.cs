@@ -31,7 +31,8 @@ if (args[0] == "call-patiently")
 
 if (args[0] == "call-on-request")
 {
-    await RunningCalls.CallOnRequestAsync(engine: args[1], port: int.Parse(args[2], CultureInfo.InvariantCulture));
+    await RunningCalls.CallOnRequestAsync(
+        engine: args[1], port: int.Parse(args[2], CultureInfo.InvariantCulture), pauseSeconds: int.Parse(args[3], CultureInfo.InvariantCulture));
     return;
 }
 

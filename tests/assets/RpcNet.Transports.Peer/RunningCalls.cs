@@ -83,10 +83,16 @@ internal sealed class RunningCalls(RpcServer server) : IConnectionHandler
     }
 
     /// <summary>Calls once for each line of the input, on the thread that has read it.</summary>
-    public static async Task CallOnRequestAsync(string engine, int port)
+    public static async Task CallOnRequestAsync(string engine, int port, int pauseSeconds)
     {
-        await using var channel = CreateChannel(engine, new IPEndPoint(IPAddress.Loopback, port));
+        await using var channel = CreateChannel(engine, new IPEndPoint(IPAddress.Loopback, port), pauseSeconds);
         var client = channel.CreateClient<IOnce>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(30) });
+
+        // An open stream keeps the first connection from closing.
+        var items = Channel.CreateUnbounded<int>();
+        items.Writer.TryWrite(1);
+        await using var stream = client.EchoAsync(items.Reader.ReadAllAsync()).GetAsyncEnumerator();
+        await stream.MoveNextAsync();
         while (Console.ReadLine() is not null)
         {
             Console.WriteLine(await client.CallAsync(waits: false));
@@ -99,11 +105,12 @@ internal sealed class RunningCalls(RpcServer server) : IConnectionHandler
         return server.HandleConnectionAsync(connection, cancellationToken);
     }
 
-    private static RpcChannel CreateChannel(string engine, IPEndPoint target) => new(
+    private static RpcChannel CreateChannel(string engine, IPEndPoint target, int pauseSeconds = 40) => new(
         Engines.Create(engine),
         new RpcChannelOptions
         {
             Target = target,
+            PauseTimeout = TimeSpan.FromSeconds(pauseSeconds),
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = static _ => null },
 
             // A busy machine needs seconds to compile both sides of the first connection.

@@ -87,6 +87,9 @@ internal sealed class PauseTolerance : IAsyncDisposable
         _sleep = clock.Watch(limits.Min() - (_watch?.IdleTimeout ?? SleepClock.Shortest));
     }
 
+    /// <summary>Makes <see cref="MayBeForgotten"/> false until the next long sleep.</summary>
+    public void IgnorePastSleep() => _sleep?.Reset();
+
     /// <summary>Applies a server's settings, and attaches the tether that it offers.</summary>
     public async Task AttachAsync(PauseSettings ofServer, CancellationToken cancellationToken)
     {

@@ -92,6 +92,8 @@ internal sealed class SleepClock(TimeProvider time)
 
         public void OnSleep(TimeSpan duration) => _hasOverslept |= duration > limit;
 
+        public void Reset() => _hasOverslept = false;
+
         public void Dispose() => clock.Remove(this);
     }
 }

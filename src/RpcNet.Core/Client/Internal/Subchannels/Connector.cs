@@ -238,6 +238,7 @@ internal sealed partial class Connector(
                     : Faults.Unavailable(ClosedMessage, mayHaveExecuted: false);
             }
 
+            ClientConnection? overslept = null;
             if (_ready is { } current)
             {
                 // Connected since the caller checked.
@@ -246,8 +247,16 @@ internal sealed partial class Connector(
                     return (Task.FromResult(current), default, null);
                 }
 
-                // The connection takes no calls, but its Retired callback hasn't run yet. Retire it first, so that state changes stay in order.
-                Retire(current);
+                if (current.IsUsable)
+                {
+                    overslept = current;
+                    SetAside(current);
+                }
+                else
+                {
+                    // Its Retired callback hasn't run yet. Retire it first, so that state changes stay in order.
+                    Retire(current);
+                }
             }
 
             if (_connecting is not null)
@@ -272,7 +281,7 @@ internal sealed partial class Connector(
             // The connection outlives the call that first needed it, so it must not capture that call's context.
             using (ExecutionContext.IsFlowSuppressed() ? (IDisposable?)null : ExecutionContext.SuppressFlow())
             {
-                _connecting = Task.Run(ConnectAsync);
+                _connecting = Task.Run(() => ConnectAsync(overslept));
             }
 
             _ = _connecting.ContinueWith(
@@ -281,7 +290,7 @@ internal sealed partial class Connector(
         }
     }
 
-    private async Task<ClientConnection> ConnectAsync()
+    private async Task<ClientConnection> ConnectAsync(ClientConnection? overslept)
     {
         lock (_gate)
         {
@@ -291,10 +300,12 @@ internal sealed partial class Connector(
         changes.Raise();
         try
         {
-            var connection = await Dials.ConnectAsync(_disposing.Token).ConfigureAwait(false);
+            var connecting = overslept is null ? Dials.ConnectAsync(_disposing.Token) : RenewAsync(overslept);
+            var connection = await connecting.ConfigureAwait(false);
             connection.Retired = OnRetired;
             lock (_gate)
             {
+                _draining.Remove(connection);
                 _ready = connection;
                 _readySince = time.GetTimestamp();
                 _connecting = null;
@@ -324,6 +335,21 @@ internal sealed partial class Connector(
             _background.Add(TakeLateConnectionAsync());
             throw failure;
         }
+    }
+
+    /// <summary>Replaces a connection that the server may have forgotten. Returns it if the server has no place for another.</summary>
+    private async Task<ClientConnection> RenewAsync(ClientConnection overslept)
+    {
+        var connecting = Dials.ConnectAsync(_disposing.Token);
+        await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Dial.IsRefusedAtLimit(connecting.Exception?.InnerException) && overslept.IsUsable)
+        {
+            overslept.Pauses.IgnorePastSleep();
+            return overslept;
+        }
+
+        _background.Add(Task.Run(() => RetireAsync(overslept)));
+        return await connecting.ConfigureAwait(false);
     }
 
     /// <summary>Uses a connection that comes after its callers have stopped waiting.</summary>
@@ -463,6 +489,13 @@ internal sealed partial class Connector(
     /// </summary>
     private void Retire(ClientConnection connection)
     {
+        SetAside(connection);
+        _background.Add(Task.Run(() => RetireAsync(connection)));
+    }
+
+    /// <summary>Stops using the connection for new calls. Called under the lock.</summary>
+    private void SetAside(ClientConnection connection)
+    {
         var isOutdated = WhenOutdated(connection.Transport)?.IsCompleted == true || connection.Pauses.MayBeForgotten;
         _hasLostConnection = !isOutdated;
         _ready = null;
@@ -487,7 +520,6 @@ internal sealed partial class Connector(
         }
 
         _draining.Add(connection);
-        _background.Add(Task.Run(() => RetireAsync(connection)));
     }
 
     private async Task RetireAsync(ClientConnection connection)

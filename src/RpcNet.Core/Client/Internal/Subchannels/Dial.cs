@@ -37,6 +37,11 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         _ => e.Message.TrimEnd('.'),
     };
 
+    /// <summary>Whether a try has failed at the server's limit on connections. This client's other one may have the place.</summary>
+    public static bool IsRefusedAtLimit(Exception? e) =>
+        e is RpcFaultException { InnerException: TransportException { ApplicationErrorCode: RpcErrorCode.LimitExceeded } }
+            or TransportException { ApplicationErrorCode: RpcErrorCode.LimitExceeded };
+
     public async Task<ClientConnection> RunAsync(CancellationToken cancellationToken)
     {
         if (options.PrepareTls is { } prepare)

@@ -26,8 +26,14 @@ internal sealed class PendingDials(Func<Dial> createDial, TimeSpan timeout, Back
         _attempt++;
         var fresh = NeedsDial() ? Start(stop) : null;
         using var decided = new CancellationTokenSource();
-        var over = fresh?.Dial.Late ?? Task.Delay(timeout, time, decided.Token);
+        var timeIsUp = Task.Delay(timeout, time, decided.Token);
+        var over = fresh?.Dial.Late ?? timeIsUp;
         await Task.WhenAny(WaitForLateAsync(), fresh?.Connecting ?? over, over).ConfigureAwait(false);
+        if (Dial.IsRefusedAtLimit(fresh?.Connecting.Exception?.InnerException))
+        {
+            await Task.WhenAny(WaitForLateAsync(), timeIsUp).ConfigureAwait(false);
+        }
+
         await decided.CancelAsync().ConfigureAwait(false);
         if (FindWinner() is { } winner)
         {
