@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RpcNet.Calls.Tests.Slots;
 using RpcNet.Client;
+using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Testing;
 using RpcNet.Testing.InMemory;
@@ -45,6 +46,16 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         await SubscribeAsync(client, limit);
 
         await AssertWaitsAsync(client.StoreAsync(Large), $"CallsPerConnection to {limit}.");
+    }
+
+    [Fact]
+    public async Task Call_AtAServerWhoseHandlersFillItsHeap_Waits()
+    {
+        var memory = new MemoryBudget(stated: null, new HeapRoom(limit: 192 << 20, static () => 100 << 20));
+        var client = Connect(_network.CreateTransport("client"), await ServeAsync(id: 1, new RpcLimits(), memory));
+        await SubscribeAsync(client, DefaultLimit);
+
+        await AssertWaitsAsync(client.StoreAsync(Large), "short of memory");
     }
 
     [Fact]
@@ -99,10 +110,11 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         }
     }
 
-    private async Task<IPEndPoint> ServeAsync(int id, RpcLimits limits)
+    private async Task<IPEndPoint> ServeAsync(int id, RpcLimits limits, MemoryBudget? memory = null)
     {
         var transport = _network.CreateTransport($"server-{id}");
-        var server = new RpcServer(new RpcServiceMap().AddService<IFeeds>(new Feeds(id)).AddBuiltInServices(), new() { Limits = limits });
+        var options = new RpcServerOptions { Limits = limits, Memory = memory ?? MemoryBudget.Process };
+        var server = new RpcServer(new RpcServiceMap().AddService<IFeeds>(new Feeds(id)).AddBuiltInServices(), options);
         var tls = new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server };
         var listener = await RpcListener.StartAsync(transport, new IPEndPoint(transport.Address, 0), tls, [server]);
         _owned.Push(listener);

@@ -26,7 +26,7 @@ internal readonly record struct PeerSettings(
     bool IsUnhealthy = false,
     ushort? OwnAddress = null,
     TimeSpan? PauseTimeout = null,
-    int? MaxConcurrentCalls = null)
+    int? SpareCalls = null)
 {
     public const int MaxBytes = 4096;
 
@@ -66,7 +66,7 @@ internal readonly record struct PeerSettings(
             (SettingKey.Unhealthy, 1, IsUnhealthy),
             (SettingKey.OwnAddress, OwnAddress ?? 0, OwnAddress is not null),
             (SettingKey.PauseTimeout, int.CreateSaturating(PauseTimeout?.TotalMilliseconds ?? 0), PauseTimeout is not null),
-            (SettingKey.MaxConcurrentCalls, MaxConcurrentCalls ?? 0, MaxConcurrentCalls is not null),
+            (SettingKey.SpareCalls, SpareCalls ?? 0, SpareCalls is not null),
             .. (MemberId ?? "").Chunk(sizeof(long)).Select(static (part, i) => (SettingKey.MemberId + i, Pack(part), true)),
             (SettingKey.SlotServer, Slots?.ServerId ?? 0, Slots is not null),
             .. (Slots?.Methods ?? []).Select(static (hash, i) => (SettingKey.LimitedMethod + i, (long)hash, true)),
@@ -126,7 +126,7 @@ internal readonly record struct PeerSettings(
         SettingKey.Unhealthy => this with { IsUnhealthy = ReadLimit(ref reader, 0) != 0 },
         SettingKey.OwnAddress => this with { OwnAddress = reader.ReadUInt16() },
         SettingKey.PauseTimeout => this with { PauseTimeout = TimeSpan.FromMilliseconds(ReadLimit(ref reader, Timeout.Infinite)) },
-        SettingKey.MaxConcurrentCalls => this with { MaxConcurrentCalls = ReadLimit(ref reader, 0) },
+        SettingKey.SpareCalls => this with { SpareCalls = ReadLimit(ref reader, 0) },
         >= SettingKey.MemberId and <= SettingKey.LastOfMemberId => this with { MemberId = MemberId + Unpack(reader.ReadUInt64()) },
         SettingKey.SlotServer => this with { Slots = new(reader.ReadInt64(), Slots?.Methods ?? []) },
         >= SettingKey.LimitedMethod and <= SettingKey.LastLimitedMethod =>

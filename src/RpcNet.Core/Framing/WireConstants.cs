@@ -77,7 +77,7 @@ internal static class SettingKey
     public const int Unhealthy = 19;
     public const int OwnAddress = 20;
     public const int PauseTimeout = 21;
-    public const int MaxConcurrentCalls = 22;
+    public const int SpareCalls = 22;
     public const int MemberId = 32;
     public const int LastOfMemberId = 39;
     public const int LimitedMethod = 1024;

@@ -21,6 +21,9 @@ internal sealed class HeapRoom(long limit, Func<long> measure)
     /// <summary>The room in a process that has no data of its own.</summary>
     public long LargestBytes => FindRoom(otherBytes: 0);
 
+    /// <summary>The size of the heap, with its garbage and the application's data. From 1 on, it uses the reserve.</summary>
+    public double ShareInUse => (double)measure() / LargestBytes;
+
     /// <summary>.NET leaves a quarter of a container outside of the heap. A small one needs this much more.</summary>
     private long MissingBytes => RuntimeBytes - (limit / 3);
 

@@ -34,6 +34,9 @@ internal sealed class MemoryBudget(long? stated, HeapRoom heap)
     /// <summary>The first level: whether buffers should take no more than they need for their speed.</summary>
     public bool IsTight => Used >= Limit / 2;
 
+    /// <inheritdoc cref="HeapRoom.ShareInUse"/>
+    public double ShareOfHeapInUse => heap.ShareInUse;
+
     private long ManagedBytes => Used - Volatile.Read(ref _native);
 
     public static MemoryBudget Create(long? stated)

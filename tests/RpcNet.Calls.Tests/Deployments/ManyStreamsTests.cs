@@ -84,11 +84,50 @@ public sealed class ManyStreamsTests : TargetTests
     [Tier(Tier.System)]
     public async Task Calls_ThatCouldExceedMaxConcurrentCalls_WaitWithOneWarning()
     {
-        await using var d = await StartAsync(1, "MaxConcurrentCalls=2000");
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=1500");
         var client = d.Client(TargetKind.Address);
         await d.BeginAsync(client, Subscription with { Milliseconds = 6000 }, DefaultLimit);
 
-        await AssertCallsWaitAsync(d, client, "MaxConcurrentCalls of 2000");
+        await AssertCallsWaitAsync(d, client, "MaxConcurrentCalls");
+    }
+
+    [Theory]
+    [Tier(Tier.System)]
+    [InlineData(2, 3000)]
+    [InlineData(2, 3600)]
+    [TierData(Tier.Sweep, 1, 2000)]
+    [TierData(Tier.Sweep, 3, 5500)]
+    public async Task LongStreams_InBurstsOfSeveralClients_StayWithinMaxConcurrentCalls(int clients, int limit)
+    {
+        await using var d = await StartAsync(1, $"MaxConcurrentCalls={limit}");
+        var most = 0;
+        d.OnJob = async (worker, _, _) => most = Math.Max(most, worker.Running);
+        List<Task<string[]>> bursts = [];
+        for (var i = 0; i < clients; i++)
+        {
+            bursts.Add(await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 5000 }, 2 * DefaultLimit));
+        }
+
+        await d.FinishAsync(Task.WhenAll(bursts));
+
+        Assert.InRange(most, clients * DefaultLimit, 0.8 * limit);
+    }
+
+    [Fact]
+    [Tier(Tier.System)]
+    public async Task Call_AtAServerThatHasRoomAgain_GetsAConnection()
+    {
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=2000");
+        await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 6000 }, count: 500);
+        var client = d.Client(TargetKind.Address);
+        await d.BeginAsync(client, Subscription, DefaultLimit);
+
+        var call = await d.BeginAsync(client, new Job(JobKind.LargeWrite));
+        await d.AdvanceAsync(5);
+        Assert.False(call.IsCompleted);
+
+        await d.AdvanceAsync(10);
+        Assert.True(call.IsCompletedSuccessfully);
     }
 
     [Theory]

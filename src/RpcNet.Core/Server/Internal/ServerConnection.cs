@@ -166,7 +166,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         IsUnhealthy = _server.IsUnhealthy,
         OwnAddress = TcpRoute.HashOf(_transport.LocalEndPoint.Address),
         PauseTimeout = _server.Options.PauseTimeout,
-        MaxConcurrentCalls = _server.Gate.MaxConcurrentCalls,
+        SpareCalls = SpareCalls.Count(_limits.CallsPerConnection, _server.Gate.ShareInUse, _server.Options.Memory.ShareOfHeapInUse),
     };
 
     private ConnectionParts Negotiate(PeerSettings client)

@@ -4,6 +4,9 @@ namespace RpcNet.Client.Internal;
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class AdditionalConnection
 {
+    /// <summary>A server before 0.6 doesn't say how much room it has, so it gets only a quarter more than one connection.</summary>
+    public const int UnstatedSpareCalls = 256;
+
     private readonly TimeSpan _idleTime;
     private readonly ITimer _idleTimer;
     private int _users;
@@ -28,6 +31,10 @@ internal sealed class AdditionalConnection
 
     /// <inheritdoc cref="Connector.Ready"/>
     public ClientConnection? Ready => Subchannel.FirstReady;
+
+    /// <summary>As <see cref="Ready"/>, but null while it has as many calls as its server has offered room for.</summary>
+    public ClientConnection? Available =>
+        Ready is { } ready && Volatile.Read(ref _users) < (ready.Peer.SpareCalls ?? UnstatedSpareCalls) ? ready : null;
 
     public bool IsIdle => Volatile.Read(ref _users) == 0;
 

@@ -17,9 +17,6 @@ namespace RpcNet.Client.Internal;
 internal sealed partial class StreamOverflow(
     Connector[] own, RpcChannelOptions options, Func<Subchannel> createAdditional, TimeProvider time, ILogger logger) : IStreamOverflow
 {
-    /// <summary>Servers before 0.6 don't state their MaxConcurrentCalls. This is their default.</summary>
-    private const int UnstatedMaxCalls = 65_536;
-
     /// <summary>Any other value was set on purpose, so further connections must not get around it.</summary>
     private static readonly int DefaultLimit = new RpcLimits().CallsPerConnection;
 
@@ -159,7 +156,7 @@ internal sealed partial class StreamOverflow(
 
         foreach (var additional in _additional)
         {
-            if (additional.Ready is { } connection && TryEnter(connection.Streams))
+            if (additional.Available is { } connection && TryEnter(connection.Streams))
             {
                 return new Room(connection, additional.Use());
             }
@@ -207,14 +204,19 @@ internal sealed partial class StreamOverflow(
             return $"the client has set Limits:CallsPerConnection to {options.Limits.CallsPerConnection}";
         }
 
-        var added = _additional.Count(static a => a.Ready is not null);
-        var maxCalls = full.Settings.Peer.MaxConcurrentCalls ?? UnstatedMaxCalls;
-        if ((own.Length + added + 1) * full.Limit > maxCalls)
+        // Such a connection closes after IdleTime. The next one asks the server again.
+        if (_additional.Exists(static a => a.Ready is { Peer.SpareCalls: 0 }))
         {
-            return $"another one could exceed the server's MaxConcurrentCalls of {maxCalls}";
+            return "the server is close to its MaxConcurrentCalls, or short of memory";
         }
 
-        if (_additional.Exists(a => a.Ready is { Streams.HasRoom: true } ready && !CanMove(full, ready.Streams, method, setup)))
+        if (_additional.Exists(static a => a is { Ready: { Peer.SpareCalls: null }, Available: null }))
+        {
+            return $"a server older than 0.6 gets only {AdditionalConnection.UnstatedSpareCalls} further calls. "
+                + "Update it, or raise the client's Connections";
+        }
+
+        if (_additional.Exists(a => a.Available is { Streams.HasRoom: true } ready && !CanMove(full, ready.Streams, method, setup)))
         {
             return $"a new connection has reached another server, and {method.FullName} waits for a slot at the first one";
         }
