@@ -10,6 +10,9 @@ internal static class Faults
     /// <summary>Clients recognize this message, so it must not change.</summary>
     public const string FullBudget = "The server's memory budget is full. Try again later.";
 
+    /// <summary>The reason of a GOAWAY whose server goes on running. Clients recognize it by this text.</summary>
+    public const string MaxAge = "the connection has reached its maximum age";
+
     public static RpcFaultException ToException(in FrameHeader header, in FrameExtension extension)
     {
         var status = header.Argument is > 0 and <= (uint)RpcStatusCode.Unauthenticated

@@ -35,6 +35,9 @@ public sealed class ConnectionAgeTests : TargetTests
             b.Configuration["RpcNet:Server:MaxConnectionAge"] = "2s";
             b.Configuration["RpcNet:Server:Limits:CallsPerConnection"] = "4";
         });
+
+        // Each handshake loses a packet.
+        d.Front.Transport.ConnectDelay = token => Task.Delay(TimeSpan.FromSeconds(1.2), d.Cluster.Time, token);
         var client = d.Client(kind);
 
         var outcomes = await d.OfferAsync(80, milliseconds: 1, i => client.RunAsync(new Job(JobKinds[i % JobKinds.Length], Milliseconds: 1100)));

@@ -33,7 +33,7 @@ public sealed class SlowLookupTests
     public async Task FirstCall_ToADirectorAtAWrongAddress_DoesNotWaitForALongConnectTimeout()
     {
         await using var d = await Deployment.StartAsync(0);
-        d.Front.Transport.IsUnanswered = true;
+        d.Front.Transport.ConnectDelay = static token => Task.Delay(Timeout.Infinite, token);
         var channel = d.Channel("director:10.99.0.1:61000", static o => o.ConnectTimeout = TimeSpan.FromSeconds(30));
         var client = channel.CreateClient<IJobs>().WithTimeout(TimeSpan.FromSeconds(5.1));
 
@@ -51,7 +51,7 @@ public sealed class SlowLookupTests
     public async Task FirstCall_ToAWrongAddress_FailsEarly(string target, double seconds)
     {
         await using var d = await Deployment.StartAsync(1);
-        d.Front.Transport.IsUnanswered = true;
+        d.Front.Transport.ConnectDelay = static token => Task.Delay(Timeout.Infinite, token);
         var client = d.Channel(target).CreateClient<IJobs>().WithTimeout(TimeSpan.FromSeconds(seconds));
 
         Assert.Equal(RpcStatusCode.Unavailable, (await d.FaultAsync(() => client.RunAsync(new Job()))).Status);

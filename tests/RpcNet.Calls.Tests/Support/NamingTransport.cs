@@ -18,8 +18,8 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
 
     public ConcurrentQueue<ITransportConnection> Connections { get; } = new();
 
-    /// <summary>Whether new connections get no answer at all, as at an address that no machine has.</summary>
-    public bool IsUnanswered { get; set; }
+    /// <summary>Runs before each connection.</summary>
+    public Func<CancellationToken, Task> ConnectDelay { get; set; } = static _ => Task.CompletedTask;
 
     /// <summary>Runs before each lookup.</summary>
     public Func<CancellationToken, Task> LookupDelay { get; set; } = static _ => Task.CompletedTask;
@@ -42,11 +42,7 @@ internal sealed class NamingTransport(ITransport engine, Func<string, IReadOnlyL
             throw new TransportException(TransportError.ConnectionRefused, "nothing listens there");
         }
 
-        if (IsUnanswered)
-        {
-            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
-        }
-
+        await ConnectDelay(cancellationToken).ConfigureAwait(false);
         var connection = await engine.ConnectAsync(options, cancellationToken).ConfigureAwait(false);
         Connections.Enqueue(connection);
         return connection;

@@ -1,4 +1,5 @@
 using RpcNet.Balancing;
+using RpcNet.Framing;
 
 namespace RpcNet.Server.Internal;
 
@@ -7,7 +8,7 @@ namespace RpcNet.Server.Internal;
 /// <param name="time">Seeds the jitter.</param>
 internal sealed class ConnectionAge(TimeSpan maxAge, TimeProvider time)
 {
-    public const string Reason = "the connection has reached its maximum age";
+    public const string Reason = Faults.MaxAge;
 
     private readonly RandomSource _random = new((ulong)time.GetTimestamp());
 

@@ -172,17 +172,18 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
             return Fail(isPaid ? decision.Reason : "the retry budget is exhausted", attempt);
         }
 
+        // Nothing has failed, so the call waits for the next connection as a new call does, however often that happens.
+        if (decision is { Action: RetryAction.Reconnect, Cost: RetryCost.None } && fault.Message.EndsWith(Faults.MaxAge, StringComparison.Ordinal))
+        {
+            _visits.Remove(attempt.Server);
+            _unfit.Remove(attempt.Server);
+            return new Step(StepKind.Pick, Faults.MaxAge);
+        }
+
         var isSilent = fault.InnerException is TransportException { Error: TransportError.ConnectionIdle };
         var patience = attempt.Server.Resolved.Route?.ReconnectTime ?? (isSilent ? ReconnectAfterSilence : ReconnectAfterClose);
         if (decision.Action == RetryAction.Reconnect && !isSilent)
         {
-            // A call can wait for a stream while many connections reach their maximum age. That's no loop of failures.
-            var hasOnlyWaited = fault is { MayHaveExecuted: false, InnerException: null };
-            if (hasOnlyWaited && now.Time - _lostAt > ReconnectAfterClose)
-            {
-                _returns = 0;
-            }
-
             _lostAt = now.Time;
         }
 
