@@ -13,8 +13,8 @@ namespace RpcNet.Transports;
 /// A client tries QUIC first. If there's no connection after <see cref="HeadStart"/>, it tries TCP beside it, as Happy Eyeballs does for addresses
 /// (RFC 8305), and uses the first that completes. For the next <see cref="Memory"/>, connections to that server use TCP at once. The TCP port of a
 /// fixed number may belong to another program; then only QUIC is served. With msquic 2.4 to 2.5.9, a listener that asks for client
-/// certificates serves only TCP, because those versions can crash in its handshakes. Channels and agents prefer TCP for a private address that
-/// isn't the server's own, such as that of a Kubernetes Service.
+/// certificates serves only TCP, because those versions can crash in its handshakes. Channels and agents prefer TCP for a
+/// private address that isn't the server's own, such as that of a Kubernetes Service.
 /// </remarks>
 public sealed class QuicAndTcpTransport : ITransport
 {
@@ -109,7 +109,8 @@ public sealed class QuicAndTcpTransport : ITransport
 
     /// <inheritdoc cref="TranslatedAddresses.FindSaferAsync"/>
     internal static Task<ITransportConnection?> FindSaferAsync(
-        ITransport transport, ITransportConnection current, ushort? serverAddress, TransportConnectOptions options, CancellationToken cancellationToken) =>
+        ITransport transport, ITransportConnection current, ushort? serverAddress, TransportConnectOptions options,
+        CancellationToken cancellationToken) =>
         transport is QuicAndTcpTransport both
             ? both._translated.FindSaferAsync(current, serverAddress, options, cancellationToken)
             : Task.FromResult<ITransportConnection?>(null);

@@ -131,7 +131,8 @@ internal sealed class SilenceMonitor : IDisposable
 
     private void FollowRoute()
     {
-        if (Watch.Status.State != PeerState.Alive && _source?.FindOther(_local, _server) is { } other && _parameters.TrySetLocalAddress(other))
+        var isOverdue = Watch.Status.State != PeerState.Alive;
+        if (isOverdue && _source?.FindOther(_local, _server) is { } other && _parameters.TrySetLocalAddress(other))
         {
             _local = other;
         }

@@ -107,7 +107,8 @@ internal sealed class ChannelContext : ILineChannel
     public async ValueTask<ImmutableArray<RpcEndpoint>> ListAsync(RpcCallOptions? options, CancellationToken cancellationToken)
     {
         ThrowIfClosed(hasStarted: false, mayHaveExecuted: false);
-        await StartConnecting(options, cancellationToken).WaitAsync(Selector.Pool.Start(), Selector.Pool.MaxResolveWait).ConfigureAwait(false);
+        await StartConnecting(options, cancellationToken).WaitAsync(Selector.Pool.Start(), Selector.Pool.MaxResolveWait)
+            .ConfigureAwait(false);
         return Selector.Endpoints is { IsEmpty: false } endpoints ? endpoints : throw Selector.CreateFault([]);
     }
 

@@ -173,7 +173,8 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         }
 
         // Nothing has failed, so the call waits for the next connection as a new call does, however often that happens.
-        if (decision is { Action: RetryAction.Reconnect, Cost: RetryCost.None } && fault.Message.EndsWith(Faults.MaxAge, StringComparison.Ordinal))
+        var isFreeReconnect = decision is { Action: RetryAction.Reconnect, Cost: RetryCost.None };
+        if (isFreeReconnect && fault.Message.EndsWith(Faults.MaxAge, StringComparison.Ordinal))
         {
             _visits.Remove(attempt.Server);
             _unfit.Remove(attempt.Server);

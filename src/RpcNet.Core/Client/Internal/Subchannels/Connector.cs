@@ -66,7 +66,8 @@ internal sealed partial class Connector(
     public Action? HealthChanged { get; set; }
 
     private PendingDials Dials => field ??= new PendingDials(
-        () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure }, options.ConnectTimeout, _background, time);
+        () => new Dial(transport, options, time, logger) { MayBeLate = true, LastFailure = _lastFailure },
+        options.ConnectTimeout, _background, time);
 
     private Bypass Bypass => field ??= new Bypass(token => EstablishAsync(isQuicRequired: false, token), ReplaceAsync, _background, time);
 

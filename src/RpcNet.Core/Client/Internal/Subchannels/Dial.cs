@@ -107,7 +107,8 @@ internal sealed partial class Dial(ITransport transport, RpcChannelOptions optio
         ClientConnection second;
         try
         {
-            var finding = QuicAndTcpTransport.FindSaferAsync(transport, first.Transport, first.Peer.OwnAddress, connectOptions, limit.Token);
+            var finding = QuicAndTcpTransport.FindSaferAsync(
+                transport, first.Transport, first.Peer.OwnAddress, connectOptions, limit.Token);
             if (await finding.ConfigureAwait(false) is not { } safer)
             {
                 return first;
