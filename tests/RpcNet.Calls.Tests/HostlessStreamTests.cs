@@ -55,7 +55,35 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         var client = Connect(_network.CreateTransport("client"), await ServeAsync(id: 1, new RpcLimits(), memory));
         await SubscribeAsync(client, DefaultLimit);
 
-        await AssertWaitsAsync(client.StoreAsync(Large), "short of memory");
+        await AssertWaitsAsync(client.StoreAsync(Large), "or is short of memory");
+    }
+
+    [Fact]
+    public async Task Streams_WhoseReadersFillTheClientsHeap_GetOnlyItsRoom()
+    {
+        // The heap has room for 108 MiB, which is a fifth more than the readers of the first connection use.
+        var added = 0;
+        var heap = new HeapRoom(limit: 192 << 20, () => Volatile.Read(ref added) == 0 ? 90 << 20 : 108 << 20);
+        var server = await ServeAsync(id: 1, new RpcLimits());
+        var client = Connect(_network.CreateTransport("client"), server, new MemoryBudget(stated: null, heap));
+        await SubscribeAsync(client, DefaultLimit);
+
+        for (var i = 0; i < DefaultLimit / 2; i++)
+        {
+            _ = ReadAsync();
+        }
+
+        await Eventually.True(() => _log.Texts.Any(text => text.Contains("this process is short", StringComparison.Ordinal)));
+        await Eventually.True(() => Volatile.Read(ref added) >= DefaultLimit / 5);
+        Assert.Equal(DefaultLimit / 5, Volatile.Read(ref added));
+
+        async Task ReadAsync()
+        {
+            await foreach (var _ in client.FollowAsync())
+            {
+                Interlocked.Increment(ref added);
+            }
+        }
     }
 
     [Fact]
@@ -121,10 +149,11 @@ public sealed class HostlessStreamTests : IAsyncDisposable
         return new IPEndPoint(transport.Address, listener.LocalEndPoint.Port);
     }
 
-    private IFeeds Connect(ITransport transport, IPEndPoint server)
+    private IFeeds Connect(ITransport transport, IPEndPoint server, MemoryBudget? memory = null)
     {
         var tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust };
-        var channel = new RpcChannel(transport, new RpcChannelOptions { Target = server, Tls = tls }, new LoggerFactory([_log]));
+        var options = new RpcChannelOptions { Target = server, Tls = tls, Memory = memory ?? MemoryBudget.Process };
+        var channel = new RpcChannel(transport, options, new LoggerFactory([_log]));
         _owned.Push(channel);
         return channel.CreateClient<IFeeds>();
     }

@@ -93,10 +93,10 @@ public sealed class ManyStreamsTests : TargetTests
 
     [Theory]
     [Tier(Tier.System)]
-    [InlineData(2, 3000)]
-    [InlineData(2, 3600)]
-    [TierData(Tier.Sweep, 1, 2000)]
-    [TierData(Tier.Sweep, 3, 5500)]
+    [InlineData(2, 4500)]
+    [InlineData(2, 5400)]
+    [TierData(Tier.Sweep, 1, 3000)]
+    [TierData(Tier.Sweep, 3, 8200)]
     public async Task LongStreams_InBurstsOfSeveralClients_StayWithinMaxConcurrentCalls(int clients, int limit)
     {
         await using var d = await StartAsync(1, $"MaxConcurrentCalls={limit}");
@@ -110,14 +110,30 @@ public sealed class ManyStreamsTests : TargetTests
 
         await d.FinishAsync(Task.WhenAll(bursts));
 
-        Assert.InRange(most, clients * DefaultLimit, 0.8 * limit);
+        Assert.InRange(most, clients * DefaultLimit, 0.53 * limit);
+    }
+
+    [Fact]
+    [Tier(Tier.System)]
+    public async Task Client_ThatComesAfterTheBurstOfAnother_CanFillItsConnection()
+    {
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=2500");
+        var job = Subscription with { Milliseconds = 9000 };
+        var burst = await d.BeginAsync(d.Client(TargetKind.Address), job, 2 * DefaultLimit);
+        await d.AdvanceAsync(5);
+
+        var later = await d.BeginAsync(d.Client(TargetKind.Address), job, DefaultLimit);
+        await d.AdvanceAsync(10);
+
+        Assert.True(later.IsCompletedSuccessfully);
+        await d.FinishAsync(burst);
     }
 
     [Fact]
     [Tier(Tier.System)]
     public async Task Call_AtAServerThatHasRoomAgain_GetsAConnection()
     {
-        await using var d = await StartAsync(1, "MaxConcurrentCalls=2000");
+        await using var d = await StartAsync(1, "MaxConcurrentCalls=3000");
         await d.BeginAsync(d.Client(TargetKind.Address), Subscription with { Milliseconds = 6000 }, count: 500);
         var client = d.Client(TargetKind.Address);
         await d.BeginAsync(client, Subscription, DefaultLimit);

@@ -1,23 +1,29 @@
 namespace RpcNet.Client.Internal;
 
-/// <summary>A connection that <see cref="StreamOverflow"/> has added. It counts its users, and reports when it has had none for a while.</summary>
+/// <summary>
+/// A connection that <see cref="StreamOverflow"/> has added. It counts its users, and reports when it has had none for a while.
+/// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class AdditionalConnection
 {
     /// <summary>A server before 0.6 doesn't say how much room it has, so it gets only a quarter more than one connection.</summary>
     public const int UnstatedSpareCalls = 256;
 
+    private readonly int _ownSpareCalls;
     private readonly TimeSpan _idleTime;
     private readonly ITimer _idleTimer;
     private int _users;
 
     /// <param name="subchannel">A subchannel with one connection.</param>
+    /// <param name="ownSpareCalls">The calls that this process has memory for.</param>
     /// <param name="idleTime">The time from the end of the last use until <paramref name="mayBeIdle"/> is called.</param>
     /// <param name="time">The clock.</param>
     /// <param name="mayBeIdle">Must check <see cref="IsIdle"/>, because a new use may have begun.</param>
-    public AdditionalConnection(Subchannel subchannel, TimeSpan idleTime, TimeProvider time, Action<AdditionalConnection> mayBeIdle)
+    public AdditionalConnection(
+        Subchannel subchannel, int ownSpareCalls, TimeSpan idleTime, TimeProvider time, Action<AdditionalConnection> mayBeIdle)
     {
         Subchannel = subchannel;
+        _ownSpareCalls = ownSpareCalls;
         _idleTime = idleTime;
 
         // The timer outlives the call that needed the connection, so it must not capture that call's context.
@@ -32,9 +38,8 @@ internal sealed class AdditionalConnection
     /// <inheritdoc cref="Connector.Ready"/>
     public ClientConnection? Ready => Subchannel.FirstReady;
 
-    /// <summary>As <see cref="Ready"/>, but null while it has as many calls as its server has offered room for.</summary>
-    public ClientConnection? Available =>
-        Ready is { } ready && Volatile.Read(ref _users) < (ready.Peer.SpareCalls ?? UnstatedSpareCalls) ? ready : null;
+    /// <summary>As <see cref="Ready"/>, but null while it has as many calls as both sides have room for.</summary>
+    public ClientConnection? Available => Ready is { } ready && Volatile.Read(ref _users) < CountRoom(ready) ? ready : null;
 
     public bool IsIdle => Volatile.Read(ref _users) == 0;
 
@@ -51,6 +56,8 @@ internal sealed class AdditionalConnection
         _idleTimer.Dispose();
         await Subchannel.CloseAsync(reason).ConfigureAwait(false);
     }
+
+    private int CountRoom(ClientConnection ready) => Math.Min(_ownSpareCalls, ready.Peer.SpareCalls ?? UnstatedSpareCalls);
 
     private void EndUse()
     {

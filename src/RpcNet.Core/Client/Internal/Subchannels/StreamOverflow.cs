@@ -1,14 +1,16 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RpcNet.Diagnostics;
+using RpcNet.Framing;
 using RpcNet.Threading;
 
 namespace RpcNet.Client.Internal;
 
 /// <summary>
-/// Keeps open streams from silently blocking other calls to one server. A call that finds no <see cref="StreamCalls.HasRoom">room</see>
-/// takes another connection, which is opened if the line stands still. If that's forbidden or fails, a warning says why. Meanwhile the call keeps its
-/// place in the line of its own connection, so it never waits longer than it would there.
+/// Keeps open streams from silently blocking other calls to one server. A call that finds no
+/// <see cref="StreamCalls.HasRoom">room</see> takes another connection, which is opened if the line stands still. If that's
+/// forbidden or fails, a warning says why. Meanwhile the call keeps its place in the line of its own connection, so it never
+/// waits longer than it would there.
 /// </summary>
 /// <remarks>All members may be called concurrently.</remarks>
 /// <param name="own">The channel's own connections.</param>
@@ -102,7 +104,7 @@ internal sealed partial class StreamOverflow(
         await _background.WhenDoneAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Behind a load balancer, another connection can lead to another server. A ticket is valid only where it was issued.</summary>
+    /// <summary>Another connection can lead to another server, but a ticket is valid only where it was issued.</summary>
     private static bool CanMove(StreamCalls from, StreamCalls to, RpcMethod method, in CallSetup setup)
     {
         var source = from.Settings.Peer.Slots;
@@ -167,7 +169,8 @@ internal sealed partial class StreamOverflow(
 
     private Task StartSearch(StreamCalls full, RpcMethod method, in CallSetup setup)
     {
-        if (FindObstacle(full, method, setup) is { } obstacle)
+        var ownSpareCalls = SpareCalls.Count(DefaultLimit, shareOfCalls: 0, options.Memory.ShareOfHeapInUse);
+        if (FindObstacle(full, ownSpareCalls, method, setup) is { } obstacle)
         {
             return BackgroundTasks.RunDetached(() => PauseAndWarnAsync(obstacle));
         }
@@ -183,7 +186,7 @@ internal sealed partial class StreamOverflow(
         var additional = _additional.Find(static a => a.Ready is null);
         if (additional is null)
         {
-            additional = new AdditionalConnection(createAdditional(), IdleTime, time, CloseIfIdle);
+            additional = new AdditionalConnection(createAdditional(), ownSpareCalls, IdleTime, time, CloseIfIdle);
             _additional.Add(additional);
         }
 
@@ -192,7 +195,7 @@ internal sealed partial class StreamOverflow(
     }
 
     /// <summary>Returns why no further connection may be opened for a call, as the end of a sentence; null if one may.</summary>
-    private string? FindObstacle(StreamCalls full, RpcMethod method, CallSetup setup)
+    private string? FindObstacle(StreamCalls full, int ownSpareCalls, RpcMethod method, CallSetup setup)
     {
         if (full.Limit != DefaultLimit)
         {
@@ -204,10 +207,15 @@ internal sealed partial class StreamOverflow(
             return $"the client has set Limits:CallsPerConnection to {options.Limits.CallsPerConnection}";
         }
 
+        if (ownSpareCalls == 0)
+        {
+            return "this process is short of memory";
+        }
+
         // Such a connection closes after IdleTime. The next one asks the server again.
         if (_additional.Exists(static a => a.Ready is { Peer.SpareCalls: 0 }))
         {
-            return "the server is close to its MaxConcurrentCalls, or short of memory";
+            return "the server uses about half of its MaxConcurrentCalls or more, or is short of memory";
         }
 
         if (_additional.Exists(static a => a is { Ready: { Peer.SpareCalls: null }, Available: null }))
