@@ -505,7 +505,8 @@ internal sealed partial class Connector(
             CrashedAt = time.GetElapsedTime(0);
         }
 
-        if (time.GetElapsedTime(_readySince) >= MinLifetime || isOutdated)
+        // A busy client can become ready shortly before the connection's age is over.
+        if (time.GetElapsedTime(_readySince) >= MinLifetime || isOutdated || connection.GoAwayReason == Faults.MaxAge)
         {
             _failures = 0;
             changes.Add(RpcChannelState.Idle, connection.GoAwayReason);
