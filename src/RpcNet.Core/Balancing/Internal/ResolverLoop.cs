@@ -115,7 +115,7 @@ internal sealed class ResolverLoop(EndpointPool pool, ILogger logger) : IAsyncDi
 
                 RoutingLog.ResolverEnded(logger, pool.Name, pool.Count);
             }
-            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+            catch (Exception) when (_stopping.IsCancellationRequested)
             {
                 return;
             }
