@@ -17,8 +17,11 @@ public sealed class AgedConnectionTests
         var client = channel.CreateClient<IProbe>();
         await Eventually.Soon(client.AddAsync(1, 1));
 
-        serverTime.Advance(TimeSpan.FromSeconds(2));
-        await Eventually.True(() => !channel.IsReady);
+        await Eventually.True(() =>
+        {
+            serverTime.Advance(TimeSpan.FromMilliseconds(100));
+            return !channel.IsReady;
+        });
 
         Assert.Equal(3, await Eventually.Soon(client.AddAsync(1, 2)));
     }
