@@ -33,7 +33,7 @@ public sealed class RpcNetTransportOptions
 
     /// <summary>
     /// The transport engine. Auto uses QUIC where it works and TCP elsewhere. Name an engine to use only that one, for example because a firewall must
-    /// have only one open port.
+    /// have only one open port. Auto warns about a setting that its engine lacks, and a named engine refuses it.
     /// </summary>
     /// <value>Auto (default), SystemNetQuic, Ngtcp2 or Tcp.</value>
     [KnownValue]

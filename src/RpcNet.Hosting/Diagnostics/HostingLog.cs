@@ -43,6 +43,12 @@ internal static partial class HostingLog
         + "connection. To use QUIC, install one of these: {Libraries}. To keep TCP, set RpcNet:Transport:Engine to Tcp")]
     public static partial void TcpInsteadOfQuic(ILogger logger, string libraries);
 
+    [LoggerMessage(
+        2076,
+        LogLevel.Warning,
+        "These settings have no effect on this machine, because its engine, {Engine}, doesn't have them: {Settings}")]
+    public static partial void EngineLacksSettings(ILogger logger, RpcTransportEngine engine, string settings);
+
     [LoggerMessage(2009, LogLevel.Warning, "This process has no services, so nobody can call it. Add them to AddRpcNet() with AddService")]
     public static partial void NoServices(ILogger logger);
 

@@ -12,6 +12,8 @@ namespace RpcNet.Hosting.Transports;
 /// </summary>
 internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time, IReadOnlyList<TransportCandidate> candidates) : IRpcTransportFactory
 {
+    private bool _hasWarnedOfSettings;
+
     public TransportFactory(ILoggerFactory loggers, TimeProvider time, RpcNetTransportOptions options, TlsPolicy tls, Func<TransportKeys> keys)
         : this(
         loggers,
@@ -65,16 +67,24 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
                 + $"{Describe(reasons)}.");
         }
 
-        if (preferred.Impossible.Count > 0)
-        {
-            throw new RpcNetStartupException([.. preferred.Impossible.Select(setting =>
-                $"{RpcNetOptions.SectionName}:Transport:{setting}: the engine in use, {preferred.Engine}, doesn't have this setting. "
-                + $"Remove it, or set {RpcNetOptions.SectionName}:Transport:Engine to Ngtcp2.")]);
-        }
-
+        var unusable = preferred.Impossible.Select(static s => $"{RpcNetOptions.SectionName}:Transport:{s}").ToList();
         if (engine != RpcTransportEngine.Auto)
         {
+            if (unusable.Count > 0)
+            {
+                throw new RpcNetStartupException([.. unusable.Select(setting =>
+                    $"{setting}: the engine in use, {engine}, doesn't have this setting. "
+                    + $"Remove it, or set {RpcNetOptions.SectionName}:Transport:Engine to Auto.")]);
+            }
+
             return preferred.Create();
+        }
+
+        // The same settings go to machines with different engines.
+        if (unusable.Count > 0 && !Interlocked.Exchange(ref _hasWarnedOfSettings, true))
+        {
+            var logger = SafeLogger.Create(loggers, HostingLog.Category);
+            HostingLog.EngineLacksSettings(logger, preferred.Engine, string.Join(", ", unusable));
         }
 
         if (preferred.Engine == RpcTransportEngine.Tcp)

@@ -70,18 +70,37 @@ public sealed class TransportFactoryTests
     }
 
     [Theory]
-    [InlineData(RpcTransportEngine.Auto)]
-    [InlineData(RpcTransportEngine.SystemNetQuic)]
-    public void SystemNetQuicInUse_SettingOfNgtcp2Chosen_SaysSoAtStart(RpcTransportEngine engine)
+    [InlineData(null, "SystemNetQuic")]
+    [InlineData("absent", "Tcp")]
+    public void Auto_SettingsThatTheEngineLacks_GiveOneWarning(string? quic, string engine)
+    {
+        using var log = new LogCollector();
+        string[] settings = ["IoThreads = '4'", "CongestionControl = 'Reno'"];
+        var factory = Factory(quic, ngtcp2: "absent", settings, log, hasTcp: true);
+
+        factory.Create(RpcTransportEngine.Auto);
+        factory.Create(RpcTransportEngine.Auto);
+
+        var (_, id, text) = Assert.Single(log.Entries, static e => e.Level >= LogLevel.Warning);
+        Assert.Equal(2076, id.Id);
+        Assert.EndsWith(
+            $"{engine}, doesn't have them: RpcNet:Transport:IoThreads = '4', RpcNet:Transport:CongestionControl = 'Reno'", text);
+    }
+
+    [Fact]
+    public void SystemNetQuicNamed_SettingOfNgtcp2Chosen_SaysSoAtStart()
     {
         Assert.Empty(new RpcNetTransportOptions().ListUnsupported(RpcTransportEngine.SystemNetQuic));
         var chosen = new RpcNetTransportOptions { IoThreads = 4, CongestionControl = Ngtcp2CongestionControl.Reno }
             .ListUnsupported(RpcTransportEngine.SystemNetQuic);
 
-        var e = Assert.Throws<RpcNetStartupException>(() => Factory(quic: null, ngtcp2: "absent", [.. chosen]).Create(engine));
+        var factory = Factory(quic: null, ngtcp2: "absent", [.. chosen]);
+
+        var e = Assert.Throws<RpcNetStartupException>(() => factory.Create(RpcTransportEngine.SystemNetQuic));
 
         Assert.Contains("RpcNet:Transport:IoThreads = '4': the engine in use, SystemNetQuic, doesn't have this setting", e.Message);
         Assert.Contains("RpcNet:Transport:CongestionControl = 'Reno'", e.Message);
+        Assert.EndsWith("Remove it, or set RpcNet:Transport:Engine to Auto.", e.Message);
     }
 
     [Theory]
@@ -120,6 +139,6 @@ public sealed class TransportFactoryTests
         [
             new TransportCandidate(RpcTransportEngine.Ngtcp2, () => ngtcp2, () => Network.CreateTransport("ngtcp2"), []),
             new TransportCandidate(RpcTransportEngine.SystemNetQuic, () => quic, () => Network.CreateTransport("quic"), impossible ?? []),
-            new TransportCandidate(RpcTransportEngine.Tcp, () => hasTcp ? null : "no TLS 1.3", () => Network.CreateTransport("tcp"), []),
+            new TransportCandidate(RpcTransportEngine.Tcp, () => hasTcp ? null : "no TLS 1.3", () => Network.CreateTransport("tcp"), impossible ?? []),
         ]);
 }
