@@ -10,6 +10,7 @@ internal static class Sockets
     private const int NotSentLowWaterMark = 25;
     private const int UserTimeout = 18;
     private const int LongestRetransmission = 44;
+    private const int WindowsRetransmissionTime = 5;
     private const int MostUnsentBytes = 128 * 1024;
 
     // What Linux falls back to when it's told to probe (tcp_base_mss).
@@ -35,6 +36,29 @@ internal static class Sockets
         if (OperatingSystem.IsLinux())
         {
             socket.SetRawSocketOption(TcpLevel, MaxSegment, BitConverter.GetBytes(SmallSegmentBytes));
+        }
+    }
+
+    /// <summary>
+    /// Keeps the kernel from ending a connection during a pause that RpcNet would wait out. By default, Windows gives up
+    /// after five retransmissions, which take about 20 s on a local network. Call it after connecting.
+    /// </summary>
+    public static void OutlastPauses(Socket socket)
+    {
+        // The value of TCP_MAXRT: about as long as Linux retransmits by default (tcp_retries2).
+        const int Seconds = 15 * 60;
+        if (!OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        try
+        {
+            socket.SetRawSocketOption(TcpLevel, WindowsRetransmissionTime, BitConverter.GetBytes(Seconds));
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // A sandbox refuses the option, or the socket is closed.
         }
     }
 

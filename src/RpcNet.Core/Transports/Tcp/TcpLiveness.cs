@@ -67,6 +67,11 @@ internal sealed class TcpLiveness : IDisposable
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
     public void Start(Action onTimer)
     {
+        if (_carrier.SocketBelow is { } socket)
+        {
+            Sockets.OutlastPauses(socket);
+        }
+
         _lastHeard = _lastPing = _lastLook = _time.GetTimestamp();
         _timer = new LivenessTimer(_time, onTimer);
         Arm(TimeSpan.MaxValue);
