@@ -49,19 +49,34 @@ internal static class CertificateIssuer
     public static void Write(string path, string text, bool isPrivate = false)
     {
         var temporary = $"{path}.{Guid.NewGuid():N}.tmp";
+        var file = isPrivate ? PrivateFiles.Create(temporary, replaced: path) : CreateReadable(temporary);
+        try
+        {
+            using (var writer = new StreamWriter(file))
+            {
+                writer.Write(text);
+            }
+
+            File.Move(temporary, path, overwrite: true);
+        }
+        catch
+        {
+            // Windows doesn't replace a file that another program has open.
+            File.Delete(temporary);
+            throw;
+        }
+    }
+
+    private static FileStream CreateReadable(string path)
+    {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite
-                | (isPrivate ? UnixFileMode.None : UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+                | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         }
 
-        using (var writer = new StreamWriter(temporary, options))
-        {
-            writer.Write(text);
-        }
-
-        File.Move(temporary, path, overwrite: true);
+        return new FileStream(path, options);
     }
 
     // RFC 5280 section 4.1.2.2: positive, at most 20 octets.

@@ -203,9 +203,9 @@ public sealed class ClusterAuthority : IDisposable
             throw new IOException($"{path} already exists. To replace it, use --force (in code, overwrite: true).");
         }
 
-        if (isPrivate && !OperatingSystem.IsWindows())
+        if (isPrivate)
         {
-            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            PrivateFiles.CreateFolder(directory);
         }
         else
         {

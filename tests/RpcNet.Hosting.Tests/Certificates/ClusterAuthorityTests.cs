@@ -1,3 +1,5 @@
+using System.Security.AccessControl;
+using System.Security.Principal;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Cluster;
 using RpcNet.Hosting.Tests.Support;
@@ -31,16 +33,47 @@ public sealed class ClusterAuthorityTests : IDisposable
     [Fact]
     public void Keys_AreReadableByTheirUserAlone()
     {
-        if (OperatingSystem.IsWindows())
+        using var authority = ClusterAuthority.Create(_folder.File("authority"));
+        authority.IssueMember(_folder.File("certs"), "a").Dispose();
+        KeyFiles.AssertPrivate(_folder.File("authority/ca.key"));
+        KeyFiles.AssertPrivate(_folder.File("certs/tls.key"));
+
+        authority.IssueMember(_folder.File("certs"), "a", overwrite: true).Dispose();
+        KeyFiles.AssertPrivate(_folder.File("certs/tls.key"));
+    }
+
+    [Fact]
+    public void Key_RenewedOnWindows_StaysReadableForWhoeverWasGivenAccess()
+    {
+        if (!OperatingSystem.IsWindows())
         {
-            Assert.Skip("Windows has other permissions.");
+            Assert.Skip("Only Windows keeps the permissions of a replaced key.");
             return;
         }
 
         using var authority = ClusterAuthority.Create(_folder.File("authority"));
         authority.IssueMember(_folder.File("certs"), "a").Dispose();
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.File("authority/ca.key")));
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.File("certs/tls.key")));
+        var key = new FileInfo(_folder.File("certs/tls.key"));
+        var reader = new SecurityIdentifier(WellKnownSidType.WorldSid, domainSid: null);
+        var security = key.GetAccessControl();
+        security.AddAccessRule(new FileSystemAccessRule(reader, FileSystemRights.Read, AccessControlType.Allow));
+        key.SetAccessControl(security);
+
+        authority.IssueMember(_folder.File("certs"), "a", overwrite: true).Dispose();
+
+        Assert.Contains(reader, KeyFiles.ListAccounts(key.FullName));
+    }
+
+    [Fact]
+    public void Key_ThatCannotBeReplaced_LeavesNoCopy()
+    {
+        using var authority = ClusterAuthority.Create(_folder.File("authority"));
+        Directory.CreateDirectory(_folder.File("certs/tls.key"));
+
+        var e = Record.Exception(() => authority.IssueMember(_folder.File("certs"), "a"));
+
+        Assert.True(e is IOException or UnauthorizedAccessException, $"{e}");
+        Assert.Empty(Directory.GetFiles(_folder.File("certs")));
     }
 
     [Fact]
