@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Input;
 using RpcNet.Transports;
 
 namespace RpcNet.Testing;
@@ -112,7 +113,7 @@ public sealed class TestCertificates : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = AuthorityRequest(commonName, key, pathLength: 1);
         using var certificate = request.CreateSelfSigned(AuthorityFrom, Until);
-        return Own(Exportable(certificate));
+        return Own(KeyImport.Copy(certificate));
     }
 
     private X509Certificate2 CreateIntermediate(string commonName)
@@ -121,7 +122,7 @@ public sealed class TestCertificates : IDisposable
         var request = AuthorityRequest(commonName, key, pathLength: 0);
         using var certificate = request.Create(Authority, AuthorityFrom, Until, SerialNumber());
         using var withKey = certificate.CopyWithPrivateKey(key);
-        return Exportable(withKey);
+        return KeyImport.Copy(withKey);
     }
 
     private static CertificateRequest AuthorityRequest(string commonName, ECDsa key, int pathLength)
@@ -170,7 +171,7 @@ public sealed class TestCertificates : IDisposable
 
         using var certificate = request.Create(issuer, from, until, SerialNumber());
         using var withKey = certificate.CopyWithPrivateKey(key);
-        return new TlsIdentity(Own(Exportable(withKey)));
+        return new TlsIdentity(Own(KeyImport.Copy(withKey)));
     }
 
     // RFC 5280 section 4.1.2.2: positive, at most 20 octets.
@@ -180,10 +181,6 @@ public sealed class TestCertificates : IDisposable
         serial[0] = (byte)((serial[0] & 0x7F) | 0x40);
         return serial;
     }
-
-    // Exporting to PKCS #12 and importing again: some TLS libraries can't use a key that CopyWithPrivateKey attached.
-    private static X509Certificate2 Exportable(X509Certificate2 certificate) =>
-        X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null, X509KeyStorageFlags.Exportable);
 
     private X509Certificate2 Own(X509Certificate2 certificate)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using RpcNet.Input;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Certificates;
@@ -82,7 +83,7 @@ internal static class CertificateStores
 
         try
         {
-            return CertificateFiles.WithExportableKey(certificate);
+            return KeyImport.Copy(certificate);
         }
         catch (CryptographicException e)
         {

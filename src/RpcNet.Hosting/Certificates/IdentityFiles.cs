@@ -59,15 +59,29 @@ internal sealed class IdentityFiles(RpcNetIdentityOptions options, string key, s
         return [.. chain, .. left];
     }
 
-    private static X509Certificate2Collection? OpenPkcs12(byte[] bundle, string? password, bool withKeys, ref Exception? failure)
+    /// <summary>Throws if Windows had no place for the key. Another key or password wouldn't help then.</summary>
+    internal void ThrowIfStoreFailed(Exception e)
+    {
+        if (KeyImport.IsStoreFailure(e))
+        {
+            throw new RpcNetStartupException(
+                $"{Setting}: Windows has no key store that the user {Environment.UserName} can write "
+                + $"({CertificateFiles.Sentence(e)}); load the user's profile. On App Service, set "
+                + "WEBSITE_LOAD_USER_PROFILE to 1. In IIS, set the application pool's Load User Profile to True.",
+                e);
+        }
+    }
+
+    private X509Certificate2Collection? OpenPkcs12(byte[] bundle, string? password, bool withKeys, ref Exception? failure)
     {
         try
         {
             var limits = new Pkcs12LoaderLimits(Pkcs12LoaderLimits.Defaults) { IgnorePrivateKeys = !withKeys };
-            return X509CertificateLoader.LoadPkcs12Collection(bundle, password, X509KeyStorageFlags.Exportable, limits);
+            return KeyImport.Run(flags => X509CertificateLoader.LoadPkcs12Collection(bundle, password, flags, limits));
         }
         catch (CryptographicException e)
         {
+            ThrowIfStoreFailed(e);
             failure ??= e;
             return null;
         }
@@ -89,11 +103,12 @@ internal sealed class IdentityFiles(RpcNetIdentityOptions options, string key, s
                     : X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), pem);
 
                 // OpenSSL can export the key as it is, which saves deriving keys for PKCS #12 at every start.
-                var certificate = OperatingSystem.IsLinux() ? new X509Certificate2(attached) : CertificateFiles.WithExportableKey(attached);
+                var certificate = OperatingSystem.IsLinux() ? new X509Certificate2(attached) : KeyImport.Copy(attached);
                 return new TlsIdentity(certificate, ListIntermediates(leaf, all));
             }
             catch (Exception e) when (e is CryptographicException or ArgumentException)
             {
+                ThrowIfStoreFailed(e);
                 failure ??= e;
             }
         }

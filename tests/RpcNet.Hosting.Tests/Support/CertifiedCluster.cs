@@ -7,6 +7,7 @@ using RpcNet.Cluster;
 using RpcNet.Hosting.Admin;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Configuration;
+using RpcNet.Input;
 using RpcNet.Lifetime;
 using RpcNet.Transports;
 
@@ -147,7 +148,7 @@ internal sealed class CertifiedCluster : IAsyncDisposable
     private static TlsClientOptions Present(Func<TlsIdentity>? identity) => new()
     {
         SelectIdentity = () => identity is null ? null
-            : new TlsIdentity(CertificateFiles.WithExportableKey(identity().Certificate), identity().Intermediates),
+            : new TlsIdentity(KeyImport.Copy(identity().Certificate), identity().Intermediates),
         ValidateServer = static _ => null,
     };
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Hosting.Certificates;
+using RpcNet.Input;
 using RpcNet.Transports;
 
 namespace RpcNet.Hosting.Tests.Support;
@@ -45,7 +46,7 @@ internal sealed class Identities : IDisposable
         }
 
         using var issued = CertificateIssuer.Issue(_authority, "CN=peer", alternatives, usages, Now.AddDays(from), Now.AddDays(until));
-        return new TlsIdentity(CertificateFiles.WithExportableKey(X509Certificate2.CreateFromPem(issued.Certificate.ExportCertificatePem(), issued.Key)));
+        return new TlsIdentity(KeyImport.Copy(X509Certificate2.CreateFromPem(issued.Certificate.ExportCertificatePem(), issued.Key)));
     }
 
     /// <summary>Writes the files that a host finds in its folder "certs".</summary>
