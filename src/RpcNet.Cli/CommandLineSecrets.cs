@@ -23,7 +23,22 @@ internal sealed class CommandLineSecrets(ParseResult parsed)
             + "--help says what the command takes.").FirstOrDefault();
 
     /// <summary>Hides the token in a printable text, also if a server repeats it, and the arguments that may be secrets.</summary>
-    public string Hide(string text) => _known.Aggregate(text, static (rest, secret) => rest.Replace(secret, InputSecrets.Hidden, StringComparison.Ordinal));
+    public string Hide(string text)
+    {
+        foreach (var secret in _known)
+        {
+            text = InputSecrets.HideValue(text.Replace(secret, InputSecrets.Hidden, StringComparison.Ordinal), secret);
+        }
+
+        return text;
+    }
+
+    /// <summary>Hides more than <see cref="Hide"/>, because an error needn't repeat the user's data.</summary>
+    public string HideInError(string text)
+    {
+        var values = parsed.Tokens.Select(static t => t.Value).Concat(ListVariables().Select(static v => v.Value));
+        return InputSecrets.HideSuspected(values.Aggregate(Hide(text), InputSecrets.HideValue));
+    }
 
     private static IEnumerable<string?> ListKnown(ParseResult parsed)
     {

@@ -99,6 +99,29 @@ public sealed class PrintableOutputTests
         Assert.StartsWith("rpcnet: An extra argument looks like a key", (await Tool.RunAsync(["members", "--ca", .. pem.Split()])).Errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Xy3kQ9zLw2Rv/8mTn5Hb1JcF7dAe/0sGu4PiV6oKqWE=")]
+    [InlineData("Xy3kQ9zLw2Rv//mTn5Hb1JcF7dAe/0sGu4PiV6oKqWE")]
+    [InlineData("./Xy3kQ9zLw2Rv//mTn5Hb1JcF7dAe/0sGu4PiV6oKqWE=")]
+    public async Task RandomKey_AsAPath_IsNotRepeated(string key)
+    {
+        await using var server = await PlainServer.StartAsync(
+            new RpcServiceMap().MapUnary<string, string>("a/say", static (text, _, _) => new(text)).AddBuiltInServices());
+        string[][] commands =
+        [
+            ["describe", server.Address, "--certs", key], ["describe", server.Address, $"--ca={key}"],
+            ["doctor", server.Address, "--certs", key], ["doctor", server.Address, "--ca", key],
+            ["call", "--insecure", server.Address, "a/say", $"@{key}"], ["certs", "show", key],
+            ["certs", "revoke", "a", "--authorities", key],
+        ];
+        foreach (var command in commands)
+        {
+            var result = await Tool.RunAsync(command);
+            Assert.NotEqual(0, result.Code);
+            Assert.DoesNotMatch("(?i)kQ9zLw2Rv|mTn5Hb1JcF7dAe|sGu4PiV6oKqWE", result.Output + result.Errors);
+        }
+    }
+
     /// <summary>The words before each place for a value, and the name that the error has. No target is valid, so nothing is sent.</summary>
     private static IEnumerable<(string[] Words, string Name)> ListPlaces(Command command, string[] path) =>
     [

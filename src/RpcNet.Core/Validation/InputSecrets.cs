@@ -43,6 +43,27 @@ internal static partial class InputSecrets
         static string HideRandom(Match found) => LooksRandom(found.Value) ? Hidden : found.Value;
     }
 
+    /// <summary>
+    /// Replaces what may be secret in a value, in a text that was made from that value. The value is judged as the user
+    /// wrote it. A full path has other slashes, and <see cref="HideSuspected"/> may no longer recognize a key in it.
+    /// </summary>
+    public static string HideValue(string text, string value)
+    {
+        foreach (var found in Base64Url.Matches(value).Concat(Secrets.Base64.Matches(value)))
+        {
+            if (LooksRandom(found.Value))
+            {
+                text = text.Replace(found.Value, Hidden, StringComparison.Ordinal);
+                text = text.Replace(SpellAsPath(found.Value), Hidden, StringComparison.Ordinal);
+            }
+        }
+
+        return text;
+
+        static string SpellAsPath(string key) =>
+            string.Join(Path.DirectorySeparatorChar, key.Split('/', StringSplitOptions.RemoveEmptyEntries));
+    }
+
     /// <summary>A path consists of the same characters, but has words and no padding. Only the end counts, since a folder may come first.</summary>
     private static bool LooksRandom(string text)
     {

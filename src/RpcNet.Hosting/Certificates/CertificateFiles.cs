@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RpcNet.Input;
 using RpcNet.Transports;
+using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Certificates;
 
@@ -53,15 +54,8 @@ internal static class CertificateFiles
         return meant == literal || Path.Exists(literal) ? literal : meant;
     }
 
-    /// <summary>
-    /// The certificate with a key that every TLS library can use: through PKCS #12, since a key that was attached to a
-    /// certificate cannot be exported everywhere.
-    /// </summary>
-    public static X509Certificate2 WithExportableKey(X509Certificate2 certificate) =>
-        X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null, X509KeyStorageFlags.Exportable);
-
     /// <exception cref="RpcNetStartupException">The file can't be read.</exception>
-    public static CertificateFile Open(string root, string path, string setting) => new(Read(Resolve(root, path), setting, File.ReadAllBytes));
+    public static CertificateFile Open(string root, string path, string setting) => new(Read(root, path, setting));
 
     /// <exception cref="RpcNetStartupException">The file has no certificate, or a damaged one.</exception>
     public static X509Certificate2Collection LoadCertificates(CertificateFile file, string setting)
@@ -94,25 +88,47 @@ internal static class CertificateFiles
         }
     }
 
-    public static T Read<T>(string path, string setting, Func<string, T> read)
+    /// <summary>Creates the error about a path, without the secret that may have been pasted in its place.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="configured">The path as the user wrote it.</param>
+    /// <param name="cause">The error of the file system.</param>
+    public static RpcNetStartupException CreatePathError(string message, string configured, Exception cause)
     {
-        try
-        {
-            return read(path);
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            throw new RpcNetStartupException($"{setting}: there is no file {path}; correct the path or put the file there.", e);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new RpcNetStartupException(
-                Directory.Exists(path) ? $"{setting}: {path} is a folder; name a file in it, or set {RpcNetOptions.SectionName}:Certificates:Directory."
-                : FileAccessCheck.FindClosedFolder(path) is { } folder ? $"{setting}: the folder {folder} cannot be read by the user {Environment.UserName}; check its permissions."
-                : $"{setting}: {path} cannot be read ({Sentence(e)}); check its permissions.",
-                e);
-        }
+        var shown = InputSecrets.HideValue(message, configured);
+        return new RpcNetStartupException(shown, shown == message ? cause : null);
     }
 
     public static string Sentence(Exception e) => e.Message.ReplaceLineEndings(" ").TrimEnd('.', ' ');
+
+    private static byte[] Read(string root, string configured, string setting)
+    {
+        var path = Resolve(root, configured);
+        try
+        {
+            return File.ReadAllBytes(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw CreatePathError($"{setting}: {ExplainUnreadable(path, e)}.", configured, e);
+        }
+    }
+
+    private static string ExplainUnreadable(string path, Exception e)
+    {
+        // Windows refuses a name with a character such as ':' or '?', instead of not finding it.
+        const int InvalidName = unchecked((int)0x8007007B);
+        if (e is FileNotFoundException or DirectoryNotFoundException || e.HResult == InvalidName)
+        {
+            return $"there is no file {path}; correct the path or put the file there";
+        }
+
+        if (Directory.Exists(path))
+        {
+            return $"{path} is a folder; name a file in it, or set {RpcNetOptions.SectionName}:Certificates:Directory";
+        }
+
+        return FileAccessCheck.FindClosedFolder(path) is { } folder
+            ? $"the folder {folder} cannot be read by the user {Environment.UserName}; check its permissions"
+            : $"{path} cannot be read ({Sentence(e)}); check its permissions";
+    }
 }

@@ -265,7 +265,7 @@ internal sealed class CertificateReader(string root, IReadOnlyList<string> store
         try
         {
             var setting = $"{Key}:RevocationListPath = '{path}'";
-            return (RevocationLists.Load(CertificateFiles.Resolve(root, path), setting, authorities, time.GetUtcNow()), null);
+            return (RevocationLists.Load(CertificateFiles.Open(root, path, setting), setting, authorities, time.GetUtcNow()), null);
         }
         catch (RpcNetStartupException e) when (last is not null)
         {

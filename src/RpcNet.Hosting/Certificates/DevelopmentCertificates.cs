@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using RpcNet.Validation;
 
 namespace RpcNet.Hosting.Certificates;
 
@@ -39,6 +40,9 @@ internal sealed class DevelopmentCertificates(string directory, TimeProvider tim
     /// <summary>The file with the certificate's private key.</summary>
     public static string KeyPathIn(string directory) => Path.Combine(directory, "dev-key.pem");
 
+    /// <summary>RpcNet:Certificates:DevelopmentDirectory; empty if it isn't set.</summary>
+    public string Configured { get; init; } = "";
+
     public string AuthorityPath { get; } = Path.Combine(directory, "dev-ca.pem");
 
     public string CertificatePath { get; } = Path.Combine(directory, "dev-cert.pem");
@@ -46,6 +50,9 @@ internal sealed class DevelopmentCertificates(string directory, TimeProvider tim
     public string KeyPath { get; } = KeyPathIn(directory);
 
     private string AuthorityKeyPath { get; } = Path.Combine(directory, "dev-ca-key.pem");
+
+    /// <summary>On Windows, users share a configured folder through the permissions that its files inherit.</summary>
+    private bool IsShared => OperatingSystem.IsWindows() && Configured.Length > 0;
 
     /// <summary>Creates what is missing or about to expire. Returns when all files exist and match.</summary>
     /// <exception cref="IOException">The directory can't be written, or another process keeps the lock.</exception>
@@ -65,7 +72,7 @@ internal sealed class DevelopmentCertificates(string directory, TimeProvider tim
             if (!IsUsable())
             {
                 Make();
-                HostingLog.DevelopmentCertificatesMade(logger, directory);
+                HostingLog.DevelopmentCertificatesMade(logger, InputSecrets.HideValue(directory, Configured));
             }
         }
     }
@@ -169,7 +176,7 @@ internal sealed class DevelopmentCertificates(string directory, TimeProvider tim
     private X509Certificate2 MakeAuthority(DateTimeOffset from, DateTimeOffset until)
     {
         var (authority, key) = CertificateIssuer.CreateAuthority(AuthorityName, from, until);
-        CertificateIssuer.Write(AuthorityKeyPath, key, isPrivate: true);
+        CertificateIssuer.Write(AuthorityKeyPath, key, isPrivate: !IsShared);
         CertificateIssuer.Write(AuthorityPath, authority.ExportCertificatePem());
         return authority;
     }
@@ -182,7 +189,7 @@ internal sealed class DevelopmentCertificates(string directory, TimeProvider tim
         names.AddIpAddress(IPAddress.IPv6Loopback);
         using var issued = CertificateIssuer.Issue(
             authority, "CN=RpcNet development", names, [CertificateIssuer.ServerAuthentication, CertificateIssuer.ClientAuthentication], from, until);
-        CertificateIssuer.Write(KeyPath, issued.Key, isPrivate: true);
+        CertificateIssuer.Write(KeyPath, issued.Key, isPrivate: !IsShared);
         CertificateIssuer.Write(CertificatePath, issued.Certificate.ExportCertificatePem());
     }
 }

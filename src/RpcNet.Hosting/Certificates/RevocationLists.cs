@@ -17,18 +17,17 @@ internal sealed class RevocationLists
     public DateTimeOffset NextUpdate { get; private set; } = DateTimeOffset.MaxValue;
 
     /// <summary>Reads one or several lists, in PEM or DER.</summary>
-    /// <param name="path">The file.</param>
+    /// <param name="file">The file.</param>
     /// <param name="setting">The setting and its value, for messages.</param>
     /// <param name="authorities">Those that may have signed the lists.</param>
     /// <param name="now">To judge the validity.</param>
     /// <exception cref="RpcNetStartupException">The file can't be used.</exception>
-    public static RevocationLists Load(string path, string setting, IReadOnlyCollection<X509Certificate2> authorities, DateTimeOffset now)
+    public static RevocationLists Load(CertificateFile file, string setting, IReadOnlyCollection<X509Certificate2> authorities, DateTimeOffset now)
     {
         var lists = new RevocationLists();
-        var bytes = CertificateFiles.Read(path, setting, File.ReadAllBytes);
         try
         {
-            foreach (var list in new CertificateFile(bytes).RevocationLists)
+            foreach (var list in file.RevocationLists)
             {
                 lists.Add(list, setting, authorities, now);
             }

@@ -284,14 +284,15 @@ internal sealed partial class RpcCertificates : IRpcCertificates, IAsyncDisposab
 
         static bool IsFileProblem(Exception e) => e is IOException or UnauthorizedAccessException;
 
-        RpcNetStartupException Unusable(Exception e) => new(
+        RpcNetStartupException Unusable(Exception e) => CertificateFiles.CreatePathError(
             $"{Key}:DevelopmentDirectory = '{configured}': development certificates cannot be made in {directory} "
             + $"({CertificateFiles.Sentence(e)}); make the directory writable or name another.",
+            configured ?? "",
             e);
 
         async Task<DevelopmentCertificates> MakeIn(string place)
         {
-            var made = new DevelopmentCertificates(place, _time, _logger);
+            var made = new DevelopmentCertificates(place, _time, _logger) { Configured = configured ?? "" };
             await made.EnsureAsync(cancellationToken).ConfigureAwait(false);
             return made;
         }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RpcNet.Hosting.Certificates;
 using RpcNet.Hosting.Tests.Support;
@@ -50,13 +51,26 @@ public sealed class DevelopmentCertificatesTests : IDisposable
     [Fact]
     public async Task Keys_AreReadableByTheirOwnerAlone()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no file modes.");
         var made = Make();
         await made.EnsureAsync(TestContext.Current.CancellationToken);
         var keys = System.IO.Directory.GetFiles(Directory, "*key.pem");
         Assert.Equal(2, keys.Length);
-        Assert.All(keys, static key => Assert.Equal(
-            UnixFileMode.UserRead | UnixFileMode.UserWrite, OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(key)));
+        Assert.All(keys, KeyFiles.AssertPrivate);
+    }
+
+    [Fact]
+    public async Task Keys_InAConfiguredFolder_AreSharedOnlyOnWindows()
+    {
+        var made = new DevelopmentCertificates(Directory, TimeProvider.System, NullLogger.Instance) { Configured = Directory };
+        await made.EnsureAsync(TestContext.Current.CancellationToken);
+        if (OperatingSystem.IsWindows())
+        {
+            Assert.Equal(KeyFiles.ListAccounts(made.CertificatePath), KeyFiles.ListAccounts(made.KeyPath));
+        }
+        else
+        {
+            KeyFiles.AssertPrivate(made.KeyPath);
+        }
     }
 
     [Fact]

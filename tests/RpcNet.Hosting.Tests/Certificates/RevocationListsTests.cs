@@ -30,7 +30,7 @@ public sealed class RevocationListsTests : IDisposable
             _folder.File("all.crl"),
             "# two lists\n" + Identities.RevocationList(_identities.Authority, 30, revoked) + Identities.RevocationList(rsa, 10, issuedByRsa));
 
-        var lists = RevocationLists.Load(_folder.File("all.crl"), "x", [_identities.Authority, rsa], Identities.Now);
+        var lists = Load(_folder.File("all.crl"), [_identities.Authority, rsa]);
 
         Assert.Contains("has been revoked", lists.Judge(new(revoked)));
         Assert.Contains("has been revoked", lists.Judge(new(issuedByRsa)));
@@ -44,7 +44,7 @@ public sealed class RevocationListsTests : IDisposable
         var revoked = _identities.Issue(null).Certificate;
         var pem = Identities.RevocationList(_identities.Authority, 30, revoked);
         File.WriteAllBytes(_folder.File("a.crl"), Convert.FromBase64String(pem[PemEncoding.Find(pem).Base64Data]));
-        Assert.NotNull(RevocationLists.Load(_folder.File("a.crl"), "x", [_identities.Authority], Identities.Now).Judge(new(revoked)));
+        Assert.NotNull(Load(_folder.File("a.crl"), [_identities.Authority]).Judge(new(revoked)));
     }
 
     [Fact]
@@ -60,6 +60,9 @@ public sealed class RevocationListsTests : IDisposable
         AssertRefused(Identities.RevocationList(others.Authority), "no authority that this process trusts has signed the list of 'CN=test, O=authority'");
     }
 
+    private static RevocationLists Load(string path, X509Certificate2[] authorities) => RevocationLists.Load(
+        CertificateFiles.Open(AppContext.BaseDirectory, path, "The setting"), "The setting", authorities, Identities.Now);
+
     private void AssertRefused(string? content, string message)
     {
         var path = _folder.File("a.crl");
@@ -68,7 +71,7 @@ public sealed class RevocationListsTests : IDisposable
             File.WriteAllText(path, content);
         }
 
-        var e = Assert.Throws<RpcNetStartupException>(() => RevocationLists.Load(path, "The setting", [_identities.Authority], Identities.Now));
+        var e = Assert.Throws<RpcNetStartupException>(() => Load(path, [_identities.Authority]));
         Assert.StartsWith("The setting: ", e.Message);
         Assert.Contains(message, e.Message);
     }

@@ -91,6 +91,26 @@ public sealed class MisplacedSecretsTests
     }
 
     [Theory]
+    [Tier(Tier.System)]
+    [InlineData("Xy3kQ9zLw2Rv/8mTn5Hb1JcF7dAe/0sGu4PiV6oKqWE=")]
+    [InlineData("Xy3kQ9zLw2Rv+8mTn5Hb1JcF7dAe00sGu4PiV6oKqWE=")]
+    public async Task RandomKey_InEachSettingAlone_IsNotInTheError(string secret)
+    {
+        List<string> leaks = [];
+        foreach (var key in Refused)
+        {
+            _log.Clear();
+            var output = await FailAsync(builder => builder.Configuration[key] = secret);
+            if (output.Contains("mTn5Hb1JcF7dAe", StringComparison.OrdinalIgnoreCase) || output.Contains("kQ9zLw2Rv", StringComparison.OrdinalIgnoreCase))
+            {
+                leaks.Add($"{key}: {output}");
+            }
+        }
+
+        Assert.True(leaks.Count == 0, string.Join('\n', leaks));
+    }
+
+    [Theory]
     [InlineData(32)]
     [InlineData(48)]
     [InlineData(64)]
