@@ -17,12 +17,14 @@ internal static class Program
     {
         try
         {
+            ConsoleEncoding.Choose();
             return await RunAsync(args, new ToolConsole()).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // The runtime would print a stack trace, and the message as it is. That can quote a server.
-            await Console.Error.WriteLineAsync($"rpcnet: {e.GetType().Name}: {InputSecrets.HideSuspected(RpcText.ToPrintable(e.Message))}").ConfigureAwait(false);
+            var message = InputSecrets.HideSuspected(RpcText.ToPrintable(args.Aggregate(e.Message, InputSecrets.HideValue)));
+            await Console.Error.WriteLineAsync($"rpcnet: {e.GetType().Name}: {message}").ConfigureAwait(false);
             return ExitCodes.Failed;
         }
     }
@@ -86,7 +88,7 @@ internal static class Program
 
         // The parser puts each value that it accepts on a line of its own.
         Error = new PrintableWriter(
-            console.Error, text => InputSecrets.HideSuspected(secrets.Hide(RunsCommand(parsed) ? text : text.Replace(@"\n\t", " ", StringComparison.Ordinal)))),
+            console.Error, text => secrets.HideInError(RunsCommand(parsed) ? text : text.Replace(@"\n\t", " ", StringComparison.Ordinal))),
         Input = console.Input,
         IsTerminal = console.IsTerminal,
         IsErrorTerminal = console.IsErrorTerminal,

@@ -13,7 +13,8 @@ internal static class ExtendedProgram
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
-        if (args.Contains(PlayOptions.Flag) || InputWatcher.IsWanted)
+        // The narration has symbols that Windows' code pages lack. A Windows service has no console.
+        if (Environment.UserInteractive || args.Contains(PlayOptions.Flag) || InputWatcher.IsWanted)
         {
             Console.OutputEncoding = new UTF8Encoding();
         }
