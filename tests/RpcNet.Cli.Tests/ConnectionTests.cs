@@ -69,7 +69,7 @@ public sealed class ConnectionTests : IDisposable
         foreach (var (message, arguments) in new (string, string[])[]
         {
             ("must be an address such as", ["nowhere"]),
-            ("/no/such doesn't exist", ["127.0.0.1:1", "--certs", "/no/such"]),
+            ($"{Path.GetFullPath("/no/such")} doesn't exist", ["127.0.0.1:1", "--certs", "/no/such"]),
             ("has neither tls.crt nor ca.crt", ["127.0.0.1:1", "--certs", _tool.Folder]),
             ("doesn't exist", ["127.0.0.1:1", "--ca", _tool.PathOf("no.crt")]),
         })

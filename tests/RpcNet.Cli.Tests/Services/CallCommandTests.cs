@@ -52,7 +52,7 @@ public sealed class CallCommandTests(OrdersServer server) : IClassFixture<Orders
     [InlineData("Find", """{"id":"1"}""", "id: expected a UUID such as \"0f8fad5b-d9cb-469f-a165-70867728950e\", got \"1\". An example: '{\"id\":")]
     [InlineData("Find", "", "id: missing")]
     [InlineData("Clear", "[1]", "has no parameters")]
-    [InlineData("Watch", "@/no/such/file", "/no/such/file")]
+    [InlineData("Watch", "@/no/such-file", "such-file")]
     [InlineData("Echo", "-", "reads a stream from the input, so its arguments can't come from there")]
     public async Task Mistakes_AreExplainedInOneLine(string method, string json, string message)
     {
