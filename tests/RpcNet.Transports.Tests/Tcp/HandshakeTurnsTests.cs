@@ -52,6 +52,7 @@ public sealed class HandshakeTurnsTests : IDisposable
     [Fact(Timeout = 60_000)]
     public async Task Client_ThatHasLeft_CostsNoKeyExchange()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test sees a reset with SelectError, which only Linux reports so.");
         await _client.SendAsync("hello"u8.ToArray(), Limit);
         _client.LingerState = new LingerOption(enable: true, seconds: 0);
         _client.Dispose();
