@@ -6,11 +6,14 @@ namespace RpcNet.Framing;
 /// </summary>
 internal static class SpareCalls
 {
+    /// <summary>A server before 0.6 doesn't say how much room it has, so it gets only a quarter more than one connection.</summary>
+    public const int Unstated = 256;
+
     /// <summary>The other half of MaxConcurrentCalls is for small calls and new clients.</summary>
     private const double UsableShare = 0.5;
 
-    /// <summary>Fewer calls aren't worth a connection.</summary>
-    private const int Fewest = 128;
+    /// <summary>Less isn't worth a connection. It's 128 calls at the default limit.</summary>
+    private const double SmallestGrowth = 0.125;
 
     /// <param name="callsPerConnection">The calls of a full connection.</param>
     /// <param name="shareOfCalls">The share of MaxConcurrentCalls that is in use; 0 at a client.</param>
@@ -21,7 +24,6 @@ internal static class SpareCalls
 
         // Each full connection may grow by the same factor as the whole process, and at most double.
         var growth = Math.Min((1 / load) - 1, 1);
-        var spare = (int)(growth * callsPerConnection);
-        return spare < Fewest ? 0 : spare;
+        return growth < SmallestGrowth ? 0 : (int)(growth * callsPerConnection);
     }
 }

@@ -6,7 +6,7 @@ namespace RpcNet.Client.Internal;
 
 /// <summary>
 /// Owns the calls of a connection that have a stream of their own, or wait for one: it opens, counts and recalls them. Any thread may use
-/// it. Its lock guards the set of open calls, and the decision whether a call has room.
+/// it. Its lock guards the open and the held calls, and the decision whether a call has room.
 /// </summary>
 internal sealed class StreamCalls(
     ITransportConnection transport, ConnectionStatus status, YieldingCalls yielding, DrainWatch drain,
@@ -15,6 +15,9 @@ internal sealed class StreamCalls(
     private readonly Lock _gate = new();
     private readonly HashSet<StreamAttempt> _open = [];
     private readonly Signal _allHaveAsked = new();
+
+    /// <summary>Streaming calls that wait until <see cref="Draining"/> leaves room, oldest first. They aren't counted yet.</summary>
+    private readonly LinkedList<(RpcMethod Method, TaskCompletionSource Admitted)> _held = [];
     private CancellationTokenSource _interrupted = new();
     private int _count;
     private int _streamingCount;
@@ -26,23 +29,32 @@ internal sealed class StreamCalls(
 
     public NegotiatedSettings Settings => settings;
 
+    /// <summary>The connections that this one has replaced. Set before the first call.</summary>
+    public DrainingConnections? Draining { get; set; }
+
     /// <summary>How many calls on streams the server runs at once.</summary>
     public int Limit => settings.Peer.MaxCallsPerConnection;
 
     /// <summary>Includes the calls that wait for a stream, and those that are closing theirs.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>The part of <see cref="Count"/> that isn't unary.</summary>
+    public int StreamingCount => Volatile.Read(ref _streamingCount);
+
     /// <summary>Whether a new call gets a stream without any streaming call having to end.</summary>
     public bool HasRoom => Count < Limit || !IsHeldByStreamingCalls;
 
     /// <summary>Whether calls wait for a stream, and may do so for as long as the streaming calls last.</summary>
-    public bool HasBlockedCalls => Count > Limit && IsHeldByStreamingCalls;
+    public bool HasBlockedCalls => _held.Count > 0 || (Count > Limit && IsHeldByStreamingCalls);
 
     /// <summary>Cancelled when the calls that wait for a stream should look for another connection.</summary>
     public CancellationToken Interrupted => Volatile.Read(ref _interrupted).Token;
 
     // A streaming call may never end. Unary calls do, so while they have most of the streams, the line keeps moving.
-    private bool IsHeldByStreamingCalls => 2 * Volatile.Read(ref _streamingCount) >= Limit;
+    private bool IsHeldByStreamingCalls => 2 * StreamingCount >= Limit;
+
+    private bool DrainingLeavesRoom =>
+        Draining is null || Draining.IsEmpty || Draining.LeaveRoom(StreamingCount, settings.Peer);
 
     public void Interrupt() => _ = Interlocked.Exchange(ref _interrupted, new CancellationTokenSource()).CancelAsync();
 
@@ -86,7 +98,7 @@ internal sealed class StreamCalls(
     {
         lock (_gate)
         {
-            if (!HasRoom)
+            if (!HasRoom || MustHold(method))
             {
                 return false;
             }
@@ -122,10 +134,10 @@ internal sealed class StreamCalls(
     public async Task<StreamAttempt> WaitInLineAsync(
         RpcMethod method, CallSetup setup, CancellationToken leaveLine, CancellationToken cancellationToken)
     {
+        await CountWhenAdmittedAsync(method, setup, leaveLine, cancellationToken).ConfigureAwait(false);
         Task? allHaveAsked = null;
         lock (_gate)
         {
-            AddToCounts(method, 1);
             if (_entering > 0)
             {
                 allHaveAsked = _allHaveAsked.Next;
@@ -139,6 +151,23 @@ internal sealed class StreamCalls(
         }
 
         return await OpenStreamAsync(method, setup, leaveLine, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Counts and wakes the held calls that have room now. Returns whether there were any.</summary>
+    public bool AdmitHeldCalls()
+    {
+        lock (_gate)
+        {
+            var before = _held.Count;
+            while (_held.First is { } first && DrainingLeavesRoom)
+            {
+                _held.RemoveFirst();
+                AddToCounts(first.Value.Method, 1);
+                first.Value.Admitted.SetResult();
+            }
+
+            return _held.Count < before;
+        }
     }
 
     /// <summary>The call can't be recalled any more. It still counts until <see cref="Leave"/>.</summary>
@@ -155,6 +184,7 @@ internal sealed class StreamCalls(
     {
         AddToCounts(method, -1);
         drain.OnCallEnded();
+        Draining?.OnStreamEnded();
     }
 
     /// <summary>Ends the calls that a filter chooses, with Unavailable.</summary>
@@ -170,6 +200,55 @@ internal sealed class StreamCalls(
         {
             call.Recall(message);
         }
+    }
+
+    /// <summary>Returns whether a new call must join the held calls. Called under the lock.</summary>
+    private bool MustHold(RpcMethod method)
+    {
+        if (_held.Count == 0 && DrainingLeavesRoom)
+        {
+            return false;
+        }
+
+        // Unary calls end by themselves, and RpcNet's own calls must not wait for the application's.
+        return method.Kind != RpcMethodKind.Unary && !BuiltInServices.Contains(method);
+    }
+
+    /// <summary>Counts a call, as soon as the draining connections leave room for it. A call that fails here isn't counted.</summary>
+    private async ValueTask CountWhenAdmittedAsync(
+        RpcMethod method, CallSetup setup, CancellationToken leaveLine, CancellationToken cancellationToken)
+    {
+        var interrupted = Interrupted;
+        LinkedListNode<(RpcMethod Method, TaskCompletionSource Admitted)> place;
+        lock (_gate)
+        {
+            // Nothing would interrupt the wait on a connection that takes no calls. There, opening the stream fails.
+            if (!MustHold(method) || !status.IsReady)
+            {
+                AddToCounts(method, 1);
+                return;
+            }
+
+            place = _held.AddLast((method, new(TaskCreationOptions.RunContinuationsAsynchronously)));
+        }
+
+        using var lifetime = new DeadlineScope(method, setup.Deadline, cancellationToken);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime.Token, interrupted, leaveLine);
+        using var warning = setup.Owner.WatchWait(nameof(RpcLimits.CallsPerConnection));
+        var admitted = place.Value.Admitted.Task;
+        await admitted.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (admitted.IsCompleted)
+            {
+                return;
+            }
+
+            _held.Remove(place);
+        }
+
+        lifetime.ThrowIfEnded(mayHaveExecuted: false);
+        throw status.CreateLostFault(error: null, mayHaveExecuted: false);
     }
 
     private void EndEntry()

@@ -1,3 +1,5 @@
+using RpcNet.Framing;
+
 namespace RpcNet.Client.Internal;
 
 /// <summary>
@@ -6,9 +8,6 @@ namespace RpcNet.Client.Internal;
 /// <remarks>All members may be called concurrently.</remarks>
 internal sealed class AdditionalConnection
 {
-    /// <summary>A server before 0.6 doesn't say how much room it has, so it gets only a quarter more than one connection.</summary>
-    public const int UnstatedSpareCalls = 256;
-
     private readonly int _ownSpareCalls;
     private readonly TimeSpan _idleTime;
     private readonly ITimer _idleTimer;
@@ -57,7 +56,7 @@ internal sealed class AdditionalConnection
         await Subchannel.CloseAsync(reason).ConfigureAwait(false);
     }
 
-    private int CountRoom(ClientConnection ready) => Math.Min(_ownSpareCalls, ready.Peer.SpareCalls ?? UnstatedSpareCalls);
+    private int CountRoom(ClientConnection ready) => Math.Min(_ownSpareCalls, ready.Peer.SpareCalls ?? SpareCalls.Unstated);
 
     private void EndUse()
     {

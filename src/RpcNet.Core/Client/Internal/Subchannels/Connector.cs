@@ -22,7 +22,7 @@ internal sealed partial class Connector(
 
     private readonly Lock _gate = new();
     private readonly BackgroundTasks _background = new();
-    private readonly HashSet<ClientConnection> _draining = [];
+    private readonly DrainingConnections _draining = new(options.Memory);
     private readonly CancellationTokenSource _disposing = new();
     private volatile ClientConnection? _ready;
     private Task<ClientConnection>? _connecting;
@@ -150,7 +150,7 @@ internal sealed partial class Connector(
         ClientConnection?[] connections;
         lock (_gate)
         {
-            connections = [_ready, .. _draining];
+            connections = [_ready, .. _draining.All];
         }
 
         foreach (var connection in connections)
@@ -307,6 +307,7 @@ internal sealed partial class Connector(
             lock (_gate)
             {
                 _draining.Remove(connection);
+                _draining.SetCurrent(connection);
                 _ready = connection;
                 _readySince = time.GetTimestamp();
                 _connecting = null;
@@ -435,6 +436,7 @@ internal sealed partial class Connector(
             if (isReplaced)
             {
                 _draining.Add(current);
+                _draining.SetCurrent(better);
                 _ready = better;
                 _readySince = time.GetTimestamp();
             }

@@ -169,6 +169,12 @@ internal sealed partial class StreamOverflow(
 
     private Task StartSearch(StreamCalls full, RpcMethod method, in CallSetup setup)
     {
+        // Memory can become free without the end of a stream. The admitted calls take theirs before it's measured again.
+        if (full.AdmitHeldCalls())
+        {
+            return Task.WhenAny(Task.Delay(Pause, time, _closing.Token));
+        }
+
         var ownSpareCalls = SpareCalls.Count(DefaultLimit, shareOfCalls: 0, options.Memory.ShareOfHeapInUse);
         if (FindObstacle(full, ownSpareCalls, method, setup) is { } obstacle)
         {
@@ -220,7 +226,7 @@ internal sealed partial class StreamOverflow(
 
         if (_additional.Exists(static a => a is { Ready: { Peer.SpareCalls: null }, Available: null }))
         {
-            return $"a server older than 0.6 gets only {AdditionalConnection.UnstatedSpareCalls} further calls. "
+            return $"a server older than 0.6 gets only {SpareCalls.Unstated} further calls. "
                 + "Update it, or raise the client's Connections";
         }
 
