@@ -30,6 +30,14 @@ public sealed class FetchNgtcp2Tests : IDisposable
         echo "deb $2 copy:$PWD ./" >../debian.list
         """;
 
+    // Stands in for "dotnet run", which would compile the program for each call.
+    private const string RunBuiltProgram = """
+        #!/bin/sh
+        while [ "$1" != -- ]; do shift; done
+        shift
+        exec dotnet "$PROGRAM" "$@"
+        """;
+
     private const string Pinned = "50.0.0-1";
     private const string FromMirror = "RPCNET_DEBIAN_SOURCES=$PWD/debian.list";
     private const string FromFolder = "RPCNET_NGTCP2_DEBS=$PWD/mirror";
@@ -47,6 +55,7 @@ public sealed class FetchNgtcp2Tests : IDisposable
             File.Copy(Path.Combine(Repository.Root, "eng", script), Path.Combine(_root, script));
         }
 
+        WriteScript("run-built", RunBuiltProgram);
         File.WriteAllLines(Path.Combine(_root, "ngtcp2-manifest.txt"),
         [
             Pinned,
@@ -141,9 +150,12 @@ public sealed class FetchNgtcp2Tests : IDisposable
     public async Task Fetch_WhenTheNewestBuildNeedsANewerSystem_TakesAnEarlierOne()
     {
         await MakeMirrorAsync("98.0.0-1 99.0.0-1", Trusted);
-        const string Loader = """ldd() { ! grep -q 99.0 "$@" || echo "version GLIBC_9.9 not found"; }; export -f ldd;""";
+        WriteScript("ldd", """
+            #!/bin/sh
+            ! grep -q 99.0 "$@" || echo "version GLIBC_9.9 not found"
+            """);
 
-        Assert.Equal((0, ""), await FetchAsync($"{Loader} {FromMirror}"));
+        Assert.Equal((0, ""), await FetchAsync($"PATH=$PWD:$PATH {FromMirror}"));
 
         Assert.Equal("98.0.0-1", Version);
     }
@@ -151,9 +163,8 @@ public sealed class FetchNgtcp2Tests : IDisposable
     [Fact]
     public async Task Fetch_FromAFolder_NeedsNeitherAptNorDpkg()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/ar") && File.Exists("/usr/bin/xz"), "The test needs ar and xz.");
         await MakeMirrorAsync(Pinned, Trusted);
-        await RunAsync("mkdir bin && ln -s /usr/bin/* bin && rm bin/apt* bin/dpkg*");
+        await RunAsync("mkdir bin && ln -s /usr/bin/* bin && ln -sf $(command -v dotnet) bin && rm -f bin/{apt*,dpkg*,ar,xz}");
 
         Assert.Equal((0, ""), await FetchAsync($"PATH=$PWD/bin {FromFolder}", "--release"));
     }
@@ -185,6 +196,26 @@ public sealed class FetchNgtcp2Tests : IDisposable
         Assert.Contains(reason, output);
     }
 
+    [Fact]
+    public async Task Script_InTheRepository_CompilesAndRunsTheProgram()
+    {
+        await MakeMirrorAsync("99.0.0-1", Trusted);
+        var script = Path.Combine(Repository.Root, "eng", "fetch-ngtcp2.sh");
+
+        Assert.Equal((0, ""), await RunAsync($"DOTNET_HOST_PATH= UseSharedCompilation=true {FromMirror} \"$1\" 'a, b'", script));
+
+        Assert.Equal("99.0.0-1", File.ReadLines(Path.Combine(_root, "a, b", "files", "manifest.txt")).First());
+    }
+
+    private void WriteScript(string name, string text)
+    {
+        File.WriteAllText(Path.Combine(_root, name), text);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(Path.Combine(_root, name), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+    }
+
     private async Task MakeMirrorAsync(string versions, string options, string rebuild = "") =>
         Assert.Equal((0, ""), await RunAsync(MakeMirror, versions, options, rebuild));
 
@@ -196,7 +227,14 @@ public sealed class FetchNgtcp2Tests : IDisposable
         var (code, output) = await Shell.TryAsync(new ProcessStartInfo("bash", ["-c", $"exec 2>&1\n{script}", "bash", .. arguments])
         {
             WorkingDirectory = _root,
-            Environment = { ["RPCNET_NGTCP2_DEBS"] = null, ["RPCNET_DEBIAN_SOURCES"] = null },
+            Environment =
+            {
+                ["Ngtcp2Source"] = null,
+                ["RPCNET_NGTCP2_DEBS"] = null,
+                ["RPCNET_DEBIAN_SOURCES"] = null,
+                ["DOTNET_HOST_PATH"] = Path.Combine(_root, "run-built"),
+                ["PROGRAM"] = Ngtcp2.FakeClone.BuiltProgram,
+            },
         });
         return (code, output);
     }

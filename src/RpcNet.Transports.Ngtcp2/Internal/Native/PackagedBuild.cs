@@ -5,7 +5,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Native;
 /// <summary>The build of libngtcp2 in RpcNet.Transports.Ngtcp2.Native, known without loading it.</summary>
 internal static class PackagedBuild
 {
-    // Written by eng/fetch-ngtcp2.sh: the version of Debian's package, then the output of sha256sum.
+    // Written by eng/FetchNgtcp2: the version of Debian's package, then the output of sha256sum.
     private static readonly string? s_manifest = ReadManifest();
 
     /// <summary>The version of Debian's package, such as "1.11.0-1+deb13u1"; null if RpcNet was built without it.</summary>
