@@ -55,9 +55,7 @@ public sealed class LibraryLoadingTests : IDisposable
         CopyLibraries(_root.FullName);
         CopyLibraries(_root.CreateSubdirectory(s_assets).FullName);
 
-        Assert.Matches(
-            "^unsupported: .*RpcNet.Transports.Ngtcp2.Native.*apt-get install libngtcp2-crypto-gnutls8",
-            Assert.Single(await RunAsync("connect")));
+        Assert.Matches("^unsupported: .*RpcNet.Transports.Ngtcp2.Native", Assert.Single(await RunAsync("connect")));
     }
 
     [Fact]
@@ -65,7 +63,7 @@ public sealed class LibraryLoadingTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_system, GnuTls.Library), "");
 
-        Assert.Matches("^unsupported: .*apt-get install libgnutls30", Assert.Single(await RunAsync("connect")));
+        Assert.Matches("^unsupported: GnuTLS .*(install|package) (libgnutls30|gnutls)", Assert.Single(await RunAsync("connect")));
     }
 
     [Fact]

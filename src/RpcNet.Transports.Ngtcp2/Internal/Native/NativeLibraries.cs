@@ -48,19 +48,19 @@ internal static unsafe class NativeLibraries
                 : Missing("RpcNet's copy of libngtcp2 needs glibc. On Alpine, use System.Net.Quic: apk add libmsquic.");
         }
 
-        if (!HasGnuTls())
+        if (!NativeLibrary.TryLoad(GnuTls.Library, out var gnuTls))
         {
-            return Missing(
-                $"GnuTLS 3.7.2 or later ({GnuTls.Library}) can't be loaded. On Debian and Ubuntu: apt-get install libgnutls30; "
-                + "on Fedora and RHEL: dnf install gnutls.");
+            return Missing(LinuxSystem.Detect().ExplainMissingGnuTls());
+        }
+
+        if (!IsRecentGnuTls(gnuTls))
+        {
+            return Missing("The system's GnuTLS is older than 3.7.2. Use a newer system, or System.Net.Quic.");
         }
 
         return Choose() is { } library
             ? new(null, library)
-            : Missing(
-                $"Neither the application (package RpcNet.Transports.Ngtcp2.Native) nor the system has a {NgApi.Library} of "
-                + "version 1.11 or later that can be loaded with its GnuTLS helper. On Debian 13, Ubuntu 25.04 and later: "
-                + "apt-get install libngtcp2-crypto-gnutls8; on Fedora: dnf install ngtcp2-crypto-gnutls.");
+            : Missing(LinuxSystem.Detect().ExplainMissingNgtcp2(wasPackaged: PackagedBuild.PackageVersion is not null));
     }
 
     private static LoadedLibrary? Choose()
@@ -75,13 +75,8 @@ internal static unsafe class NativeLibraries
         return LoadedLibrary.LoadFromApplication() ?? LoadedLibrary.LoadFromSystem();
     }
 
-    private static bool HasGnuTls()
+    private static bool IsRecentGnuTls(nint handle)
     {
-        if (!NativeLibrary.TryLoad(GnuTls.Library, out var handle))
-        {
-            return false;
-        }
-
         var checkVersion = (delegate* unmanaged<byte*, nint>)NativeLibrary.GetExport(handle, "gnutls_check_version");
         fixed (byte* minimum = "3.7.2\0"u8)
         {
