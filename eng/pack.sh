@@ -10,7 +10,8 @@ usage: eng/pack.sh [OUTPUT]
 Clones HEAD into a temporary folder and packs from there into OUTPUT (artifacts/packages): uncommitted files stay out, and
 paths are the same on every machine. REPOSITORY_URL is what packages and SourceLink name as the source.
 
-It fails unless eng/fetch-ngtcp2.sh gets the libngtcp2 that eng/ngtcp2-manifest.txt names. It needs jq too.
+It fails unless it gets the libngtcp2 that eng/ngtcp2-manifest.txt names. The variable Ngtcp2Source can name a Debian mirror
+or an earlier RpcNet package that has it. The script needs jq too.
 
 Each package has a list of all packages that it needs beside it, for scanners: NAME.cdx.json (CycloneDX).
 EOF
@@ -41,6 +42,12 @@ clone=$(mktemp -d)
 trap 'rm -rf "$clone"' EXIT
 git clone --quiet --no-hardlinks . "$clone"
 git -C "$clone" remote set-url origin "$url"
+# The earlier package may be among those that are removed next.
+if [[ -f ${Ngtcp2Source:-} ]]; then
+  mkdir "$clone/artifacts"
+  cp "$Ngtcp2Source" "$clone/artifacts/"
+  export Ngtcp2Source=$clone/artifacts/${Ngtcp2Source##*/}
+fi
 rm -f "$output"/*.nupkg "$output"/*.snupkg "$output"/*.cdx.json
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # MSBuild splits a property at each comma.

@@ -16,6 +16,8 @@ concurrency:
 env:
   DOTNET_CLI_TELEMETRY_OPTOUT: 1
   DOTNET_NOLOGO: 1
+  # A Debian mirror's or an RpcNet package's address. Without it, the runners build without libngtcp2.
+  Ngtcp2Source: ${{ vars.NGTCP2_SOURCE }}
 
 jobs:
   # Only what a user has: the SDK and the system's own shell.

@@ -8,6 +8,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # A Debian mirror's or an RpcNet package's address. Without it, the runners build without libngtcp2.
+  Ngtcp2Source: ${{ vars.NGTCP2_SOURCE }}
+
 jobs:
   projects:
     runs-on: ubuntu-latest
