@@ -22,10 +22,10 @@ internal static class DebianMirror
     private static async Task<DebianPackage> DownloadAsync(Uri mirror, Library library, Manifest pinned)
     {
         string? otherBuild = null;
+        var pool = $"{mirror.GetLeftPart(UriPartial.Path).TrimEnd('/')}/{Pool}";
         foreach (var suffix in RebuildSuffixes)
         {
             var name = library.GetDebName(pinned.Version + suffix);
-            var pool = $"{mirror.GetLeftPart(UriPartial.Path).TrimEnd('/')}/{Pool}";
             if (await Downloader.GetAsync(new Uri($"{pool}/{Uri.EscapeDataString(name)}{mirror.Query}")) is not { } deb)
             {
                 continue;

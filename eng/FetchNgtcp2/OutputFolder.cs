@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace FetchNgtcp2;
 
-/// <summary>A folder such as artifacts/ngtcp2, locked against other builds. Its subfolder "files" is whole or absent.</summary>
+/// <summary>The folder artifacts/ngtcp2, locked against other builds. Its subfolder "files" is whole or absent.</summary>
 internal sealed class OutputFolder(string root, Manifest pinned, FileStream lockFile) : IDisposable
 {
     // Debian's suite that has the pinned build. eng/pack.sh gives it to scanners.
@@ -25,7 +25,8 @@ internal sealed class OutputFolder(string root, Manifest pinned, FileStream lock
     {
         var path = Path.Combine(Directory.CreateDirectory(root).FullName, "lock");
         FileStream? lockFile = null;
-        await RetryAsync(() => lockFile = File.Open(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None), LockTimeout);
+        await RetryAsync(
+            () => lockFile = File.Open(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None), LockTimeout);
         return new OutputFolder(root, pinned, lockFile!);
     }
 

@@ -34,7 +34,7 @@ internal sealed class FakeClone : IDisposable
 
     public string Files => Path.Combine(Root, "artifacts", "ngtcp2", "files");
 
-    /// <summary>The variables of the processes that the clone starts. No test uses the machine's own mirror or proxy.</summary>
+    /// <summary>The processes' variables. No test uses the machine's own mirror or proxy.</summary>
     public Dictionary<string, string?> Variables { get; } = new()
     {
         ["Ngtcp2Source"] = null,

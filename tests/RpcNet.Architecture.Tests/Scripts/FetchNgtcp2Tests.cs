@@ -202,7 +202,7 @@ public sealed class FetchNgtcp2Tests : IDisposable
         await MakeMirrorAsync("99.0.0-1", Trusted);
         var script = Path.Combine(Repository.Root, "eng", "fetch-ngtcp2.sh");
 
-        Assert.Equal((0, ""), await RunAsync($"DOTNET_HOST_PATH= UseSharedCompilation=true {FromMirror} \"$1\" 'a, b'", script));
+        Assert.Equal((0, ""), await RunAsync($"DOTNET_HOST_PATH= {FromMirror} \"$1\" 'a, b'", script));
 
         Assert.Equal("99.0.0-1", File.ReadLines(Path.Combine(_root, "a, b", "files", "manifest.txt")).First());
     }
