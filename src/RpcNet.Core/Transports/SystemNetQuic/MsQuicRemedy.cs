@@ -21,5 +21,6 @@ internal static class MsQuicRemedy
             ? "System.Net.Quic needs libmsquic, which can't be loaded: brew install libmsquic, "
                 + "then start the program with DYLD_FALLBACK_LIBRARY_PATH=\"$(brew --prefix)/lib\""
         : "System.Net.Quic needs libmsquic, which can't be loaded: add Microsoft's package feed for this distribution, "
-            + "then apt-get install libmsquic (Debian, Ubuntu) or dnf install libmsquic (Fedora, RHEL)";
+            + "then apt-get install libmsquic (Debian, Ubuntu) or dnf install libmsquic (Fedora, RHEL). "
+            + "Alpine needs no feed: apk add libmsquic";
 }
