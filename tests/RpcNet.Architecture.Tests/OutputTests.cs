@@ -12,7 +12,7 @@ public sealed class OutputTests
 
     [Fact]
     public void Commands_WriteToThePrintableWriter() => Assert.Equal(
-        ["BenchCommand.cs", "CompletionCommand.cs", "DashboardCommand.cs", "ExactOutput.cs", "Program.cs"],
+        ["BenchCommand.cs", "CompletionCommand.cs", "ConsoleEncoding.cs", "DashboardCommand.cs", "ExactOutput.cs", "Program.cs"],
         FindFiles(@"\bConsole\.(Write|Out\b|Error\b|OpenStandard(Output|Error))|\.Verbatim\(").Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> FindFiles(string pattern) =>
