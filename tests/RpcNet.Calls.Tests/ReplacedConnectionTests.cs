@@ -4,6 +4,8 @@ using Microsoft.Extensions.Time.Testing;
 using RpcNet.Calls.Tests.Slots;
 using RpcNet.Calls.Tests.Support;
 using RpcNet.Client;
+using RpcNet.Client.Internal;
+using RpcNet.Framing;
 using RpcNet.Memory;
 using RpcNet.Server;
 using RpcNet.Testing;
@@ -94,6 +96,33 @@ public sealed class ReplacedConnectionTests : IAsyncDisposable
 
         await AwaitWarningAsync();
         await AssertStartedAsync(SmallLimit);
+    }
+
+    [Fact]
+    public async Task Backlog_ThatWaitsThroughManyAges_LosesNoCall()
+    {
+        const int Waiting = 200;
+        await HoldNewStreamsAsync();
+        var calls = BeginAsync(Waiting);
+
+        for (var ages = 0; ages < 10; ages++)
+        {
+            await AssertStartedAsync(SmallLimit);
+            await AgeAsync();
+        }
+
+        _ends.Release(SmallLimit + Waiting);
+        await Eventually.Soon(calls);
+    }
+
+    [Fact]
+    public void Call_ThatWakesAfterItsDrainedConnectionHasClosed_GetsTheServersReason()
+    {
+        var status = new ConnectionStatus(new IPEndPoint(IPAddress.Loopback, 1), new Silence(_clientTime, static () => { }), default);
+        status.GoAway(Faults.MaxAge);
+        status.TryFail(new RpcFaultException(RpcStatusCode.Unavailable, "The channel was disposed."));
+
+        Assert.EndsWith(Faults.MaxAge, status.CreateLostFault(error: null, mayHaveExecuted: false).Message);
     }
 
     [Fact]

@@ -54,11 +54,14 @@ internal sealed class ConnectionStatus(EndPoint server, Silence silence, Cancell
         {
             Error: TransportError.ConnectionIdle or TransportError.ConnectionAborted or TransportError.ProtocolViolation
         };
-        return Faults.Unavailable(
-            Failure?.Message
-                ?? (error is null && _goAway is { } reason ? $"The server at {server} isn't accepting calls: {reason}" : DescribeLoss(error)),
-            mayHaveExecuted,
-            error);
+
+        // GOAWAY has turned this call away, even if the drained connection was closed before the call woke up.
+        if (error is null && _goAway is { } reason)
+        {
+            return Faults.Unavailable($"The server at {server} isn't accepting calls: {reason}", mayHaveExecuted);
+        }
+
+        return Faults.Unavailable(Failure?.Message ?? DescribeLoss(error), mayHaveExecuted, error);
     }
 
     public string DescribeLoss(Exception? error) => error switch
