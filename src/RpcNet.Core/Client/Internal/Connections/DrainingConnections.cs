@@ -39,6 +39,9 @@ internal sealed class DrainingConnections(MemoryBudget memory)
         _current = connection.Streams;
     }
 
+    /// <summary>Call it before all connections close. The end of a draining one must not start calls then.</summary>
+    public void StopAdmitting() => _current = null;
+
     /// <summary>Follows the end of a stream, on the current connection or on a draining one.</summary>
     public void OnStreamEnded()
     {

@@ -196,6 +196,7 @@ internal sealed partial class Connector(
         lock (_gate)
         {
             connecting = _connecting;
+            _draining.StopAdmitting();
         }
 
         await _disposing.CancelAsync().ConfigureAwait(false);
