@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json;
+using RpcNet.Cli.Commands;
 using RpcNet.Server;
 
 namespace RpcNet.Cli.Tests;
@@ -33,7 +35,22 @@ public sealed class RedirectionTests
         var result = await Shell.TryAsync(start, TimeSpan.FromMinutes(1), $"\"{bytes}\"", TestContext.Current.CancellationToken);
 
         Assert.Equal(status == RpcStatusCode.Ok, result.ExitCode == 0);
-        Assert.Equal(status == RpcStatusCode.Ok ? $"\"{bytes}\"" : "", result.StandardOutput.TrimEnd('\r', '\n'));
-        Assert.Contains(bytes, result.Output, StringComparison.Ordinal);
+        if (status == RpcStatusCode.Ok)
+        {
+            Assert.Equal(Text, JsonElement.Parse(Encoding.Latin1.GetBytes(result.StandardOutput)).GetString());
+        }
+        else
+        {
+            Assert.Contains(bytes, result.StandardError, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Json_ForPowerShell_IsAsciiWithTheSameValues()
+    {
+        var json = ExactOutput.ToAscii($$"""{"ü":"{{Text}} \\é 😀"}""");
+
+        Assert.True(Ascii.IsValid(json), json);
+        Assert.Equal($@"{Text} \é 😀", JsonElement.Parse(json).GetProperty("ü").GetString());
     }
 }

@@ -5,13 +5,21 @@ namespace RpcNet.Cli.Commands;
 /// <summary>Keeps the console's code page from changing characters. Windows' default has only 256 of them.</summary>
 internal static class ConsoleEncoding
 {
+    /// <summary>
+    /// Whether JSON must be ASCII. PowerShell decodes a program's output with the console's code page, so it would
+    /// misread UTF-8. JSON's escapes mean the same in both.
+    /// </summary>
+    public static bool NeedsAsciiJson { get; private set; }
+
     /// <summary>Call it before the console is used. Redirected input is left to <see cref="PipedInput"/>.</summary>
     public static void Choose()
     {
-        // With UTF-16, .NET passes characters to the console as they are. UTF-8 would change the code page of the
-        // user's shell too.
         if (OperatingSystem.IsWindows())
         {
+            NeedsAsciiJson = Console.IsOutputRedirected && Console.OutputEncoding.CodePage != Encoding.UTF8.CodePage;
+
+            // With UTF-16, .NET passes characters to the console as they are. UTF-8 would change the code page of the
+            // user's shell too.
             Console.InputEncoding = Encoding.Unicode;
             Console.OutputEncoding = Encoding.Unicode;
         }
