@@ -47,7 +47,7 @@ internal static partial class HostingLog
         2076,
         LogLevel.Warning,
         "These settings have no effect on this machine, because its engine, {Engine}, doesn't have them: {Settings}")]
-    public static partial void EngineLacksSettings(ILogger logger, RpcTransportEngine engine, string settings);
+    public static partial void EngineLacksSettings(ILogger logger, string engine, string settings);
 
     [LoggerMessage(2009, LogLevel.Warning, "This process has no services, so nobody can call it. Add them to AddRpcNet() with AddService")]
     public static partial void NoServices(ILogger logger);

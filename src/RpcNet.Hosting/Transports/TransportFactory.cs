@@ -84,7 +84,7 @@ internal sealed class TransportFactory(ILoggerFactory loggers, TimeProvider time
         if (unusable.Count > 0 && !Interlocked.Exchange(ref _hasWarnedOfSettings, true))
         {
             var logger = SafeLogger.Create(loggers, HostingLog.Category);
-            HostingLog.EngineLacksSettings(logger, preferred.Engine, string.Join(", ", unusable));
+            HostingLog.EngineLacksSettings(logger, preferred.Engine.ToString(), string.Join(", ", unusable));
         }
 
         if (preferred.Engine == RpcTransportEngine.Tcp)
