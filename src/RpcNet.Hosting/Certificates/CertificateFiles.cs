@@ -48,6 +48,9 @@ internal static class CertificateFiles
     {
         // GetFullPath would throw; this way, reading reports a missing file.
         path = path.Replace('\0', '\uFFFD');
+
+        // A host's content root may be relative, or lack its drive on Windows.
+        root = Path.GetFullPath(string.IsNullOrEmpty(root) ? "." : root);
         var literal = Path.GetFullPath(path, root);
         var meant = path.Replace('\\', Path.DirectorySeparatorChar);
         meant = Path.GetFullPath(meant is ['~', '/' or '\\', ..] ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + meant[1..] : meant, root);
