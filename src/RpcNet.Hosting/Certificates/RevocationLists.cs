@@ -22,7 +22,8 @@ internal sealed class RevocationLists
     /// <param name="authorities">Those that may have signed the lists.</param>
     /// <param name="now">To judge the validity.</param>
     /// <exception cref="RpcNetStartupException">The file can't be used.</exception>
-    public static RevocationLists Load(CertificateFile file, string setting, IReadOnlyCollection<X509Certificate2> authorities, DateTimeOffset now)
+    public static RevocationLists Load(
+        CertificateFile file, string setting, IReadOnlyCollection<X509Certificate2> authorities, DateTimeOffset now)
     {
         var lists = new RevocationLists();
         try
