@@ -8,7 +8,7 @@ usage() {
 usage: eng/build-release.sh 0.1|0.2|0.3|0.4|0.5 PROJECT [CONFIGURATION]
 
 Unpacks the release into artifacts/releases, builds tests/assets/PROJECT there unless it's up to date, and prints the release's folder.
-The PROJECT RpcNet.LoadTest is the release's own benchmark, without other systems. The script then prints the folder for 'compare --beside'.
+The PROJECT RpcNet.LoadTest is the benchmark, without other systems. The script then prints the folder for 'compare --beside'.
 EOF
 }
 
@@ -53,16 +53,26 @@ build() {
     >"$stamp.log" 2>&1 9>&- || { tail -n 30 "$stamp.log" >&2; exit 1; }
 }
 
+sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
+
 if [[ $2 == RpcNet.LoadTest ]]; then
-  # These releases block a thread of the pool while they measure. The working tree doesn't, and would have an unfair lead.
-  sed -i.bak 's/Task.Run(commands.Join)/Task.Factory.StartNew(commands.Join, TaskCreationOptions.LongRunning)/' \
-    "$folder/benchmarks/$2"/Children/{Client,Server}Process.cs
-  build "$folder/benchmarks/$2" -p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false
+  options=(-p:Grpc=false -p:SignalR=false -p:StreamJsonRpc=false -p:Orleans=false)
+  if [[ $version == 0.5 ]]; then
+    options+=(-p:UsePrecompiled=true "-p:CustomAfterMicrosoftCommonTargets=$folder/eng/precompile/Precompile.targets")
+
+    # The working tree's benchmark builds with this release, and has more scenarios than the release's own.
+    sources "$folder/benchmarks/$2" | while read -r file; do rm "$file"; done
+    sources "benchmarks/$2" | tar -cf - -T - | tar -xf - -C "$folder"
+  else
+    # These releases block a thread of the pool while they measure. The working tree doesn't, and would have an unfair lead.
+    sed -i.bak 's/Task.Run(commands.Join)/Task.Factory.StartNew(commands.Join, TaskCreationOptions.LongRunning)/' \
+      "$folder/benchmarks/$2"/Children/{Client,Server}Process.cs
+  fi
+  build "$folder/benchmarks/$2" "${options[@]}"
   echo "$folder/benchmarks/$2/bin/$configuration/net10.0"
   exit 0
 fi
 
-sources() { find "$1" \( -name bin -o -name obj \) -prune -o -type f -print | sort; }
 hash=$({ sources "$project"; echo eng/build-release.sh; } | git hash-object --stdin-paths | git hash-object --stdin)
 if [[ ! -f $stamp || $(<"$stamp") != "$hash" ]]; then
   rm -rf "$stamp" "${folder:?}/$project"

@@ -3,6 +3,7 @@ using RpcNet.LoadTest.Bottlenecks;
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Coordination;
 using RpcNet.LoadTest.Outages;
+using RpcNet.LoadTest.Patterns;
 using RpcNet.LoadTest.Slots;
 using RpcNet.LoadTest.Systems;
 
@@ -16,6 +17,7 @@ const string Help = """
                                    rpcnet-keys: orders with [Key] on their members; rpcnet-bbr: ngtcp2 with BBR
       --scenarios NAMES            default: loopback; --help-scenarios lists them; groups: everyday, machine, payloads, streams, loopback, all,
                                    and paths: rpcnet and grpc over paths with delay and loss, in windows of 10 s or more
+                                   and patterns: rpcnet and grpc as ordinary applications, with default settings and mutual TLS
       --concurrency NUMBERS        calls in flight of the scenario unary (default 1,64,512)
       --seconds S                  measured time of a window (default 2)
       --rounds N                   windows of each system in each scenario; results are medians (default 3)
@@ -25,7 +27,7 @@ const string Help = """
                                    (default: all; needs Linux)
       --processors N               sets DOTNET_PROCESSOR_COUNT for servers and clients
       --threads                    adds a table with the busiest thread of each side (needs Linux) and contended locks
-      --beside NAME=FOLDER         adds rpcnet/Ngtcp2 of the RpcNet.LoadTest.dll in FOLDER, in the scenarios that it lists; can be
+      --beside NAME=FOLDER         adds rpcnet's engines of the RpcNet.LoadTest.dll in FOLDER, in the scenarios that it lists; can be
                                    repeated; for a release: --beside 0.4=$(eng/build-release.sh 0.4 RpcNet.LoadTest)
       --mtu BYTES                  runs in a network namespace whose loopback has this MTU, if one can be made (default 1,504;
                                    0 uses the machine's loopback)
@@ -86,6 +88,18 @@ try
             return (parsed.Mtu == 0 ? null : await NetworkNamespace.TryCompareAsync(parsed.Mtu, options)) ?? await CompareCommand.RunAsync(parsed);
         case [OutageProcess.Command]:
             return await OutageProcess.RunAsync();
+        case [ApplicationProcess.Server, var system, var certificates]:
+            using (IgnoreInterrupts())
+            {
+                return await ApplicationProcess.RunServerAsync(system, certificates);
+            }
+
+        case [ApplicationProcess.Client, var system, var certificates, var port]:
+            using (IgnoreInterrupts())
+            {
+                return await ApplicationProcess.RunClientAsync(system, certificates, (int)CompareOptions.Number("PORT", port, 1, 65_535));
+            }
+
         case ["busy"]:
             return BusyProcess.Run();
         case ["server", _] or ["server", _, "--worker"]:

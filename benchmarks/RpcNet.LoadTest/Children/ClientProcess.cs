@@ -29,7 +29,8 @@ internal static class ClientProcess
         return result.Errors == 0 ? 0 : 1;
     }
 
-    private static void Answer(LoadClient client)
+    /// <summary>Does what the coordinator asks until its input ends.</summary>
+    public static void Answer(LoadClient client)
     {
         List<IAsyncDisposable> held = [];
         while (Console.In.ReadLine() is { } line)

@@ -23,7 +23,8 @@ internal static class ServerProcess
         return 0;
     }
 
-    private static void Answer()
+    /// <summary>Answers the coordinator until its input ends.</summary>
+    public static void Answer()
     {
         while (Console.In.ReadLine() is { } line)
         {

@@ -75,6 +75,7 @@ internal static class Window
             WorkKind.Receive => StartWorkers(worker => client.ReceiveAsync(order.PayloadBytes, order.StreamBytesPerSecond, worker, work), work),
             WorkKind.Send => StartWorkers(worker => client.SendAsync(payload, worker, work), work),
             WorkKind.Exchange => StartWorkers(worker => client.ExchangeAsync(payload, worker, work), work),
+            WorkKind.Pattern => StartWorkers(worker => client.RunAsync(order.Pattern, worker, work), work),
             WorkKind.Connect => StartWorkers(_ => ConnectAsync(client, payload, work), work),
             WorkKind.UnaryBesideStream =>
             [

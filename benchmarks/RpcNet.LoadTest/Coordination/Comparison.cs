@@ -1,5 +1,6 @@
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Paths;
+using RpcNet.LoadTest.Patterns;
 using RpcNet.LoadTest.Reports;
 using RpcNet.LoadTest.Systems;
 
@@ -60,9 +61,12 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             _scenario = scenario;
             using var path = scenario.Path is null ? null : CreatePath(scenario.Path);
             var able = systems.Where(s => s.CanRun(scenario)).ToList();
-            var rows = scenario.Kind == WorkKind.Idle
-                ? await RunIdleAsync(scenario, able, concurrency, cancellationToken)
-                : await RunWindowsAsync(scenario, able, concurrency, cancellationToken);
+            var rows = await (scenario switch
+            {
+                { Kind: WorkKind.Idle } => RunIdleAsync(scenario, able, concurrency, cancellationToken),
+                { Pattern: Pattern.Start or Pattern.Quiet } => RunWithoutLoadAsync(scenario, able, concurrency, cancellationToken),
+                _ => RunWindowsAsync(scenario, able, concurrency, cancellationToken),
+            });
             var unable = systems.Except(able).Where(static s => s.Kinds is not [WorkKind.Overload]);
             rows.AddRange(unable.Select(s => EmptyRow(scenario, s, concurrency) with { Note = "has no such work" }));
 
@@ -119,10 +123,10 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
             }
         }
 
+        var engines = selected.Where(static s => s.Name == "rpcnet").ToList();
         foreach (var build in options.OtherBuilds.Select(OtherBuild.Load))
         {
-            var system = LoadSystem.All.First(static s => s.Id == OtherBuild.SystemId);
-            selected.Add(system with { Name = $"{system.Name}@{build.Name}", Build = build });
+            selected.AddRange(engines.Select(s => s with { Name = $"{s.Name}@{build.Name}", Build = build }));
         }
 
         return selected;
@@ -248,6 +252,24 @@ internal sealed class Comparison(CompareOptions options, Progress progress) : IA
         }
 
         return rows;
+    }
+
+    private async Task<List<ResultRow>> RunWithoutLoadAsync(
+        Scenario scenario, List<LoadSystem> systems, int concurrency, CancellationToken cancellationToken)
+    {
+        progress.Step($"{scenario.Name} {concurrency}", systems.Count * (options.Rounds + 1));
+        var runs = new PatternRuns(s => ProcessPair.StartAsync(s, scenario, _cores, options, cancellationToken), cancellationToken);
+        try
+        {
+            var windows = await (scenario.Pattern == Pattern.Start
+                ? runs.MeasureStartsAsync(systems, options.Rounds)
+                : runs.MeasureQuietAsync(systems, scenario, concurrency));
+            return [.. systems.Select((s, i) => EmptyRow(scenario, s, concurrency).With(scenario, windows[i]))];
+        }
+        catch (ChildFailedException e)
+        {
+            return [.. systems.Select(s => EmptyRow(scenario, s, concurrency) with { Errors = 1, Note = e.Message })];
+        }
     }
 
     private ResultRow EmptyRow(Scenario scenario, LoadSystem system, int concurrency) => new()

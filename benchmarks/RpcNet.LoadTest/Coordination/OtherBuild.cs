@@ -8,8 +8,6 @@ namespace RpcNet.LoadTest.Coordination;
 /// <param name="Scenarios">The names of the scenarios that the build lists.</param>
 internal sealed record OtherBuild(string Name, string[] Command, string[] Scenarios)
 {
-    public const string SystemId = "rpcnet/Ngtcp2";
-
     /// <summary>Finds the build that NAME=FOLDER names, and asks it for its scenarios.</summary>
     /// <exception cref="UsageException">There is no such build, or it doesn't run.</exception>
     public static OtherBuild Load(string value)

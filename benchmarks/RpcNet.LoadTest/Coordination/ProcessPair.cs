@@ -1,6 +1,9 @@
+using System.Diagnostics;
+using RpcNet.Hosting;
 using RpcNet.LoadTest.Children;
 using RpcNet.LoadTest.Measuring;
 using RpcNet.LoadTest.Paths;
+using RpcNet.LoadTest.Patterns;
 using RpcNet.LoadTest.Systems;
 
 namespace RpcNet.LoadTest.Coordination;
@@ -14,6 +17,7 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
     private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("rpcnet-loadtest-");
     private readonly List<ChildProcess> _servers = [];
     private ChildProcess _client = null!;
+    private WindowResult? _start;
 
     /// <exception cref="ChildFailedException">One of them did not start.</exception>
     public static async Task<ProcessPair> StartAsync(
@@ -37,7 +41,7 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
     public async Task<PairResult> RunAsync(WorkOrder order, CancellationToken cancellationToken)
     {
         await _client.SendAsync(LineProtocol.Run, order);
-        await _client.ReceiveAsync<bool>(LineProtocol.Begin, AnswerTimeout, cancellationToken);
+        await _client.ReceiveAsync<bool>(LineProtocol.Begin, TimeSpan.FromSeconds(order.RampSeconds) + AnswerTimeout, cancellationToken);
         var before = await ReadServerAsync(LineProtocol.Meter, cancellationToken);
         var serverThreads = ReadThreads(_servers);
         var clientThreads = ReadThreads([_client]);
@@ -54,16 +58,26 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
     public async Task<IdleResult> HoldAsync(int connections, TimeSpan settle, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var before = await ReadServerAsync(LineProtocol.Collect, cancellationToken);
-        var started = System.Diagnostics.Stopwatch.GetTimestamp();
-        await _client.SendAsync(LineProtocol.Hold, connections);
-        await _client.ReceiveAsync<int>(LineProtocol.Hold, timeout, cancellationToken);
-        var elapsed = System.Diagnostics.Stopwatch.GetElapsedTime(started);
+        var started = Stopwatch.GetTimestamp();
+        await OpenAsync(connections, timeout, cancellationToken);
+        var elapsed = Stopwatch.GetElapsedTime(started);
         await Task.Delay(settle, cancellationToken);
         var with = await ReadServerAsync(LineProtocol.Collect, cancellationToken);
         await _client.SendAsync(LineProtocol.Release, true);
         await _client.ReceiveAsync<bool>(LineProtocol.Release, timeout, cancellationToken);
         return new IdleResult(connections, elapsed.TotalSeconds, before, with);
     }
+
+    /// <summary>Has the client open further connections, and keep them.</summary>
+    public async Task OpenAsync(int connections, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await _client.SendAsync(LineProtocol.Hold, connections);
+        await _client.ReceiveAsync<int>(LineProtocol.Hold, timeout, cancellationToken);
+    }
+
+    /// <summary>Returns what the processes of a pattern have used for their start, as a window with one call.</summary>
+    public async Task<PairResult> ReadStartAsync(CancellationToken cancellationToken) =>
+        new(_start!, ProcessReading.Zero, await ReadServerAsync(LineProtocol.Meter, cancellationToken));
 
     public async ValueTask DisposeAsync()
     {
@@ -87,7 +101,16 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
 
         Dictionary<string, string> serverEnvironment = new(clientEnvironment) { ["DOTNET_gcServer"] = "1" };
         var program = system.Build?.Command ?? ChildProcess.ThisProgram;
-        var id = system.Build is null ? system.Id : OtherBuild.SystemId;
+        var id = system.Build is null ? system.Id : $"rpcnet/{system.Engine}";
+        if (scenario.Kind == WorkKind.Pattern)
+        {
+            await StartApplicationsAsync(
+                arguments => ChildProcess.Start(program, $"The server of {system.Id}", cores, serverEnvironment, arguments),
+                arguments => ChildProcess.Start(program, $"The client of {system.Id}", cores, clientEnvironment, arguments),
+                id, cancellationToken);
+            return;
+        }
+
         string[] arguments = scenario switch
         {
             { Servers: > 1 } => ["server", id, "--worker"],
@@ -109,6 +132,26 @@ internal sealed class ProcessPair(CompareOptions options) : IAsyncDisposable
         string[] client = scenario.HasManyConnections ? ["client", id, "--scenario", scenario.Name] : ["client", id];
         _client = ChildProcess.Start(program, $"The client of {system.Id}", cores, clientEnvironment, [.. client, "--server", .. addresses]);
         await _client.ReceiveAsync<string>(LineProtocol.Ready, StartTimeout, cancellationToken);
+    }
+
+    private async Task StartApplicationsAsync(
+        Func<string[], ChildProcess> startServer, Func<string[], ChildProcess> startClient, string id, CancellationToken cancellationToken)
+    {
+        using var authority = ClusterAuthority.Create(Path.Combine(_certificates.FullName, "authority"), "patterns");
+        var (server, client) = (Issue("server"), Issue("client"));
+        var started = Stopwatch.GetTimestamp();
+        _servers.Add(startServer([ApplicationProcess.Server, id, server]));
+        var port = await _servers[0].ReceiveAsync<int>(LineProtocol.Ready, StartTimeout, cancellationToken);
+        _client = startClient([ApplicationProcess.Client, id, client, $"{port}"]);
+        var used = await _client.ReceiveAsync<ProcessReading>(LineProtocol.Ready, StartTimeout, cancellationToken);
+        _start = WindowResult.OfOneCall(Stopwatch.GetElapsedTime(started), used);
+
+        string Issue(string name)
+        {
+            var folder = Path.Combine(_certificates.FullName, name);
+            authority.IssueMember(folder, name, ["127.0.0.1"]).Dispose();
+            return folder;
+        }
     }
 
     private ThreadTimes[] ReadThreads(IEnumerable<ChildProcess> processes) =>

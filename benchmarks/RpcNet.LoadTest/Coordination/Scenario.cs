@@ -1,5 +1,6 @@
 using RpcNet.LoadTest.Measuring;
 using RpcNet.LoadTest.Paths;
+using RpcNet.LoadTest.Patterns;
 
 namespace RpcNet.LoadTest.Coordination;
 
@@ -35,6 +36,9 @@ internal enum WorkKind
 
     /// <summary>Calls whose handler computes briefly, so that the server has much more work than the client.</summary>
     Compute,
+
+    /// <summary>See <see cref="Patterns.Pattern"/>.</summary>
+    Pattern,
 }
 
 /// <summary>One row group of the comparison.</summary>
@@ -90,6 +94,16 @@ internal sealed record Scenario(
         new("mixed-half", "Unary calls one at a time beside bulk at half its rate", WorkKind.UnaryBesideStream, 100, [1], 0.5),
         new("idle", "Idle connections", WorkKind.Idle, 100, [10_000]),
         new("overload", "Overload: calls that compute for 5 ms, deadline 1 s", WorkKind.Overload, 0, [3]),
+        Of(Pattern.PingPong, "ping-pong", "Duplex streams, one small message there and back at a time", 16),
+        Of(Pattern.ShortStreams, "short-streams", "Streams of 5 small items", 16),
+        Of(Pattern.Tokens, "tokens", "Streams with an item every 25 ms, for each item", 300),
+        Of(Pattern.Pages, "pages", "Answers of 40 KB", 16),
+        Of(Pattern.Faults, "faults", "The handler throws NotFound", 16),
+        Of(Pattern.FullStream, "full-stream", "A stream at full speed, for each item", 1),
+        Of(Pattern.Waiting, "waiting", "The handler awaits 5 ms", 256),
+        Of(Pattern.Download, "download", "A download of 64 MiB, for each MiB", 1),
+        Of(Pattern.Start, "start", "A server and a client start and make one call", 1),
+        Of(Pattern.Quiet, "quiet", "Channels after 40 s of quiet, for each second", 500),
         new("small-near", "Unary calls, 300 B, round trip 2 ms, no loss", WorkKind.Unary, 300, [64]) { Path = new(2, 0) },
         SmallCalls("small-clean", new(40, 0), 500),
         SmallCalls("loss-500", new(40, 1), 500),
@@ -118,6 +132,8 @@ internal sealed record Scenario(
     /// <summary>Bytes of a message of the stream beside unary calls.</summary>
     public const int BulkMessageBytes = 64 * KiB;
 
+    public Pattern Pattern { get; init; }
+
     public int OrderLines { get; init; }
 
     /// <summary>The number of server processes among which the client balances its calls.</summary>
@@ -132,7 +148,7 @@ internal sealed record Scenario(
     public bool HasManyConnections => Listeners > 1 || Channels > 1;
 
     /// <summary>Scenarios with the same topology can use the same processes.</summary>
-    public (int Servers, int Listeners, int Channels) Topology => (Servers, Listeners, Channels);
+    public (int Servers, int Listeners, int Channels, Pattern Pattern) Topology => (Servers, Listeners, Channels, Pattern);
 
     /// <summary>The rate at which calls are due; 0 for as fast as they're answered.</summary>
     public int CallsPerSecond { get; init; }
@@ -150,7 +166,7 @@ internal sealed record Scenario(
     public bool HasTcpFlow { get; init; }
 
     /// <summary>Whether the result is messages, not calls.</summary>
-    public bool IsStream => Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange;
+    public bool IsStream => Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange || Pattern is Pattern.FullStream or Pattern.Download;
 
     /// <summary>Whether the result is megabytes per second.</summary>
     public bool IsBulk => IsStream && PayloadBytes >= 16 * KiB;
@@ -158,6 +174,7 @@ internal sealed record Scenario(
     public WorkOrder CreateOrder(int concurrency, double seconds) => new()
     {
         Kind = Kind,
+        Pattern = Pattern,
         PayloadBytes = PayloadBytes,
         OrderLines = OrderLines,
         CallsPerSecond = CallsPerSecond,
@@ -172,21 +189,25 @@ internal sealed record Scenario(
         LateMs = Path is null ? 0 : Path.RoundTripMs + LateByMs,
     };
 
-    /// <summary>Finds scenarios by name; "everyday", "machine", "payloads", "streams" and "paths" name several.</summary>
+    /// <summary>Finds scenarios by name; "everyday", "machine", "patterns", "payloads", "streams" and "paths" name several.</summary>
     /// <exception cref="UsageException">There is no such name.</exception>
     public static IReadOnlyList<Scenario> Select(IEnumerable<string> names) =>
         [.. names.SelectMany(static name => name switch
         {
             "all" => All,
-            "loopback" => All.Where(static s => s.Path is null),
+            "loopback" => All.Where(static s => s is { Path: null, Pattern: Pattern.None }),
+            "patterns" => All.Where(static s => s.Pattern != Pattern.None),
             "paths" => All.Where(static s => s.Path is not null),
             "everyday" => All.Where(static s => s.Name is "unary" or "unary-256k" or "order" || s.IsBusy || s.Servers > 1),
             "machine" => Select(["order-short", "order", "unary-256k", "order-workers"]),
             "payloads" => All.Where(static s => s is { Kind: WorkKind.Unary, PayloadBytes: > 100, Path: null }),
-            "streams" => All.Where(static s => s.IsStream && !s.IsBulk),
+            "streams" => All.Where(static s => s is { IsStream: true, IsBulk: false, Pattern: Pattern.None }),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, machine, payloads, streams, paths, loopback, all, outages")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, machine, patterns, payloads, streams, paths, loopback, all, outages")).Distinct()];
+
+    private static Scenario Of(Pattern pattern, string name, string title, int concurrency) =>
+        new(name, title, WorkKind.Pattern, 0, [concurrency]) { Pattern = pattern };
 
     private static Scenario SmallCalls(string name, PathShape path, int callsPerSecond) =>
         new(name, $"Unary calls, 300 B, {callsPerSecond:N0} calls a second, {path}", WorkKind.Unary, 300, [1000])

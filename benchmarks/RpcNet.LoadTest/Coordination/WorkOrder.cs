@@ -1,3 +1,5 @@
+using RpcNet.LoadTest.Patterns;
+
 namespace RpcNet.LoadTest.Coordination;
 
 /// <summary>What the coordinator asks of a client: one window of work.</summary>
@@ -8,6 +10,8 @@ internal sealed record WorkOrder
     public required int PayloadBytes { get; init; }
 
     public required int Concurrency { get; init; }
+
+    public Pattern Pattern { get; init; }
 
     public int OrderLines { get; init; }
 

@@ -12,6 +12,8 @@ namespace RpcNet.LoadTest.Measuring;
 internal sealed record ProcessReading(
     double CpuSeconds, long AllocatedBytes, long WorkingSetBytes, long HeapBytes, double CompilerSeconds, long? ContendedLocks)
 {
+    public static ProcessReading Zero => new(0, 0, 0, 0, 0, 0);
+
     public static ProcessReading operator +(ProcessReading a, ProcessReading b) => new(
         a.CpuSeconds + b.CpuSeconds,
         a.AllocatedBytes + b.AllocatedBytes,

@@ -31,4 +31,18 @@ internal sealed record WindowResult
     public required ProcessReading Before { get; init; }
 
     public required ProcessReading After { get; init; }
+
+    /// <summary>A window that reaches from the start of the process to the end of its first call.</summary>
+    public static WindowResult OfOneCall(TimeSpan elapsed, ProcessReading used) => new()
+    {
+        Seconds = elapsed.TotalSeconds,
+        Calls = 1,
+        Items = 0,
+        P50Us = elapsed.TotalMicroseconds,
+        P99Us = 0,
+        P999Us = 0,
+        Errors = 0,
+        Before = ProcessReading.Zero,
+        After = used,
+    };
 }

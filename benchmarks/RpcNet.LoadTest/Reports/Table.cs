@@ -52,7 +52,7 @@ internal static class Table
     {
         WorkKind.Idle => "connections",
         WorkKind.Overload => "times the capacity",
-        WorkKind.Connect => "at once",
+        WorkKind.Connect or WorkKind.Pattern => "at once",
         _ when scenario.CallsPerSecond > 0 => "in flight at most",
         _ when scenario.IsStream => "streams",
         _ => "in flight",
@@ -65,6 +65,11 @@ internal static class Table
         [
             "system", "engine", "capacity, calls/s", "of it in time", "spread", "p50 ms", "p99 ms", "refused early",
             "failed from 1 s after", "errors",
+        ],
+        { Kind: WorkKind.Pattern } =>
+        [
+            "system", "engine", "per second", "spread", "p50 µs", "p99 µs", "CPU µs client", "server", "both", "lead over grpc",
+            "B client", "server", "errors",
         ],
         { HasTcpFlow: true } => ["system", "engine", "MB/s", "spread", "the download's MB/s", "errors"],
         { Path: not null, CallsPerSecond: > 0 } =>
@@ -103,6 +108,12 @@ internal static class Table
             [
                 r.System, r.Engine, Small(r.BytesPerConnection / 1024), Small(r.HeapBytesPerConnection / 1024), Number(r.WorkingSetMiB),
                 Number(r.CallsPerSecond), errors,
+            ],
+            { Kind: WorkKind.Pattern } =>
+            [
+                r.System, r.Engine, Small(r.CallsPerSecond), $"{r.SpreadPercent:0} %", Number(r.P50Us), Number(r.P99Us),
+                Small(r.ClientCpuUsPerCall), Small(r.ServerCpuUsPerCall), Small(r.ClientCpuUsPerCall + r.ServerCpuUsPerCall),
+                Ratio(r.CpuRatioToGrpc), Number(r.ClientBytesPerCall), Number(r.ServerBytesPerCall), errors,
             ],
             _ when r.Overload is { } o =>
             [

@@ -1,5 +1,6 @@
 using RpcNet.LoadTest.Coordination;
 using RpcNet.LoadTest.Measuring;
+using RpcNet.LoadTest.Patterns;
 
 namespace RpcNet.LoadTest.Systems;
 
@@ -29,6 +30,8 @@ internal abstract class LoadClient : IAsyncDisposable
 
     /// <summary>Sends messages and reads their echoes.</summary>
     public virtual Task ExchangeAsync(byte[] payload, int worker, Workload workload) => throw new NotSupportedException();
+
+    public virtual Task RunAsync(Pattern pattern, int worker, Workload workload) => throw new NotSupportedException();
 
     /// <summary>Makes one more connection and a call on it, so that it is certainly established.</summary>
     public virtual Task<IAsyncDisposable> OpenAnotherAsync(byte[] payload) => throw new NotSupportedException();

@@ -34,7 +34,10 @@ internal sealed record LoadSystem(
     /// <summary>The build that runs the system; null for this program.</summary>
     public OtherBuild? Build { get; init; }
 
-    public bool CanRun(Scenario scenario) => Kinds.Contains(scenario.Kind)
+    /// <summary>Whether the system has an <see cref="Patterns.IApplication"/>.</summary>
+    public bool HasApplication { get; init; }
+
+    public bool CanRun(Scenario scenario) => (scenario.Kind == WorkKind.Pattern ? HasApplication : Kinds.Contains(scenario.Kind))
         && (Build is null || Build.Knows(scenario))
         && (!scenario.HasManyConnections || CreateChannels is not null)
         && (scenario.Servers == 1 || CreateBalancingClient is not null)
@@ -78,6 +81,7 @@ internal sealed record LoadSystem(
         {
             new("rpcnet", e.Name, AllKinds, e.Unavailable, () => new RpcNetLoadServer(e.Create()), a => new RpcNetLoadClient(e.Create(), a))
             {
+                HasApplication = true,
                 CreateWorker = () => new RpcNetLoadServer(e.Create(), isWorker: true),
                 CreateBalancingClient = workers => new RpcNetClusterClient(e.Create(), workers),
                 CreateChannels = (count, servers) =>
@@ -101,6 +105,7 @@ internal sealed record LoadSystem(
                 "grpc", c.Name, c.HasLimiter ? [WorkKind.Overload] : AllKinds, null,
                 () => new GrpcLoadServer(c), a => new GrpcLoadClient(c, a))
             {
+                HasApplication = c == GrpcConfiguration.All[0],
                 CreateBalancingClient = servers => new GrpcLoadClient(c, servers),
                 CreateChannels = (count, servers) => new ClientGroup(count, () => new GrpcLoadClient(c, servers)),
             }),

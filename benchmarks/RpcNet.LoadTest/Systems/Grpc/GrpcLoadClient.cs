@@ -70,7 +70,7 @@ internal sealed class GrpcLoadClient : GrpcCaller
         },
     };
 
-    private sealed class Opened(GrpcChannel channel) : IAsyncDisposable
+    internal sealed class Opened(GrpcChannel channel) : IAsyncDisposable
     {
         public ValueTask DisposeAsync()
         {
