@@ -29,6 +29,9 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
 
     public int Tunnels => _tunnels;
 
+    /// <summary>Set before the agent is announced. A hub can't see the calls in a tunnel, so each tunnel counts as a call.</summary>
+    public ConnectionRest? Rest { get; set; }
+
     /// <summary>Whether the connection only stays for running calls.</summary>
     public bool EndsWhenIdle => _endsWhenIdle;
 
@@ -64,6 +67,7 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
 
         try
         {
+            _ = Rest?.Wake();
             return await connection.OpenStreamAsync(TransportStreamDirection.Bidirectional, cancellationToken).ConfigureAwait(false);
         }
         catch

@@ -22,6 +22,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
     private readonly RpcLimits _limits;
     private readonly ConnectionCaller _caller;
     private readonly ConnectionGate _gate;
+    private readonly ConnectionRest _rest;
     private readonly ConnectionCalls _calls;
     private readonly ConnectionMemory _memory;
     private readonly ServerControl _control;
@@ -46,7 +47,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         };
         _caller = new ConnectionCaller(transport, options, server.Host);
         _gate = new ConnectionGate(server.Gate, server.Host, _caller, time, server.DrainStarted);
-        _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _limits.CallsPerConnection);
+        _rest = new ConnectionRest(transport, startsCalls: false, () => _calls is not { Running: 0 } || !arrivals.IsEmpty, time);
+        _calls = new ConnectionCalls(server.Gate, _gate, server.Dispatcher, _rest, _limits.CallsPerConnection);
         _memory = new ConnectionMemory(options.Memory, server.Memory, arrivals);
         _control = new ServerControl(transport, _gate, errors, DescribeServer);
         _lanes = new ServerLanes(server.Dispatcher.Stalls, errors);
@@ -83,6 +85,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             while (true)
             {
                 var stream = await _transport.AcceptStreamAsync(cancellationToken).ConfigureAwait(false);
+                _ = _rest.Wake();
                 _tasks.Add(_streams.ServeAsync(stream, _calls.Ended, cancellationToken));
             }
         }
@@ -96,6 +99,7 @@ internal sealed partial class ServerConnection : IMeasuredConnection
         }
         finally
         {
+            _rest.Dispose();
             await closed.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
             _server.SilentClients.Set(_transport, isSilent: false);
@@ -123,6 +127,8 @@ internal sealed partial class ServerConnection : IMeasuredConnection
             return true;
         }
 
+        // A silent client must be noticed soon, or it would hold up the stop.
+        _ = _rest.Wake();
         var drained = false;
         var hadCalls = _calls.HasApplicationCalls || !_memory.Arrivals.IsEmpty;
         try

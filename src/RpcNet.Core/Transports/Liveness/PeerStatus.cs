@@ -56,14 +56,16 @@ internal sealed class PeerStatus
     }
 
     /// <summary>Waits until the peer is silent.</summary>
-    public Task WhenSilentAsync(CancellationToken cancellationToken) => WhenAsync(isSilent: true, cancellationToken);
+    public Task WhenSilentAsync(CancellationToken cancellationToken) => WhenAsync(static s => s == PeerState.Silent, cancellationToken);
 
     /// <summary>Waits until the peer isn't silent.</summary>
-    public Task WhenHeardAsync(CancellationToken cancellationToken) => WhenAsync(isSilent: false, cancellationToken);
+    public Task WhenHeardAsync(CancellationToken cancellationToken) => WhenAsync(static s => s != PeerState.Silent, cancellationToken);
 
-    private async Task WhenAsync(bool isSilent, CancellationToken cancellationToken)
+    public Task WhenAliveAsync(CancellationToken cancellationToken) => WhenAsync(static s => s == PeerState.Alive, cancellationToken);
+
+    private async Task WhenAsync(Func<PeerState, bool> isAwaited, CancellationToken cancellationToken)
     {
-        for (var phase = _phase; (phase.State == PeerState.Silent) != isSilent; phase = _phase)
+        for (var phase = _phase; !isAwaited(phase.State); phase = _phase)
         {
             await phase.Over.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }

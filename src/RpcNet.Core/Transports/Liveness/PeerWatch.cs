@@ -19,6 +19,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     // An answer to the first ping can't be told from the last packets of a dead process. The second one can be lost.
     private const int Pings = 3;
 
+    // Address translators and proxies remember a flow for longer. ICE relies on 15 s (RFC 8445 section 11).
+    private static readonly TimeSpan s_longestRest = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
 
     /// <summary>Added to the engine's silence: less for this process's own pauses, and more after a stall.</summary>
@@ -26,6 +29,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     private TimeSpan? _expectedCheck;
     private bool _owesPing;
     private bool _isUdpRefused;
+    private long _restTicks;
+    private volatile bool _mustAsk;
+    private volatile bool _isWaking;
 
     // An inquiry follows a refusal, and finds out by pings whether the refusal is true.
     private volatile bool _isInquiring;
@@ -48,7 +54,16 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     /// <summary>Tells the engine that <see cref="IdleTimeout"/> or <see cref="PauseTimeout"/> has changed.</summary>
     public Action? TimeoutsChanged { get; init; }
 
+    /// <summary>
+    /// Tells the engine that <see cref="Rest"/> has changed, and to call <see cref="Check"/> now. It must not block. Null if
+    /// the connection can't rest, for example because the peer relies on this side's keep-alives.
+    /// </summary>
+    public Action? RestChanged { get; init; }
+
     public PeerStatus Status { get; } = new();
+
+    /// <summary>The silence that doesn't count while the connection rests. The engine's keep-alives come that much later.</summary>
+    public TimeSpan Rest => new(Volatile.Read(ref _restTicks));
 
     public TimeSpan IdleTimeout { get; private set; } = idleTimeout;
 
@@ -57,14 +72,19 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     public bool IsSilent => Status.State == PeerState.Silent;
 
-    /// <summary>Whether a refusal is being checked, so that <see cref="Check"/> must be called even if packets arrive.</summary>
-    public bool IsInquiring => _isInquiring;
+    /// <summary>Whether new calls wait for the answer to a ping that was sent a moment ago.</summary>
+    public bool IsAnswerAwaited => Status.State == PeerState.Doubted || (_isWaking && !IsSilent);
+
+    /// <summary>Whether pings are due, so that <see cref="Check"/> must be called even if packets arrive.</summary>
+    public bool IsInquiring => _isInquiring || _mustAsk;
 
     /// <summary>Whether the connection outlasts the idle timeout. If it doesn't, the peer is always alive or lost.</summary>
     public bool ToleratesSilence => PauseTimeout == Timeout.InfiniteTimeSpan || PauseTimeout > IdleTimeout;
 
     /// <summary>The silence after which the engine must call <see cref="Check"/>.</summary>
-    public TimeSpan FirstCheck => OverdueShare * IdleTimeout;
+    public TimeSpan FirstCheck => Rest + OverdueAfter;
+
+    private TimeSpan OverdueAfter => OverdueShare * IdleTimeout;
 
     public static PeerWatch? Of(ITransportConnection connection) => (connection as IWatchedConnection)?.Watch;
 
@@ -77,6 +97,40 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         TimeoutsChanged?.Invoke();
     }
 
+    /// <summary>Makes keep-alives rare, until <see cref="EndRest"/>. Returns false if that isn't possible now.</summary>
+    public bool TryRest()
+    {
+        lock (_gate)
+        {
+            var isWell = Status.State == PeerState.Alive && !_isInquiring;
+            if (RestChanged is null || !ToleratesSilence || !isWell || OverdueAfter >= s_longestRest)
+            {
+                return false;
+            }
+
+            Volatile.Write(ref _restTicks, (s_longestRest - OverdueAfter).Ticks);
+        }
+
+        RestChanged();
+        return true;
+    }
+
+    /// <param name="asksPeer">Whether the peer counts as overdue until it answers a ping. False if it has just been heard.</param>
+    public void EndRest(bool asksPeer)
+    {
+        lock (_gate)
+        {
+            Volatile.Write(ref _restTicks, 0);
+            if (asksPeer && Status.State == PeerState.Alive)
+            {
+                (_mustAsk, _isWaking) = (true, true);
+                Status.Set(PeerState.Overdue);
+            }
+        }
+
+        RestChanged?.Invoke();
+    }
+
     /// <summary>Something has arrived that only the peer can have sent. Cheap enough for every packet.</summary>
     public void OnHeard()
     {
@@ -84,9 +138,16 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         {
             lock (_gate)
             {
+                // What arrives before the ping has left may be as old as the rest.
+                if (_mustAsk)
+                {
+                    return;
+                }
+
                 _correction = TimeSpan.Zero;
                 _expectedCheck = null;
                 _isUdpRefused = false;
+                _isWaking = false;
                 Status.Set(PeerState.Alive);
             }
         }
@@ -147,7 +208,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         bool pings;
         lock (_gate)
         {
-            forSilence = CheckSilence(silence);
+            forSilence = CheckSilence(silence - Rest);
             forInquiry = CheckInquiry(roundTrip);
             pings = _owesPing;
             _owesPing = false;
@@ -177,17 +238,23 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     private TimeSpan? CheckSilence(TimeSpan measured)
     {
+        if (_mustAsk)
+        {
+            (_mustAsk, _owesPing) = (false, true);
+            (_correction, _expectedCheck) = (OverdueAfter - measured, measured);
+        }
+
         // A late check means that this process was paused itself. It has sent nothing that the peer could answer.
-        var lateness = measured - (_expectedCheck ?? FirstCheck);
+        var lateness = measured - (_expectedCheck ?? OverdueAfter);
         if (lateness > LateShare * IdleTimeout)
         {
             _correction -= lateness;
         }
 
         var silence = measured + _correction;
-        if (silence < FirstCheck)
+        if (silence < OverdueAfter)
         {
-            return FirstCheck - silence;
+            return OverdueAfter - silence;
         }
 
         if (PauseTimeout != Timeout.InfiniteTimeSpan && silence >= PauseTimeout)

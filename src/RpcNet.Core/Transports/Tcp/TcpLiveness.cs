@@ -36,7 +36,13 @@ internal sealed class TcpLiveness : IDisposable
         if (_idleTimeout != Timeout.InfiniteTimeSpan)
         {
             _stall = new TcpStall(_idleTimeout);
-            Watch = new PeerWatch(_idleTimeout, time) { CanWait = true };
+            var canRest = peer.SendsPings && options.KeepAliveInterval != Timeout.InfiniteTimeSpan;
+            Watch = new PeerWatch(_idleTimeout, time)
+            {
+                CanWait = true,
+                Ping = canRest ? sender.SendPing : null,
+                RestChanged = canRest ? () => _timer?.Set(TimeSpan.Zero) : null,
+            };
         }
 
         if (options is TransportConnectOptions)
@@ -47,6 +53,8 @@ internal sealed class TcpLiveness : IDisposable
 
     /// <summary>Null without an idle timeout. It needs no lock.</summary>
     public PeerWatch? Watch { get; }
+
+    private TimeSpan Rest => Watch?.Rest ?? TimeSpan.Zero;
 
     /// <summary>At a client, says where to note that the path may drop large packets. It needs no lock.</summary>
     public void ReportStallsTo(RecentFailures stalls) => _stalls = stalls;
@@ -110,6 +118,7 @@ internal sealed class TcpLiveness : IDisposable
     /// <returns>Why the connection must end, or null.</returns>
     public TransportException? CheckSilence()
     {
+        var rest = Rest;
         NoticeUnreadData();
         ExcusePause();
         NoticeChangedRoute();
@@ -131,6 +140,12 @@ internal sealed class TcpLiveness : IDisposable
         }
 
         Arm(_stall?.IsWaiting == true ? Min(nextCheck, TcpStall.CheckInterval) : nextCheck);
+        if (Rest != rest)
+        {
+            // The check that this change has asked for was just replaced.
+            _timer!.Set(TimeSpan.Zero);
+        }
+
         return null;
     }
 
@@ -213,7 +228,7 @@ internal sealed class TcpLiveness : IDisposable
     private void Arm(TimeSpan nextCheck)
     {
         // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
-        var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : _idleTimeout / 4;
+        var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : Rest + (_idleTimeout / 4);
         wait = Min(wait, Min(nextCheck, PingDueIn()));
         _timer!.Set(wait);
     }
@@ -221,7 +236,7 @@ internal sealed class TcpLiveness : IDisposable
     private TimeSpan PingDueIn() => Left(_options.GetKeepAliveInterval(_idleTimeout), Math.Max(Volatile.Read(ref _lastHeard), _lastPing));
 
     private TimeSpan Left(TimeSpan interval, long since) =>
-        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : interval - _time.GetElapsedTime(since);
+        interval == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : Rest + interval - _time.GetElapsedTime(since);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

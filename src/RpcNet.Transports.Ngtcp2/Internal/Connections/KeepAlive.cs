@@ -53,6 +53,7 @@ internal sealed class KeepAlive(Connection connection)
                 Ping = connection.Prober.RequestPing,
                 RequestCheck = () => connection.Shard.Post(CheckSoon),
                 TimeoutsChanged = () => connection.Shard.Post(ApplyIdleTimeout),
+                RestChanged = () => connection.Shard.Post(ApplyRest),
             };
         }
 
@@ -116,7 +117,14 @@ internal sealed class KeepAlive(Connection connection)
     public void ApplyInterval()
     {
         var idleTimeout = Watch?.IdleTimeout ?? Timeout.InfiniteTimeSpan;
-        NgApi.SetKeepAlive(connection.Native.Handle, connection.Options.GetKeepAliveInterval(idleTimeout).ToNanoseconds());
+        var interval = connection.Options.GetKeepAliveInterval(idleTimeout) + (Watch?.Rest ?? TimeSpan.Zero);
+        NgApi.SetKeepAlive(connection.Native.Handle, interval.ToNanoseconds());
+    }
+
+    private void ApplyRest()
+    {
+        ApplyIdleTimeout();
+        CheckSoon();
     }
 
     private void CheckSoon()

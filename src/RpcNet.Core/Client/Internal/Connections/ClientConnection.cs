@@ -32,6 +32,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     private readonly LaneRoom _room;
     private readonly LargeResponses _largeResponses;
     private readonly LaneCalls _laneCalls;
+    private readonly ConnectionRest _rest;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Another thread may still be cancelling it during disposal, and it has no timer to free.")]
     private readonly CancellationTokenSource _ended = new();
@@ -66,6 +67,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _room = new LaneRoom(_table, _status, _drain);
         _largeResponses = new LargeResponses(_table, _memory, _drain, _lateFrames, time);
         _laneCalls = new LaneCalls(_table, _room, _largeResponses, _yielding, _status, _drain, _lateFrames, _stalls);
+        _rest = new ConnectionRest(transport, startsCalls: true, () => _unarySender is null || !IsDrained(), time);
     }
 
     public ITransportConnection Transport => _transport;
@@ -151,6 +153,22 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
     }
 
+    /// <summary>Ends a rest. Returns false until the server has answered since.</summary>
+    public bool TryWake() => _rest.Wake().IsCompleted;
+
+    /// <summary>Ends a rest, and waits for the server's answer. Returns false if the connection stops being ready first.</summary>
+    public async Task<bool> WakeAsync(CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _streamCalls.Interrupted);
+        if (IsReady)
+        {
+            await _rest.Wake().WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        return IsReady && TryWake();
+    }
+
     /// <inheritdoc cref="UnarySender.TryStart"/>
     public bool TryStart<TRequest, TResponse>(
         RpcUnaryMethod<TRequest, TResponse> method, in TRequest request, in CallSetup setup, IStreamOverflow overflow, TimeSpan? timeout,
@@ -224,6 +242,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         // First stop sending, so that requests that are unsent now are certain not to run.
         _lanes.Abort(failure);
         Silence.Close();
+        _rest.Dispose();
         _memory.Dispose();
         _peerSettings.TrySetException(failure);
 
@@ -295,7 +314,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
             .ConfigureAwait(false);
         var requests = new RequestWriter(_settings, _options, _stalls);
         var responses = new ResponseReader(_settings, _options, _memory);
-        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, requests, responses, _settings);
+        _streamCalls = new StreamCalls(_transport, _status, _yielding, _drain, _rest, requests, responses, _settings);
         _unarySender = new UnarySender(_lanes, _room, _laneCalls, _streamCalls, _yielding, _settings, requests, responses);
         _following = PeerStatus.FollowAsync(PeerStatus.HopsOf(_transport), OnPeerChanged, Ended);
         ConnectionMetrics.Client.Add(this);

@@ -1,6 +1,7 @@
 using RpcNet.Framing;
 using RpcNet.Threading;
 using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
 
 namespace RpcNet.Client.Internal;
 
@@ -10,7 +11,7 @@ namespace RpcNet.Client.Internal;
 /// </summary>
 internal sealed class StreamCalls(
     ITransportConnection transport, ConnectionStatus status, YieldingCalls yielding, DrainWatch drain,
-    RequestWriter requests, ResponseReader responses, NegotiatedSettings settings)
+    ConnectionRest rest, RequestWriter requests, ResponseReader responses, NegotiatedSettings settings)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<StreamAttempt> _open = [];
@@ -277,6 +278,9 @@ internal sealed class StreamCalls(
     {
         var interrupted = Interrupted;
         yielding.MakeRoom(Count);
+
+        // A call that was held, or comes from a full connection, hasn't woken this one yet.
+        _ = rest.Wake();
         if (!status.IsReady)
         {
             Leave(method);

@@ -37,7 +37,7 @@ internal sealed class DirectSender(
         }
 
         var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
-        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection)
+        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection && connection.TryWake())
         {
             try
             {
@@ -196,8 +196,36 @@ internal sealed class DirectSender(
     private ClientConnection? FindConnectionTo(long serverId) =>
         connectors.Select(static c => c.Ready).FirstOrDefault(c => c?.Peer.Slots?.ServerId == serverId);
 
-    /// <summary>Returns a connection, or fails when the call's time is over.</summary>
+    /// <summary>
+    /// Returns a connection that is awake, or fails when the call's time is over. A server may have gone unnoticed during a
+    /// rest, and a call that was sent there couldn't be sent again.
+    /// </summary>
     private async ValueTask<ClientConnection> GetConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var connection = await FindConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
+            if (connection.TryWake() || await WakeAsync(connection, method, setup.Deadline, cancellationToken).ConfigureAwait(false))
+            {
+                return connection;
+            }
+        }
+    }
+
+    private async Task<bool> WakeAsync(ClientConnection connection, RpcMethod method, CallDeadline deadline, CancellationToken token)
+    {
+        using var scope = new DeadlineScope(method, deadline, token);
+        try
+        {
+            return await connection.WakeAsync(scope.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (scope.Token.IsCancellationRequested)
+        {
+            throw scope.Explain($"waiting for an answer from {endPoint}");
+        }
+    }
+
+    private async ValueTask<ClientConnection> FindConnectionAsync(RpcMethod method, CallSetup setup, CancellationToken cancellationToken)
     {
         if (setup.Owner.IsOrphaned)
         {

@@ -10,6 +10,7 @@ internal interface ISubchannel : IAttemptTarget
     bool IsConnected { get; }
 
     /// <summary>Whether it's worth restarting a call here that waits at a silent server. See <see cref="Silence.IsSteady"/>.</summary>
+    /// <remarks>A resting connection is woken for the next time.</remarks>
     bool IsSteady => IsConnected;
 
     /// <summary>Whether its connection has ended or the server's machine has refused one, so that there's no hope of an outage.</summary>

@@ -69,7 +69,7 @@ internal sealed class Subchannel : ISubchannel
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
-    public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true });
+    public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true } ready && ready.TryWake());
 
     public bool IsKnownDown =>
         Array.Exists(_connectors, static c => c.IsKnownDown) && Connector.FindOpen(_connectors) is null;

@@ -1,0 +1,86 @@
+namespace RpcNet.Transports.Liveness;
+
+/// <summary>
+/// Lets one side of a connection rest after half a minute without calls, and wakes it for the next call. A resting side
+/// sends few keep-alives, and expects few. The sides needn't agree: one that is awake sends its own. Thread-safe.
+/// </summary>
+internal sealed class ConnectionRest : IDisposable
+{
+    private const int ChecksBeforeRest = 6;
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private readonly PeerWatch? _watch;
+    private readonly Func<bool> _hasCalls;
+    private readonly bool _asksPeer;
+    private readonly ITimer? _timer;
+    private volatile Task _answered = Task.CompletedTask;
+    private volatile int _quietChecks;
+    private bool _isResting;
+    private bool _isDisposed;
+
+    /// <param name="startsCalls">Whether this side starts the calls. The other side has just heard its peer when it wakes.</param>
+    /// <param name="hasCalls">Whether calls are open.</param>
+    public ConnectionRest(ITransportConnection connection, bool startsCalls, Func<bool> hasCalls, TimeProvider time)
+    {
+        (_watch, _asksPeer, _hasCalls) = (PeerWatch.Of(connection), startsCalls, hasCalls);
+        if (_watch?.RestChanged is not null)
+        {
+            var never = Timeout.InfiniteTimeSpan;
+            _timer = time.CreateTimer(static rest => ((ConnectionRest)rest!).Check(), this, never, never);
+            _timer.Change(s_interval, never);
+        }
+    }
+
+    /// <summary>Precedes each call. It costs next to nothing while the connection is in use.</summary>
+    /// <returns>A task that completes when the peer has answered after a rest. If the peer is lost, it never completes.</returns>
+    public Task Wake()
+    {
+        if (_quietChecks > 0)
+        {
+            lock (_gate)
+            {
+                if (_isResting && !_isDisposed)
+                {
+                    _watch!.EndRest(_asksPeer);
+                    _answered = _asksPeer ? _watch.Status.WhenAliveAsync(CancellationToken.None) : Task.CompletedTask;
+                    _timer!.Change(s_interval, Timeout.InfiniteTimeSpan);
+                    _isResting = false;
+                }
+
+                _quietChecks = 0;
+            }
+        }
+
+        return _answered;
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _timer?.Dispose();
+        }
+    }
+
+    private void Check()
+    {
+        var hasCalls = _hasCalls();
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                return;
+            }
+
+            _quietChecks = hasCalls ? 0 : _quietChecks + 1;
+            _isResting = _quietChecks >= ChecksBeforeRest && _watch!.TryRest();
+            if (!_isResting)
+            {
+                _timer!.Change(s_interval, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+}
