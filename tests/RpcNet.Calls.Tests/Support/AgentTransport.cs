@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,12 +15,15 @@ using RpcNet.Transports.Tcp;
 namespace RpcNet.Calls.Tests.Support;
 
 /// <summary>Listens as an agent. The address belongs to its hub, which starts and stops with it.</summary>
-internal sealed class AgentTransport(ITransport engine) : ITransport
+internal sealed class AgentTransport(ITransport engine, TimeProvider? time = null) : ITransport
 {
     /// <summary>The node id under which <see cref="CreateTarget"/> lists a hub, in place of gossip.</summary>
     public static string HubId { get; } = new FakeMembership().Local.Id.Value;
 
     public string Name => engine.Name;
+
+    /// <summary>The hub's ends of the agent's connections.</summary>
+    public ConcurrentQueue<ITransportConnection> AtHub { get; } = new();
 
     public static RpcTarget CreateTarget(ITransport engine, IPEndPoint hub, RpcChannelOptions options, Action<IAsyncDisposable> own)
     {
@@ -39,9 +43,13 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
 
     public async ValueTask<ITransportListener> ListenAsync(TransportListenerOptions options, CancellationToken cancellationToken)
     {
-        var hub = new AgentHub(new FakeMembership(), maxAgents: 1, TimeProvider.System, NullLogger.Instance)
+        var hub = new AgentHub(new FakeMembership(), maxAgents: 1, time ?? TimeProvider.System, NullLogger.Instance)
         {
-            RefuseAgent = static (_, _) => null,
+            RefuseAgent = (connection, _) =>
+            {
+                AtHub.Enqueue(connection);
+                return null;
+            },
             RefuseCaller = static _ => null,
             StreamLimit = 2,
             PauseTimeout = PauseTolerance.DefaultTimeout,
@@ -52,7 +60,7 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
         var port = await RpcListener.StartAsync(engine, options.EndPoint, options.Tls, [server, hub], Tolerate, null, cancellationToken);
         var inner = options.At(port.LocalEndPoint);
         inner.DisableIdleTimeout();
-        var listener = new Listener(engine, port, inner);
+        var listener = new Listener(engine, port, inner, time ?? TimeProvider.System);
         await Eventually.True(() => hub.Agents.Count == 1);
         return listener;
 
@@ -82,13 +90,13 @@ internal sealed class AgentTransport(ITransport engine) : ITransport
         private readonly RpcListener _hub;
         private readonly Agent _agent;
 
-        public Listener(ITransport engine, RpcListener hub, TransportListenerOptions options)
+        public Listener(ITransport engine, RpcListener hub, TransportListenerOptions options, TimeProvider time)
         {
             var patience = TimeSpan.FromSeconds(20);
             var dialer = new HubDialer(
                 [hub.LocalEndPoint], engine, (found, _) => ToHub(found, patience, patience, PauseTolerance.DefaultTimeout), TimeProvider.System);
             _hub = hub;
-            _agent = new Agent(dialer, carrier => _ = AcceptAsync(carrier), TimeProvider.System, NullLogger.Instance);
+            _agent = new Agent(dialer, carrier => _ = AcceptAsync(carrier), time, NullLogger.Instance);
             _agent.Start(new AgentRecord("worker", Random.Shared.Next(), 0, []), Task.CompletedTask);
 
             async Task AcceptAsync(Carrier carrier) =>

@@ -23,6 +23,8 @@ internal sealed class UdpPath(IPEndPoint target) : BreakablePath
 
     public override IPEndPoint EndPoint => _proxy.EndPoint;
 
+    public long Packets => _proxy.ToTargetStatistics.Received + _proxy.ToClientStatistics.Received;
+
     public override void Cut() => _proxy.SetFaults(new UdpFaults { Blackhole = true });
 
     public override void Restore() => _proxy.SetFaults(UdpFaults.None);

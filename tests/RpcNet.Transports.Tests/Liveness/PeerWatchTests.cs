@@ -12,7 +12,7 @@ public sealed class PeerWatchTests
 
     public PeerWatchTests()
     {
-        _watch = new PeerWatch(TimeSpan.FromSeconds(2.5), _time) { CanWait = true, Ping = () => _pings++ };
+        _watch = new PeerWatch(TimeSpan.FromSeconds(2.5), _time) { CanWait = true, Ping = () => _pings++, RestChanged = static () => { } };
         _watch.SetTimeouts(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(40));
     }
 
@@ -92,6 +92,63 @@ public sealed class PeerWatchTests
         Assert.True(_watch.TryStall());
         Assert.True(_watch.IsSilent);
         Assert.Equal(TimeSpan.FromSeconds(37.5), Run());
+    }
+
+    [Fact]
+    public void Rest_PostponesEachVerdictByLessThanTenSeconds()
+    {
+        Assert.True(_watch.TryRest());
+        Assert.Equal(TimeSpan.FromSeconds(10), Run(until: () => _watch.Status.State == PeerState.Overdue));
+        Assert.Equal(TimeSpan.FromSeconds(10.75), Run(until: () => _watch.IsSilent));
+        Assert.Equal(TimeSpan.FromSeconds(48.25), Run());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(9)]
+    public void EndOfARest_GivesThePeerTheSameTimeForItsAnswerWheneverItWasLastHeard(double seconds)
+    {
+        _watch.TryRest();
+        var wokenAt = _silence = TimeSpan.FromSeconds(seconds);
+
+        _watch.EndRest(asksPeer: true);
+
+        Assert.Equal((TimeSpan.FromSeconds(0.75), 2), (Run(until: () => _watch.IsSilent) - wokenAt, _pings));
+    }
+
+    [Fact]
+    public void EndOfARest_TakesNoPacketForAnAnswerBeforeThePingIsSent()
+    {
+        _watch.TryRest();
+        _watch.EndRest(asksPeer: true);
+
+        _watch.OnHeard();
+        Assert.Equal(PeerState.Overdue, _watch.Status.State);
+        _watch.Check(TimeSpan.Zero);
+        _watch.OnHeard();
+
+        Assert.Equal((PeerState.Alive, 1), (_watch.Status.State, _pings));
+        Assert.Equal(TimeSpan.FromSeconds(2.5), Run(until: () => _watch.IsSilent));
+    }
+
+    [Fact]
+    public void Rest_IsRefusedToADoubtedPeerAndWithoutAPauseTimeout()
+    {
+        _watch.OnHint();
+        Assert.False(_watch.TryRest());
+        _watch.OnHeard();
+        _watch.SetTimeouts(TimeSpan.MaxValue, TimeSpan.Zero);
+        Assert.False(_watch.TryRest());
+    }
+
+    [Fact]
+    public void Rest_NeverLengthensKeepAlivesThatAreRareAnyway()
+    {
+        var watch = new PeerWatch(TimeSpan.FromSeconds(75), _time) { CanWait = true, RestChanged = static () => { } };
+        watch.SetTimeouts(TimeSpan.MaxValue, Timeout.InfiniteTimeSpan);
+        Assert.False(watch.TryRest());
     }
 
     /// <summary>Checks whenever the watch asks for it. Returns the silence at which the peer is lost or the condition holds.</summary>

@@ -227,9 +227,19 @@ internal sealed class TcpLiveness : IDisposable
 
     private void Arm(TimeSpan nextCheck)
     {
-        // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
-        var wait = _idleTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : Rest + (_idleTimeout / 4);
-        wait = Min(wait, Min(nextCheck, PingDueIn()));
+        var wait = Min(nextCheck, PingDueIn());
+        if (Rest > TimeSpan.Zero)
+        {
+            // All resting connections of a process ping at the same moments, so that both processes wake up once for many.
+            var step = (_idleTimeout / 10).Ticks;
+            wait += TimeSpan.FromTicks(step - ((_time.GetElapsedTime(0) + wait).Ticks % step));
+        }
+        else if (_idleTimeout != Timeout.InfiniteTimeSpan)
+        {
+            // Looks at least four times per idle timeout, so that a peer that only sends hears of this side in time.
+            wait = Min(wait, _idleTimeout / 4);
+        }
+
         _timer!.Set(wait);
     }
 

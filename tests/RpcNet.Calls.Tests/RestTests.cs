@@ -1,0 +1,354 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using RpcNet.Calls.Tests.Support;
+using RpcNet.Client;
+using RpcNet.Cluster;
+using RpcNet.Cluster.Tests.Registry;
+using RpcNet.Server;
+using RpcNet.Testing;
+using RpcNet.Transports;
+using RpcNet.Transports.Liveness;
+using RpcNet.Transports.Ngtcp2;
+using RpcNet.Transports.Tests.WebSockets;
+
+namespace RpcNet.Calls.Tests;
+
+/// <summary>A connection without calls sends few keep-alives, and that costs no call.</summary>
+[Tier(Tier.System)]
+public sealed class RestTests : IAsyncDisposable
+{
+    private const int Limit = 60_000;
+
+    private static readonly string[] s_engines = ["Ngtcp2", "SystemNetQuic", "Tcp", "WebSocket"];
+    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Stack<IAsyncDisposable> _owned = new();
+    private readonly RestClock _clientClock = new();
+    private readonly RestClock _serverClock = new();
+    private NamingTransport _transport = null!;
+    private RpcChannel _channel = null!;
+
+    public static TheoryData<string> Engines { get; } = new(s_engines);
+
+    public static IEnumerable<ITheoryDataRow> Calls => s_engines.SelectMany(static engine =>
+        TestRun.Rows(new MatrixTheoryData<string, RpcMethodKind>([engine], Enum.GetValues<RpcMethodKind>())));
+
+    public static MatrixTheoryData<string, bool> Sides { get; } = new(s_engines, [false, true]);
+
+    private IExchange Client => _channel.CreateClient<IExchange>(new RpcCallOptions { Timeout = TimeSpan.FromSeconds(30) });
+
+    private IEnumerable<PeerWatch> ClientWatches => _transport.Connections.Select(static c => PeerWatch.Of(c)!);
+
+    public async ValueTask DisposeAsync()
+    {
+        while (_owned.TryPop(out var owned))
+        {
+            await owned.DisposeAsync();
+        }
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Connection_WithoutCalls_ExpectsNoKeepAlivesAndStaysReady(string engine)
+    {
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+
+        // The time itself is the subject. Without a rest, both sides would find each other silent.
+        server.Path.Cut();
+        await Task.Delay(2 * s_idleTimeout, TestContext.Current.CancellationToken);
+
+        Assert.All(ClientWatches.Append(server.Watch), static watch => Assert.Equal(PeerState.Alive, watch.Status.State));
+        Assert.True(_channel.IsReady);
+        server.Path.Restore();
+        await Client.PingAsync();
+        Assert.Single(_transport.Connections);
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData("Ngtcp2")]
+    [InlineData("SystemNetQuic")]
+    public async Task Connection_WithoutCalls_SendsNothingForSecondsAndThenAKeepAlive(string engine)
+    {
+        var server = await ConnectAsync(engine);
+        var path = (UdpPath)server.Path;
+        await RestAsync(server);
+        var packets = 0L;
+
+        await Eventually.True(IsQuietAsync, static () => "a time without packets");
+        await Eventually.True(() => path.Packets > packets, TestContext.Current.CancellationToken);
+
+        async Task<bool> IsQuietAsync()
+        {
+            packets = path.Packets;
+            await Task.Delay(2 * s_idleTimeout);
+            return path.Packets == packets;
+        }
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Sides))]
+    public async Task Side_ThatRestsAlone_IsNotSilentToTheOther(string engine, bool isServer)
+    {
+        var server = await ConnectAsync(engine);
+        await (isServer ? _serverClock.RestAsync(server.Watch) : _clientClock.RestAsync(ClientWatches));
+        var awake = isServer ? ClientWatches.Single() : server.Watch;
+
+        await Task.Delay(2 * s_idleTimeout, TestContext.Current.CancellationToken);
+
+        Assert.False(awake.IsSilent);
+        Assert.Equal(TimeSpan.Zero, awake.Rest);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Calls))]
+    public async Task Call_AfterARest_KeepsBothSidesAwakeWhileItIsOpen(string engine, RpcMethodKind kind)
+    {
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+        var release = new TaskCompletionSource();
+        server.Service.OnCall = (_, token) => new ValueTask(release.Task.WaitAsync(token));
+        var call = Client.CallAsync(kind, new Message([]));
+        await Eventually.True(() => server.Service.Running == 1);
+
+        _clientClock.Pass(seconds: 100);
+        _serverClock.Pass(seconds: 100);
+
+        Assert.All(ClientWatches.Append(server.Watch), static watch => Assert.Equal(TimeSpan.Zero, watch.Rest));
+        server.Path.Cut();
+        await Eventually.True(() => !_channel.IsReady && server.Watch.IsSilent);
+        server.Path.Restore();
+        release.SetResult();
+        await call;
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Calls_Every20Seconds_PreventARest(string engine)
+    {
+        var server = await ConnectAsync(engine);
+        for (var i = 0; i < 5; i++)
+        {
+            await Client.PingAsync();
+            _clientClock.Pass(seconds: 20);
+            _serverClock.Pass(seconds: 20);
+
+            Assert.All(ClientWatches.Append(server.Watch), static watch => Assert.Equal(TimeSpan.Zero, watch.Rest));
+        }
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Calls))]
+    public async Task Calls_AfterAServerHasGoneDuringARest_GoToTheOtherServer(string engine, RpcMethodKind kind)
+    {
+        Server[] servers = [await ServeAsync(engine), await ServeAsync(engine)];
+        await ConnectAsync(engine, servers);
+        await RestAsync(servers);
+        servers[0].Path.Cut();
+
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Client.CallAsync(kind, new Message([]))));
+
+        Assert.Equal([1, 11], servers.Select(static s => s.Service.Started));
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Calls))]
+    public async Task Call_ToTheOnlyServerThatHasGoneDuringARest_IsNotSent(string engine, RpcMethodKind kind)
+    {
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+        server.Path.Cut();
+
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Client.WithTimeout(s_idleTimeout / 10).CallAsync(kind, new Message([])));
+        var waiting = Client.CallAsync(kind, new Message([]));
+        await Eventually.True(() => !_channel.IsReady);
+        server.Path.Restore();
+        await waiting;
+
+        Assert.Equal((RpcStatusCode.DeadlineExceeded, false), (fault.Status, fault.MayHaveExecuted));
+        Assert.Equal(2, server.Service.Started);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Call_ThatWaitsForARestingServer_EndsWithItsTokenOrItsChannel(string engine)
+    {
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+        server.Path.Cut();
+        using var cancellation = new CancellationTokenSource();
+        var cancelled = Client.PingAsync(cancellation.Token).AsTask();
+        var orphaned = Client.PingAsync().AsTask();
+
+        await cancellation.CancelAsync();
+        Assert.Equal(cancellation.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled)).CancellationToken);
+        await _channel.DisposeAsync();
+
+        Assert.False((await Assert.ThrowsAsync<RpcFaultException>(() => orphaned)).MayHaveExecuted);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Drain_OfARestingConnection_WakesIt(string engine)
+    {
+        var server = await ConnectAsync(engine);
+        await RestAsync(server);
+        server.Path.Cut();
+
+        var draining = server.Rpc.DrainAsync("stopping", TimeSpan.FromSeconds(30));
+
+        await Eventually.True(() => server.Watch.Rest == TimeSpan.Zero);
+        Assert.True(await draining);
+    }
+
+    [Theory(Timeout = Limit)]
+    [InlineData("Ngtcp2")]
+    [InlineData("SystemNetQuic")]
+    [InlineData("Tcp")]
+    public async Task AgentAndHub_RestOnlyWhileNoCallerIsConnected(string engine)
+    {
+        var transport = new NamingTransport(Create(engine), static _ => []);
+        var agentTransport = new AgentTransport(transport, _serverClock);
+        var tls = new TlsServerOptions
+        {
+            SelectIdentity = static _ => TestCertificates.Shared.Server,
+            ClientCertificates = ClientCertificateMode.Requested,
+            ValidateClient = TestCertificates.Shared.Trust,
+        };
+        var agent = new Server(TimeProvider.System);
+        var hub = Own(await RpcListener.StartAsync(agentTransport, new IPEndPoint(IPAddress.Loopback, 0), tls, [agent]));
+        PeerWatch[] watches = [PeerWatch.Of(transport.Connections.Single())!, PeerWatch.Of(agentTransport.AtHub.Single())!];
+        await _serverClock.RestAsync(watches);
+
+        _channel = await Targets.ConnectAsync(TargetKind.Agents, Create(engine), hub.LocalEndPoint, CreateOptions, owned => Own(owned));
+        await Client.PingAsync();
+        _serverClock.Pass(seconds: 100);
+
+        Assert.All(watches, static watch => Assert.Equal(TimeSpan.Zero, watch.Rest));
+        await _channel.DisposeAsync();
+        await _serverClock.RestAsync(watches);
+
+        static RpcChannelOptions CreateOptions(RpcTarget target) => new()
+        {
+            Target = target,
+            Tls = new TlsClientOptions { SelectIdentity = static () => TestCertificates.Shared.Client, ValidateServer = TestCertificates.Shared.Trust },
+            ConnectTimeout = TimeSpan.FromSeconds(20),
+        };
+    }
+
+    [Fact(Timeout = Limit)]
+    public async Task TcpServer_WhoseClientSendsNoPings_DoesNotRest()
+    {
+        var server = await ServeAsync("Tcp");
+        await ConnectAsync("Tcp", [server], Timeout.InfiniteTimeSpan);
+
+        _clientClock.Pass(seconds: 100);
+        _serverClock.Pass(seconds: 100);
+
+        Assert.All(ClientWatches.Append(server.Watch), static watch => Assert.Equal(TimeSpan.Zero, watch.Rest));
+    }
+
+    private static ITransport Create(string engine)
+    {
+        Assert.SkipWhen(engine == "Ngtcp2" && !Ngtcp2Transport.IsSupported, "ngtcp2 can't be loaded.");
+        Assert.SkipWhen(engine == "SystemNetQuic" && !SystemNetQuicTransport.IsSupported, "msquic can't be loaded.");
+        return engine switch
+        {
+            "Ngtcp2" => new Ngtcp2Transport(),
+            "SystemNetQuic" => new SystemNetQuicTransport(),
+            "Tcp" => new TcpTransport { AllowTls12 = Needs.Tls12 },
+            _ => new WebSocketTransport(HttpProtocols.Http1),
+        };
+    }
+
+    private async Task RestAsync(params Server[] servers)
+    {
+        await _clientClock.RestAsync(ClientWatches);
+        await _serverClock.RestAsync(servers.Select(static s => s.Watch));
+    }
+
+    private async Task<Server> ServeAsync(string engine)
+    {
+        var server = new Server(_serverClock);
+        var tls = new TlsServerOptions
+        {
+            SelectIdentity = static _ => TestCertificates.Shared.Server,
+            ClientCertificates = ClientCertificateMode.None,
+        };
+        var listener = Own(await RpcListener.StartAsync(Create(engine), new IPEndPoint(IPAddress.Loopback, 0), tls, [server]));
+        server.Path = Own<BreakablePath>(
+            engine is "Tcp" or "WebSocket" ? new TcpPath(listener.LocalEndPoint) : new UdpPath(listener.LocalEndPoint));
+        return server;
+    }
+
+    private async Task<Server> ConnectAsync(string engine)
+    {
+        var server = await ServeAsync(engine);
+        await ConnectAsync(engine, [server]);
+        return server;
+    }
+
+    private async Task ConnectAsync(string engine, Server[] servers, TimeSpan? keepAliveInterval = null)
+    {
+        _transport = new NamingTransport(Create(engine), static _ => []);
+        var options = new RpcChannelOptions
+        {
+            Target = servers is [var only] ? only.Path.EndPoint : await ListAsync(servers),
+            Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
+            ConnectTimeout = TimeSpan.FromSeconds(20),
+            IdleTimeout = s_idleTimeout,
+            KeepAliveInterval = keepAliveInterval ?? 0.4 * s_idleTimeout,
+            Balancing = new() { Strategy = Balancing.LoadBalancingStrategy.RoundRobin },
+        };
+        _channel = Own(new RpcChannel(_transport, options, timeProvider: _clientClock));
+        await _channel.ConnectAsync(waitForReady: true, TestContext.Current.CancellationToken);
+        await _channel.CallAllAsync<IExchange, Message>(static (client, token) => client.AskAsync(new Message([]), token));
+        Assert.All(servers, static server => Assert.Equal(1, server.Service.Started));
+    }
+
+    private async Task<RpcTarget> ListAsync(Server[] servers)
+    {
+        var membership = new FakeMembership();
+        foreach (var address in servers.Select(static s => s.Path.EndPoint))
+        {
+            membership.Join(FakeMembership.Member($"worker-{address.Port}", address.Port, "role=worker") with { Address = address });
+        }
+
+        var registry = Own(new WorkerRegistry(membership));
+        await registry.StartAsync();
+        return registry.Target();
+    }
+
+    private T Own<T>(T disposable)
+        where T : IAsyncDisposable
+    {
+        _owned.Push(disposable);
+        return disposable;
+    }
+
+    private sealed class Server : IConnectionHandler
+    {
+        private readonly ConcurrentQueue<ITransportConnection> _connections = new();
+
+        public Server(TimeProvider time) =>
+            Rpc = new RpcServer(new RpcServiceMap().AddService<IExchange>(Service), new RpcServerOptions(), loggerFactory: null, time);
+
+        public Exchange Service { get; } = new();
+
+        public RpcServer Rpc { get; }
+
+        public BreakablePath Path { get; set; } = null!;
+
+        public PeerWatch Watch => PeerWatch.Of(_connections.First())!;
+
+        public SslApplicationProtocol ApplicationProtocol => RpcProtocol.Alpn;
+
+        public Task HandleConnectionAsync(ITransportConnection connection, CancellationToken cancellationToken)
+        {
+            _connections.Enqueue(connection);
+            return Rpc.HandleConnectionAsync(connection, cancellationToken);
+        }
+    }
+}
