@@ -127,7 +127,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         var isReady = IsReady(first);
         if (!isReady || HidesTickets(first))
         {
-            return LoopAsync(first, isReady, fault: null);
+            return LoopAsync(first, isReady);
         }
 
         _first = Begin(first);
@@ -140,8 +140,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     private ValueTask<TResponse> HedgeAsync(TimeSpan delay) => FinishAsync(Hedging.RunAsync(this, SendAsync, delay));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private ValueTask<TResponse> LoopAsync(Attempt first, bool isReady, RpcFaultException? fault) =>
-        FinishAsync(Loop.RunAsync(SendAsync, first, isReady, fault));
+    private ValueTask<TResponse> LoopAsync(Attempt first, bool isReady) => FinishAsync(Loop.RunAsync(SendAsync, first, isReady));
 
     private ValueTask<TResponse> SendAsync(Attempt attempt) => SendAsync(attempt, Deadline.Remaining);
 
@@ -184,8 +183,7 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _awaiter = default;
         if (error is null)
         {
-            Release(error: null);
-            _completion.SetResult(response);
+            Complete(response, error: null);
         }
         else
         {
@@ -211,13 +209,45 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _first = default;
         if (first.Exists && error is RpcFaultException fault)
         {
-            RunAsCaller(_ => Await(LoopAsync(first, isReady: false, fault)));
+            RunAsCaller(state => _ = ContinueAsync(first, fault));
             return;
         }
 
         first.Dispose();
+        Complete(default!, error);
+    }
+
+    /// <summary>Goes on after the first attempt's fault. Unlike <see cref="ClientCall.FinishAsync"/>, it doesn't throw the outcome.</summary>
+    private async Task ContinueAsync(Attempt first, RpcFaultException fault)
+    {
+        RunOutcome<TResponse> outcome = default;
+        Exception? error;
+        try
+        {
+            outcome = await Loop.RunAsync(SendAsync, first, isReady: false, fault).ConfigureAwait(false);
+            Received = outcome.Received;
+            Finish();
+            error = outcome.Fault;
+        }
+        catch (Exception e)
+        {
+            error = e;
+        }
+
+        Complete(outcome.Result, error);
+    }
+
+    private void Complete(TResponse response, Exception? error)
+    {
         Release(error);
-        _completion.SetException(error);
+        if (error is null)
+        {
+            _completion.SetResult(response);
+        }
+        else
+        {
+            _completion.SetException(error);
+        }
     }
 
     /// <summary>The caller may take the result much later, or never.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using System.Threading.Tasks.Sources;
 using RpcNet.Framing;
 using RpcNet.Threading;
@@ -27,18 +26,30 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
     /// <summary>Runs on a thread that may run user code, so the awaiting code may continue inline.</summary>
     public override void Execute()
     {
-        TResponse response;
+        TResponse response = default!;
+        Exception? error;
         try
         {
-            response = ReadOutcome();
+            // A throw costs about as much as the rest of the call, so a fault is only passed on.
+            error = Error ?? ReadExtension();
+            if (error is null)
+            {
+                response = Responses.ReadMessage(_method.Response, Header.Flags, Payload, _method);
+            }
         }
         catch (Exception e)
         {
-            _completion.SetException(e.IsOutOfMemory() ? Faults.OutOfMemory(atServer: false, e) : e);
-            return;
+            error = e;
         }
 
-        _completion.SetResult(response);
+        if (error is null)
+        {
+            _completion.SetResult(response);
+        }
+        else
+        {
+            _completion.SetException(error.IsOutOfMemory() ? Faults.OutOfMemory(atServer: false, error) : error);
+        }
     }
 
     TResponse IValueTaskSource<TResponse>.GetResult(short token)
@@ -59,30 +70,17 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    private TResponse ReadOutcome()
+    /// <summary>Delivers the server's metadata. Returns the fault, if the frame is one.</summary>
+    private RpcFaultException? ReadExtension()
     {
-        if (Error is not null)
+        if (Header.Type == FrameType.Response && Extension.IsEmpty)
         {
-            ExceptionDispatchInfo.Throw(Error);
+            return null;
         }
 
-        if (Header.Type != FrameType.Response || !Extension.IsEmpty)
-        {
-            ReadExtension();
-        }
-
-        return Responses.ReadMessage(_method.Response, Header.Flags, Payload, _method);
-    }
-
-    /// <summary>Delivers the server's metadata, and throws if the frame is a fault.</summary>
-    private void ReadExtension()
-    {
         var extension = ResponseReader.ReadExtension(Extension);
         Setup.Deliver(extension);
-        if (Header.Type != FrameType.Response)
-        {
-            throw Responses.ReadFault(_method, Header, extension);
-        }
+        return Header.Type == FrameType.Response ? null : Responses.ReadFault(_method, Header, extension);
     }
 
     private void Return()
