@@ -121,8 +121,16 @@ internal static class ScalarFormats
     {
         MessagePackType.String => reader.ReadUtf8().ToArray(),
         MessagePackType.Array => ReadByteArray(ref reader),
-        _ => reader.TryReadNil() ? null : reader.ReadBinary().ToArray(),
+        _ => reader.TryReadNil() ? null : Copy(reader.ReadBinary()),
     };
+
+    // ToArray would clear the array first.
+    private static byte[] Copy(ReadOnlySpan<byte> bytes)
+    {
+        var copy = bytes.IsEmpty ? [] : GC.AllocateUninitializedArray<byte>(bytes.Length);
+        bytes.CopyTo(copy);
+        return copy;
+    }
 
     private static byte[] ReadByteArray(ref MessageReader reader)
     {

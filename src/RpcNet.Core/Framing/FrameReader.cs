@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using RpcNet.Memory;
 using RpcNet.Transports;
 
@@ -79,32 +80,19 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
     /// <exception cref="RpcProtocolException">The stream ended within a frame.</exception>
     public async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
     {
-        MakeRoom();
-        int read;
-        _reading = true;
         try
         {
-            read = await stream.ReadAsync(_buffer.AsMemory(_end), cancellationToken).ConfigureAwait(false);
+            return EndRead(await BeginRead(cancellationToken).ConfigureAwait(false));
         }
         finally
         {
             _reading = false;
         }
-
-        if (read == 0)
-        {
-            return _start == _end
-                ? false
-                : throw new RpcProtocolException($"The stream ended within a frame, {_end - _start} bytes after its beginning.");
-        }
-
-        _end += read;
-        _arrival?.OnReceived(read);
-        return true;
     }
 
     /// <summary>Reads the next frame. Returns null at the end of the stream.</summary>
     /// <exception cref="RpcFaultException">ResourceExhausted: there's no memory for the frame, or it arrives too slowly.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Frame?> ReadAsync(CancellationToken cancellationToken)
     {
         Frame frame;
@@ -118,7 +106,7 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
 
             try
             {
-                if (!await FillAsync(cancellationToken).ConfigureAwait(false))
+                if (!EndRead(await BeginRead(cancellationToken).ConfigureAwait(false)))
                 {
                     return null;
                 }
@@ -126,6 +114,10 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             catch (TransportException) when (_arrival?.Refusal is { } refusal)
             {
                 throw refusal;
+            }
+            finally
+            {
+                _reading = false;
             }
         }
 
@@ -219,6 +211,28 @@ internal sealed class FrameReader(ITransportStream stream, int maxExtensionBytes
             _buffer = [];
             _start = _end = 0;
         }
+    }
+
+    private ValueTask<int> BeginRead(CancellationToken cancellationToken)
+    {
+        MakeRoom();
+        _reading = true;
+        return stream.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
+    }
+
+    /// <summary>Returns false at the end of the stream.</summary>
+    private bool EndRead(int read)
+    {
+        if (read == 0)
+        {
+            return _start == _end
+                ? false
+                : throw new RpcProtocolException($"The stream ended within a frame, {_end - _start} bytes after its beginning.");
+        }
+
+        _end += read;
+        _arrival?.OnReceived(read);
+        return true;
     }
 
     private void Validate(FrameHeader header)

@@ -11,6 +11,8 @@ namespace RpcNet.Framing;
 internal sealed class StreamFrameWriter(
     ITransportStream stream, PayloadCompression compression, CallMemory? memory, Func<long>? abortCode = null) : IDisposable
 {
+    // A stream's type, a call's id and a frame's header.
+    private const int RoomForHeader = (2 * VarInt.MaxLength) + FrameHeader.Size;
     private const int FlushThreshold = 64 * 1024;
     private const int IdleBytes = 4096;
     private const int KeptBytes = 2 * FlushThreshold;
@@ -20,13 +22,27 @@ internal sealed class StreamFrameWriter(
     /// <summary>The buffer into which a Stream is read.</summary>
     private long _sourceBytes;
 
-    /// <summary>A large payload that follows the buffer.</summary>
+    /// <summary>The bytes that follow the buffer: a large payload, perhaps with its header.</summary>
     private SerializedMessage? _last;
 
     private bool _hasItems;
 
+    /// <summary>
+    /// Says whether the connection has other calls on streams. Small writes then share packets with theirs, as in a lane.
+    /// Null if each write leaves at once.
+    /// </summary>
+    public Func<bool>? HasCompany { get; set; }
+
     /// <summary>Memory in use.</summary>
     public int BufferBytes => _buffer.Capacity;
+
+    /// <summary>Leaves room in an empty buffer, so that <see cref="AppendLast"/> can send what follows without a copy.</summary>
+    public static SerializedMessage BeginMessage(PooledBufferWriter buffer)
+    {
+        buffer.GetSpan(RoomForHeader);
+        buffer.Advance(RoomForHeader);
+        return new(buffer, RoomForHeader, FrameFlags.None);
+    }
 
     public void AppendVarInt(long value) => _buffer.Advance(VarInt.Write(_buffer.GetSpan(VarInt.MaxLength), value));
 
@@ -49,8 +65,9 @@ internal sealed class StreamFrameWriter(
             memory?.ThrowIfExhausted(message.Payload.Length);
         }
 
-        // A second write can cost a packet, which is more than a small copy.
-        if (message.Payload.Length <= FlushThreshold)
+        // A second write can cost a packet, which is more than a small copy. One write is enough if the header fits in front.
+        var hasRoom = _buffer.Count + FrameHeader.Size + extension.Length <= message.Start;
+        if (message.Payload.Length <= (hasRoom ? IdleBytes : FlushThreshold))
         {
             Append(type, flags | message.Flags, 0, extension, message.Payload.Span);
             return;
@@ -58,9 +75,17 @@ internal sealed class StreamFrameWriter(
 
         var header = _buffer.GetSpan(FrameHeader.Size + extension.Length);
         FrameHeader.Create(type, flags | message.Flags, extension.Length, message.Payload.Length, 0, 0).Write(header);
-        _last = message.Detach(memory);
+        var last = message.Detach(memory);
         _buffer.Advance(FrameHeader.Size);
         _buffer.Write(extension);
+        if (hasRoom)
+        {
+            last = last with { Start = last.Start - _buffer.Count };
+            _buffer.WrittenSpan.CopyTo(last.Buffer.Written[last.Start..]);
+            _buffer.Clear();
+        }
+
+        _last = last;
     }
 
     /// <summary>Serializes a message and appends it as a frame.</summary>
@@ -249,6 +274,11 @@ internal sealed class StreamFrameWriter(
 
     private ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, bool endStream, CancellationToken cancellationToken)
     {
+        if (HasCompany is not null && stream is IPacketSharingStream sharing)
+        {
+            sharing.SharesPackets = bytes.Length <= IdleBytes && HasCompany();
+        }
+
         var write = stream.WriteAsync(bytes, endStream, CancellationToken.None);
         return write.IsCompletedSuccessfully ? write : AwaitWriteAsync(write, cancellationToken);
     }

@@ -10,6 +10,9 @@ internal sealed class LivenessTimer : TimerEntry, IDisposable
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan s_longestWait = TimeSpan.FromHours(1);
+
+    /// <summary>How long the thread stays without a timer. Starting one for each short timer would cost more than the timers.</summary>
+    private static readonly TimeSpan s_linger = TimeSpan.FromSeconds(1);
     private static readonly object s_gate = new();
     private static readonly TimerHeap s_timers = new();
 
@@ -99,7 +102,7 @@ internal sealed class LivenessTimer : TimerEntry, IDisposable
         lock (s_gate)
         {
             s_firing = null;
-            while (s_timers.Count > 0)
+            while (s_timers.Count > 0 || Linger())
             {
                 var dueAt = TimeSpan.FromTicks((long)s_timers.Earliest);
                 var wait = dueAt - Now;
@@ -117,6 +120,14 @@ internal sealed class LivenessTimer : TimerEntry, IDisposable
             s_hasThread = false;
             return null;
         }
+    }
+
+    /// <summary>Returns whether a timer was set meanwhile. Called under the lock.</summary>
+    private static bool Linger()
+    {
+        s_wakesAt = TimeSpan.MaxValue;
+        Monitor.Wait(s_gate, s_linger);
+        return s_timers.Count > 0;
     }
 
     private void Fire()

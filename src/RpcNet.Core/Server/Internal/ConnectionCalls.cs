@@ -38,6 +38,9 @@ internal sealed class ConnectionCalls
     /// <summary>Whether a call besides RpcNet's own is in flight.</summary>
     public bool HasApplicationCalls => InFlight > Volatile.Read(ref _builtIn);
 
+    /// <summary>Says whether several calls have a stream. That includes calls that are writing their last frame.</summary>
+    public Func<bool> HasSeveralStreams => field ??= () => _limit - _streams.CurrentCount > 1;
+
     /// <summary>Calls that haven't ended, including those whose last frame is being sent.</summary>
     public int Running => _running.Count;
 

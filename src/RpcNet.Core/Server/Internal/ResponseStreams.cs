@@ -11,32 +11,47 @@ namespace RpcNet.Server.Internal;
 internal sealed class ResponseStreams(ITransportConnection connection, int allowed, TimeProvider time)
 {
     private readonly LaneChoice _choice = new(connection as IMeasuredPath, time);
-    private int _open;
+    private readonly Lock _gate = new();
+
+    /// <summary>Looked at when they're counted. Awaiting them would wake the thread pool for each response.</summary>
+    private readonly List<Task> _unacknowledged = [];
+    private int _opening;
 
     /// <summary>Whether a small response should get a stream. It must never have to wait for one.</summary>
-    public bool ShouldTakeSmallResponse() => _choice.ShouldAvoidLanes() && Volatile.Read(ref _open) < allowed / 2;
+    public bool ShouldTakeSmallResponse() => _choice.ShouldAvoidLanes() && CountOpen() < allowed / 2;
 
     /// <summary>Opens a stream, which counts until the client has acknowledged it.</summary>
     public async ValueTask<ITransportStream> OpenAsync(CancellationToken cancellationToken)
     {
-        var closed = Task.CompletedTask;
-        Interlocked.Increment(ref _open);
+        Interlocked.Increment(ref _opening);
         try
         {
             var stream = await connection.OpenStreamAsync(TransportStreamDirection.Unidirectional, cancellationToken)
                 .ConfigureAwait(false);
-            closed = stream.WritesClosed;
+            Add(stream.WritesClosed);
             return stream;
         }
         finally
         {
-            _ = ReleaseAsync(closed);
+            Interlocked.Decrement(ref _opening);
         }
     }
 
-    private async Task ReleaseAsync(Task closed)
+    private void Add(Task closed)
     {
-        await closed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Interlocked.Decrement(ref _open);
+        lock (_gate)
+        {
+            _unacknowledged.RemoveAll(static task => task.IsCompleted);
+            _unacknowledged.Add(closed);
+        }
+    }
+
+    private int CountOpen()
+    {
+        lock (_gate)
+        {
+            _unacknowledged.RemoveAll(static task => task.IsCompleted);
+            return _opening + _unacknowledged.Count;
+        }
     }
 }

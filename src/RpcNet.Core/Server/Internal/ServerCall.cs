@@ -57,6 +57,8 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
 
     public sealed override bool HasReturned => _hasReturned;
 
+    protected bool HasResponseStream => Method.Descriptor.Kind is RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional;
+
     /// <summary>Whether the client has given up its own rights for this call.</summary>
     private bool IsForAnother => _isForwarded || ForwardedUser is not null;
 
@@ -198,6 +200,11 @@ internal abstract partial class ServerCall(bool isInLane) : IncomingCall
     {
         var buffer = Scratch.Rent();
         _response = new SerializedMessage(buffer, Start: 0, FrameFlags.None);
+        if (!HasResponseStream)
+        {
+            _response = StreamFrameWriter.BeginMessage(buffer);
+        }
+
         var settings = Parts.Settings;
         var (bytes, flags) = Context!.WriteResponse(Serializer, buffer, settings.Compression, settings.MessageLimit.Bytes);
         settings.MessageLimit.Check(bytes);

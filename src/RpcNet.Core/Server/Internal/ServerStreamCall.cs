@@ -38,8 +38,6 @@ internal sealed class ServerStreamCall : ServerCall
 
     protected override int MaxDecompressedBytes => Parts.Settings.Limits.MessageBytes;
 
-    private bool HasResponseStream => Method.Descriptor.Kind is RpcMethodKind.ServerStreaming or RpcMethodKind.Bidirectional;
-
     /// <summary>Reads the request from a stream that the client has opened for a call, and runs the call.</summary>
     /// <exception cref="RpcProtocolException">The stream doesn't begin with a valid REQUEST.</exception>
     public static async Task ServeAsync(ConnectionParts parts, ITransportStream stream, FrameReader reader, CallMemory memory)
@@ -81,6 +79,7 @@ internal sealed class ServerStreamCall : ServerCall
         // A request that has already arrived is read on the loop that accepts the connection's streams. A handler may block.
         await parts.Queue;
         call.Transfer = Math.Min(call.ArrivedAt - began, frame.Payload.Length / 1000 * parts.Dispatcher.Stalls.Millisecond);
+        call._writer.HasCompany = method!.Descriptor.Kind == RpcMethodKind.Unary ? null : parts.Calls.HasSeveralStreams;
         call._hasAllItems = (frame.Header.Flags & FrameFlags.EndOfInput) != 0;
         call._awaitsAcceptance = frame.Header.Flags.HasFlag(FrameFlags.AwaitsAcceptance);
 
@@ -242,6 +241,7 @@ internal sealed class ServerStreamCall : ServerCall
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Frame> ReadFrameAsync(CancellationToken enumerationToken)
     {
         // Handlers usually pass on the call's own token, which needs no linked source.

@@ -11,7 +11,7 @@ namespace RpcNet.Transports.Tcp;
 /// Callers hold the connection's lock, unless a member says otherwise. The loop runs on a thread of the pool, or for one batch
 /// on the thread of a writer or of the liveness timer.
 /// </remarks>
-internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory) : IValueTaskSource, IThreadPoolWorkItem
+internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory, TimeProvider time) : IValueTaskSource, IThreadPoolWorkItem
 {
     /// <summary>The most bytes of one stream while others wait.</summary>
     private const int Turn = 16 * 1024;
@@ -33,6 +33,7 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
     private FrameBuffer _next = new();
     private FrameBuffer _current = new();
     private Frame? _lastFrame;
+    private SendTurn? _turn;
     private bool _hasEnded;
     private bool _pingDue;
     private bool _pongDue;
@@ -139,6 +140,19 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         _work.SetResult(true);
     }
 
+    /// <summary>Returns what sends the writes that share their packets; null if there's no memory for it.</summary>
+    public SendTurn? TryGetTurn()
+    {
+        try
+        {
+            return _turn ??= new SendTurn(RunHereIfIdle, RunHereIfIdle, time);
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
     void IValueTaskSource.GetResult(short token) => _work.GetResult(token);
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _work.GetStatus(token);
@@ -230,6 +244,24 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
                 _work.Reset();
                 await new ValueTask(this, _work.Version).ConfigureAwait(false);
             }
+        }
+    }
+
+    private void RunHereIfIdle()
+    {
+        bool isClaimed;
+        lock (gate)
+        {
+            isClaimed = TryClaim();
+        }
+
+        if (isClaimed)
+        {
+            RunHere();
+        }
+        else
+        {
+            RunHereIfQueued();
         }
     }
 

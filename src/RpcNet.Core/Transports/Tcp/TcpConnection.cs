@@ -58,7 +58,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
         _budget = new ReceiveBudget(options, _memory);
         ApplicationProtocol = tls.NegotiatedApplicationProtocol;
         RemoteCertificate = tls.RemoteCertificate is { } certificate ? X509CertificateLoader.LoadCertificate(certificate.GetRawCertData()) : null;
-        _sender = new FrameSender(_gate, tls, _memory);
+        _sender = new FrameSender(_gate, tls, _memory, time);
         var context = new StreamContext(_gate, _sender, _budget, _memory, peerSettings.StreamWindow, options.DefaultStreamErrorCode);
         _streams = new TcpStreams(context, isClient: !tls.IsServer, options, peerSettings, Closed);
         _liveness = new TcpLiveness(carrier, _sender, options, peerSettings, time);

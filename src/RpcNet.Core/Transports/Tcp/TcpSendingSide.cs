@@ -56,7 +56,7 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
     /// <summary>Makes the stream urgent. It needs no lock.</summary>
     public void Prioritize() => IsUrgent = true;
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken)
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, bool isShared, CancellationToken cancellationToken)
     {
         if (!Control.CanWrite)
         {
@@ -69,6 +69,7 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
         }
 
         ValueTask result;
+        SendTurn? turn;
         bool startsSender;
         lock (Context.Gate)
         {
@@ -99,9 +100,11 @@ internal sealed class TcpSendingSide(StreamControl control) : TcpStreamSide<bool
                 return ValueTask.FromException(failure.Again());
             }
 
-            startsSender = Context.Sender.TryClaim();
+            turn = isShared ? Context.Sender.TryGetTurn() : null;
+            startsSender = turn is null && Context.Sender.TryClaim();
         }
 
+        turn?.Request();
         if (startsSender)
         {
             Context.Sender.RunHere();

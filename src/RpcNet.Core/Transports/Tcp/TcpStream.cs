@@ -3,7 +3,7 @@ namespace RpcNet.Transports.Tcp;
 /// <summary>
 /// One end of a stream, as the application sees it. Its two sides own the state, which the connection's lock guards.
 /// </summary>
-internal sealed class TcpStream(StreamControl control) : ITransportStream
+internal sealed class TcpStream(StreamControl control) : ITransportStream, IPacketSharingStream
 {
     public TcpReceivingSide Receiving { get; } = new(control);
 
@@ -17,6 +17,8 @@ internal sealed class TcpStream(StreamControl control) : ITransportStream
 
     public Task WritesClosed => Sending.WritesClosed;
 
+    public bool SharesPackets { get; set; }
+
     public void AllowInlineReads() => Receiving.AllowInlineReads();
 
     public void Prioritize() => Sending.Prioritize();
@@ -25,7 +27,7 @@ internal sealed class TcpStream(StreamControl control) : ITransportStream
         Receiving.ReadAsync(buffer, cancellationToken);
 
     public ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, bool endStream, CancellationToken cancellationToken = default) =>
-        Sending.WriteAsync(buffer, endStream, cancellationToken);
+        Sending.WriteAsync(buffer, endStream, SharesPackets, cancellationToken);
 
     public void AbortRead(long errorCode)
     {

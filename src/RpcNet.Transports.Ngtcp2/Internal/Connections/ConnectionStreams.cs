@@ -24,6 +24,7 @@ internal sealed class ConnectionStreams
 
     // A stack of streams with requests from the application. Any thread adds to it.
     private Stream? _requests;
+    private SendTurn? _turn;
 
     public ConnectionStreams(Connection connection)
     {
@@ -98,7 +99,14 @@ internal sealed class ConnectionStreams
             stream.NextRequest = head;
         }
         while (Interlocked.CompareExchange(ref _requests, stream, head) != head);
-        _connection.RequestAttention();
+        if (stream.SharesPackets && TryGetTurn() is { } turn)
+        {
+            turn.Request();
+        }
+        else
+        {
+            _connection.RequestAttention();
+        }
     }
 
     /// <summary>Whether libngtcp2 has found data of the stream lost. False once the connection is freed.</summary>
@@ -264,6 +272,22 @@ internal sealed class ConnectionStreams
         }
 
         _streams.Clear();
+    }
+
+    // Two threads may each create one, which only costs a packet.
+    private SendTurn? TryGetTurn()
+    {
+        try
+        {
+            return _turn ??= new SendTurn(_connection.RequestAttention, PostRequests, TimeProvider.System);
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
+
+        // Sending can run a logger, which the timer's thread must not.
+        void PostRequests() => _connection.Shard.Post(_connection.RequestAttention);
     }
 
     private ref StreamShortage Shortage(bool bidirectional) =>

@@ -7,7 +7,7 @@ namespace RpcNet.Transports.Ngtcp2.Internal.Connections;
 /// One QUIC stream. It owns the lock of its two sides and its window, and tells the connection what their changes mean.
 /// The application's calls change a side under the lock and request attention. The I/O thread then calls libngtcp2.
 /// </summary>
-internal sealed class Stream : ITransportStream, ICompletion
+internal sealed class Stream : ITransportStream, IPacketSharingStream, ICompletion
 {
     private readonly Lock _gate = new();
     private readonly Connection _connection;
@@ -65,6 +65,9 @@ internal sealed class Stream : ITransportStream, ICompletion
 
     /// <summary>Whether its data is sent before that of other streams.</summary>
     public bool IsUrgent => _urgent;
+
+    /// <remarks>It applies to the stream's other requests too, since any request sends what all streams have written.</remarks>
+    public bool SharesPackets { get; set; }
 
     /// <summary>The number of bytes sent since it was queued. I/O thread.</summary>
     public int Burst { get; set; }

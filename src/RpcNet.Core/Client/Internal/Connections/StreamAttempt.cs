@@ -49,6 +49,7 @@ internal sealed class StreamAttempt : IAsyncDisposable
 
         // What the application sends is its own affair.
         _writer = requests.CreateFrameWriter(stream, setup.IsForwarded ? _memory : null);
+        _writer.HasCompany = method.Kind == RpcMethodKind.Unary ? null : calls.HasSeveral;
         _reader = responses.CreateFrameReader(stream, _memory);
         _onConnectionEnded = lifetime.EndWith(status.Ended);
     }
@@ -388,13 +389,12 @@ internal sealed class StreamAttempt : IAsyncDisposable
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Frame> ReadFrameAsync()
     {
         try
         {
-            var reading = _reader.ReadAsync(_lifetime.Token).AsTask();
-            _pending = reading;
-            var frame = await _lifetime.Limit(reading).ConfigureAwait(false);
+            var frame = await ReadUntilDeadlineAsync().ConfigureAwait(false);
 
             // The task would keep the frame's buffer alive.
             _pending = Task.CompletedTask;
@@ -404,6 +404,19 @@ internal sealed class StreamAttempt : IAsyncDisposable
         {
             throw Translate(e);
         }
+    }
+
+    private ValueTask<Frame?> ReadUntilDeadlineAsync()
+    {
+        var reading = _reader.ReadAsync(_lifetime.Token);
+        if (reading.IsCompleted || !_setup.Deadline.Exists)
+        {
+            return reading;
+        }
+
+        var pending = reading.AsTask();
+        _pending = pending;
+        return new(_lifetime.Limit(pending));
     }
 
     private RpcFaultException CreateNoResponseFault() =>

@@ -42,6 +42,9 @@ internal sealed class StreamCalls(
     /// <summary>The part of <see cref="Count"/> that isn't unary.</summary>
     public int StreamingCount => Volatile.Read(ref _streamingCount);
 
+    /// <inheritdoc cref="StreamFrameWriter.HasCompany"/>
+    public Func<bool> HasSeveral => field ??= () => StreamingCount > 1;
+
     /// <summary>Whether a new call gets a stream without any streaming call having to end.</summary>
     public bool HasRoom => Count < Limit || !IsHeldByStreamingCalls;
 
