@@ -12,6 +12,8 @@ namespace RpcNet.Calls.Tests;
 [Tier(Tier.System)]
 public sealed class SharedPacketTests
 {
+    public static MatrixTheoryData<string, string> Endings { get; } = new(["Ngtcp2", "Tcp"], ["nothing", "abort", "dispose", "close"]);
+
     [Fact]
     public async Task Turn_RequestedManyTimes_SendsOnceOnThePoolOrElseByItsTimer()
     {
@@ -38,9 +40,8 @@ public sealed class SharedPacketTests
     }
 
     [Theory]
-    [InlineData("Ngtcp2")]
-    [InlineData("Tcp")]
-    public async Task SharedWrite_ThePoolIsBlocked_ReachesThePeer(string engine)
+    [MemberData(nameof(Endings))]
+    public async Task SharedWrite_ThePoolIsBlocked_ReachesThePeerBeforeWhatFollows(string engine, string ending)
     {
         Assert.SkipWhen(engine == "Ngtcp2" && !Ngtcp2Transport.IsSupported, "ngtcp2 can't be loaded.");
         ITransport transport = engine == "Ngtcp2" ? new Ngtcp2Transport() : new TcpTransport { AllowTls12 = Needs.Tls12 };
@@ -74,6 +75,18 @@ public sealed class SharedPacketTests
         {
             ((IPacketSharingStream)sending).SharesPackets = true;
             Assert.True(sending.WriteAsync(new byte[3], endStream: false).AsTask().IsCompletedSuccessfully);
+            switch (ending)
+            {
+                case "abort":
+                    sending.AbortWrite(errorCode: 1);
+                    break;
+                case "dispose":
+                    _ = sending.DisposeAsync().AsTask();
+                    break;
+                case "close":
+                    _ = client.CloseAsync(errorCode: 0).AsTask();
+                    break;
+            }
 
             Assert.True(pool.WaitFor(() => reading.IsCompleted || Carrier.Of(server) is { HasUnreadData: true }));
         }

@@ -153,6 +153,9 @@ internal sealed class FrameSender(Lock gate, Stream output, MemoryAccount memory
         }
     }
 
+    /// <summary>Sends what waits for a <see cref="SendTurn"/>, because a close would discard it. Called without the lock.</summary>
+    public void SendShared() => _turn?.Execute();
+
     void IValueTaskSource.GetResult(short token) => _work.GetResult(token);
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _work.GetStatus(token);

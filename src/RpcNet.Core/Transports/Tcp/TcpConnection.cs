@@ -121,6 +121,7 @@ internal sealed class TcpConnection : ITransportConnection, IWatchedConnection
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
         cancellationToken.ThrowIfCancellationRequested();
+        _sender.SendShared();
         End(ClosedHere(), new Frame(FrameKind.Close, errorCode));
         await _sending.WaitAsync(cancellationToken).ConfigureAwait(false);
     }

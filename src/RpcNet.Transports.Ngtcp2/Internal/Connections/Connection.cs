@@ -144,8 +144,11 @@ internal sealed class Connection : LoopMember, ITransportConnection, IWatchedCon
     public ValueTask<ITransportStream> AcceptStreamAsync(CancellationToken cancellationToken = default) =>
         Streams.AcceptAsync(cancellationToken);
 
-    public ValueTask CloseAsync(long errorCode, CancellationToken cancellationToken = default) =>
-        Closer.RequestAsync(errorCode, cancellationToken);
+    public ValueTask CloseAsync(long errorCode, CancellationToken cancellationToken = default)
+    {
+        Streams.SendShared();
+        return Closer.RequestAsync(errorCode, cancellationToken);
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -109,6 +109,9 @@ internal sealed class ConnectionStreams
         }
     }
 
+    /// <summary>Sends what waits for a <see cref="SendTurn"/>, because a reset or a close would discard it. Any thread.</summary>
+    public void SendShared() => _turn?.Execute();
+
     /// <summary>Whether libngtcp2 has found data of the stream lost. False once the connection is freed.</summary>
     public bool HadLoss(long id) => _native.Exists && NgApi.GetStreamLossCount(_native.Handle, id) != 0;
 

@@ -215,6 +215,7 @@ internal sealed class Stream : ITransportStream, IPacketSharingStream, ICompleti
     public void AbortWrite(long errorCode)
     {
         ErrorCodes.ThrowIfInvalid(errorCode);
+        _connection.Streams.SendShared();
         AbortWrite(errorCode, reason: null);
     }
 
