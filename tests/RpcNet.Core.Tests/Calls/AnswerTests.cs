@@ -17,9 +17,9 @@ public sealed class AnswerTests
         {
             await fixture.Client.FailAsync((int)RpcStatusCode.NotFound, message, []);
         }
-        catch (RpcFaultException)
+        catch (RpcFaultException fault)
         {
-            // Counted below.
+            Assert.Equal(typeof(RpcProtocol).Assembly.GetName().Name, fault.Source);
         }
         finally
         {

@@ -80,7 +80,11 @@ internal sealed class LaneAttempt<TRequest, TResponse> : LaneAttempt, IValueTask
 
         var extension = ResponseReader.ReadExtension(Extension);
         Setup.Deliver(extension);
-        return Header.Type == FrameType.Response ? null : Responses.ReadFault(_method, Header, extension);
+        var fault = Header.Type == FrameType.Response ? null : Responses.ReadFault(_method, Header, extension);
+
+        // Otherwise its source would be the runtime, which throws it first.
+        fault?.Source = "RpcNet.Core";
+        return fault;
     }
 
     private void Return()
