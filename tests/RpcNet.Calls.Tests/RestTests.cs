@@ -27,6 +27,7 @@ public sealed class RestTests : IAsyncDisposable
     private readonly Stack<IAsyncDisposable> _owned = new();
     private readonly RestClock _clientClock = new();
     private readonly RestClock _serverClock = new();
+    private TimeSpan _idleTimeout = s_idleTimeout;
     private NamingTransport _transport = null!;
     private RpcChannel _channel = null!;
 
@@ -34,6 +35,9 @@ public sealed class RestTests : IAsyncDisposable
 
     public static IEnumerable<ITheoryDataRow> Calls => s_engines.SelectMany(static engine =>
         TestRun.Rows(new MatrixTheoryData<string, RpcMethodKind>([engine], Enum.GetValues<RpcMethodKind>())));
+
+    public static IEnumerable<ITheoryDataRow> ServerCountsAndKinds =>
+        TestRun.Rows(new MatrixTheoryData<int, RpcMethodKind>([1, 2], Enum.GetValues<RpcMethodKind>()));
 
     public static MatrixTheoryData<string, bool> Sides { get; } = new(s_engines, [false, true]);
 
@@ -54,6 +58,12 @@ public sealed class RestTests : IAsyncDisposable
     public async Task Connection_WithoutCalls_ExpectsNoKeepAlivesAndStaysReady(string engine)
     {
         var server = await ConnectAsync(engine);
+        if (server.Path is UdpPath path)
+        {
+            // The test skips the time before a rest, in which the first call's data is acknowledged.
+            await WhenQuietAsync(path, s_idleTimeout / 10);
+        }
+
         await RestAsync(server);
 
         // The time itself is the subject. Without a rest, both sides would find each other silent.
@@ -75,17 +85,11 @@ public sealed class RestTests : IAsyncDisposable
         var server = await ConnectAsync(engine);
         var path = (UdpPath)server.Path;
         await RestAsync(server);
-        var packets = 0L;
 
-        await Eventually.True(IsQuietAsync, static () => "a time without packets");
+        await WhenQuietAsync(path, 2 * s_idleTimeout);
+
+        var packets = path.Packets;
         await Eventually.True(() => path.Packets > packets, TestContext.Current.CancellationToken);
-
-        async Task<bool> IsQuietAsync()
-        {
-            packets = path.Packets;
-            await Task.Delay(2 * s_idleTimeout);
-            return path.Packets == packets;
-        }
     }
 
     [Theory(Timeout = Limit)]
@@ -141,8 +145,9 @@ public sealed class RestTests : IAsyncDisposable
 
     [Theory(Timeout = Limit)]
     [MemberData(nameof(Calls))]
-    public async Task Calls_AfterAServerHasGoneDuringARest_GoToTheOtherServer(string engine, RpcMethodKind kind)
+    public async Task Calls_AfterAServerHasGoneDuringARest_GoToTheOtherServerBeforeItCountsAsSilent(string engine, RpcMethodKind kind)
     {
+        _idleTimeout = TimeSpan.FromSeconds(14);
         Server[] servers = [await ServeAsync(engine), await ServeAsync(engine)];
         await ConnectAsync(engine, servers);
         await RestAsync(servers);
@@ -151,17 +156,48 @@ public sealed class RestTests : IAsyncDisposable
         await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Client.CallAsync(kind, new Message([]))));
 
         Assert.Equal([1, 11], servers.Select(static s => s.Service.Started));
+        Assert.DoesNotContain(ClientWatches, static watch => watch.IsSilent);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Connection_ThatRests_KnowsItsRoundTrip(string engine)
+    {
+        await RestAsync(await ConnectAsync(engine));
+
+        await Eventually.True(() => ClientWatches.Single().RoundTrip > TimeSpan.Zero, TestContext.Current.CancellationToken);
+    }
+
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(ServerCountsAndKinds))]
+    public async Task Call_WithoutTheTimeForAPing_IsSentAtOnce(int count, RpcMethodKind kind)
+    {
+        _idleTimeout = TimeSpan.FromSeconds(14);
+        Server[] servers = count == 1 ? [await ServeAsync("Ngtcp2")] : [await ServeAsync("Ngtcp2"), await ServeAsync("Ngtcp2")];
+        Array.ForEach(servers, static server => ((UdpPath)server.Path).Delay(TimeSpan.FromMilliseconds(150)));
+        await ConnectAsync("Ngtcp2", servers);
+        await RestAsync(servers);
+        await Eventually.True(() => ClientWatches.All(static watch => watch.RoundTrip > TimeSpan.Zero));
+        Array.ForEach(servers, static server => server.Path.Cut());
+
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Client.WithTimeout(s_idleTimeout).CallAsync(kind, new Message([])));
+
+        Assert.Equal((RpcStatusCode.DeadlineExceeded, true), (fault.Status, fault.MayHaveExecuted));
     }
 
     [Theory(Timeout = Limit)]
     [MemberData(nameof(Calls))]
     public async Task Call_ToTheOnlyServerThatHasGoneDuringARest_IsNotSent(string engine, RpcMethodKind kind)
     {
+        _idleTimeout = TimeSpan.FromSeconds(4);
         var server = await ConnectAsync(engine);
         await RestAsync(server);
+        var watch = ClientWatches.Single();
+        await Eventually.True(() => server.Path is TcpPath || watch.RoundTrip > TimeSpan.Zero);
+        var client = Client.WithTimeout(s_idleTimeout + (20 * watch.RoundTrip));
         server.Path.Cut();
 
-        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => Client.WithTimeout(s_idleTimeout / 10).CallAsync(kind, new Message([])));
+        var fault = await Assert.ThrowsAsync<RpcFaultException>(() => client.CallAsync(kind, new Message([])));
         var waiting = Client.CallAsync(kind, new Message([]));
         await Eventually.True(() => !_channel.IsReady);
         server.Path.Restore();
@@ -238,6 +274,17 @@ public sealed class RestTests : IAsyncDisposable
         };
     }
 
+    [Theory(Timeout = Limit)]
+    [MemberData(nameof(Engines))]
+    public async Task Client_WithAStatedKeepAliveInterval_DoesNotRest(string engine)
+    {
+        await ConnectAsync(engine, [await ServeAsync(engine)], 0.4 * s_idleTimeout);
+
+        _clientClock.Pass(seconds: 100);
+
+        Assert.Equal(TimeSpan.Zero, ClientWatches.Single().Rest);
+    }
+
     [Fact(Timeout = Limit)]
     public async Task TcpServer_WhoseClientSendsNoPings_DoesNotRest()
     {
@@ -262,6 +309,15 @@ public sealed class RestTests : IAsyncDisposable
             _ => new WebSocketTransport(HttpProtocols.Http1),
         };
     }
+
+    private static Task WhenQuietAsync(UdpPath path, TimeSpan duration) => Eventually.True(
+        async () =>
+        {
+            var packets = path.Packets;
+            await Task.Delay(duration);
+            return path.Packets == packets;
+        },
+        static () => "a time without packets");
 
     private async Task RestAsync(params Server[] servers)
     {
@@ -298,8 +354,9 @@ public sealed class RestTests : IAsyncDisposable
             Target = servers is [var only] ? only.Path.EndPoint : await ListAsync(servers),
             Tls = new TlsClientOptions { TargetHost = "localhost", ValidateServer = TestCertificates.Shared.Trust },
             ConnectTimeout = TimeSpan.FromSeconds(20),
-            IdleTimeout = s_idleTimeout,
-            KeepAliveInterval = keepAliveInterval ?? 0.4 * s_idleTimeout,
+            IdleTimeout = _idleTimeout,
+            DefaultKeepAliveInterval = 0.4 * _idleTimeout,
+            StatedKeepAliveInterval = keepAliveInterval,
             Balancing = new() { Strategy = Balancing.LoadBalancingStrategy.RoundRobin },
         };
         _channel = Own(new RpcChannel(_transport, options, timeProvider: _clientClock));

@@ -63,8 +63,13 @@ public sealed class RpcChannelOptions
     public TimeSpan PauseTimeout { get; init; } = PauseTolerance.DefaultTimeout;
 
     /// <summary>How often an idle connection sends a keep-alive.</summary>
-    /// <value>Default 1 s; shorter than <see cref="IdleTimeout"/>.</value>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(1);
+    /// <value>Shorter than <see cref="IdleTimeout"/>. Default 1 s, and about 10 s after half a minute without calls.</value>
+    public TimeSpan KeepAliveInterval { get => StatedKeepAliveInterval ?? DefaultKeepAliveInterval; init => StatedKeepAliveInterval = value; }
+
+    /// <summary>A connection with a stated interval doesn't rest.</summary>
+    internal TimeSpan? StatedKeepAliveInterval { get; init; }
+
+    internal TimeSpan DefaultKeepAliveInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Bytes that the server may send on one stream before the client has read them.</summary>
     /// <value>Default 1 MiB; 16 KiB … 1 GiB.</value>

@@ -8,6 +8,7 @@ public sealed class PeerWatchTests
     private readonly FakeTimeProvider _time = new();
     private readonly PeerWatch _watch;
     private TimeSpan _silence;
+    private TimeSpan _roundTrip;
     private int _pings;
 
     public PeerWatchTests()
@@ -118,6 +119,28 @@ public sealed class PeerWatchTests
         Assert.Equal((TimeSpan.FromSeconds(0.75), 2), (Run(until: () => _watch.IsSilent) - wokenAt, _pings));
     }
 
+    [Theory]
+    [InlineData(0.3)]
+    [InlineData(2)]
+    public void EndOfARest_AllowsForTheRoundTrip(double seconds)
+    {
+        _watch.TryRest();
+        _roundTrip = TimeSpan.FromSeconds(seconds);
+
+        _watch.EndRest(asksPeer: true);
+
+        Assert.Equal(_roundTrip + TimeSpan.FromSeconds(0.75), Run(until: () => _watch.IsSilent));
+    }
+
+    [Fact]
+    public void Rest_WithAShortIdleTimeout_LastsFourOfThem()
+    {
+        _watch.SetTimeouts(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(40));
+        _watch.TryRest();
+
+        Assert.Equal(TimeSpan.FromSeconds(2), Run(until: () => _watch.Status.State == PeerState.Overdue));
+    }
+
     [Fact]
     public void EndOfARest_TakesNoPacketForAnAnswerBeforeThePingIsSent()
     {
@@ -154,7 +177,7 @@ public sealed class PeerWatchTests
     /// <summary>Checks whenever the watch asks for it. Returns the silence at which the peer is lost or the condition holds.</summary>
     private TimeSpan Run(Func<bool>? until = null)
     {
-        while (_watch.Check(_silence) is { } wait && until?.Invoke() != true)
+        while (_watch.Check(_silence, _roundTrip) is { } wait && until?.Invoke() != true)
         {
             Assert.InRange(_silence, TimeSpan.Zero, TimeSpan.FromHours(1));
             _silence += wait;

@@ -1,3 +1,5 @@
+using RpcNet.Threading;
+
 namespace RpcNet.Transports.Liveness;
 
 /// <summary>
@@ -8,12 +10,16 @@ internal sealed class ConnectionRest : IDisposable
 {
     private const int ChecksBeforeRest = 6;
 
+    /// <summary>A call spends at most this share of its timeout on the round trip of a ping.</summary>
+    private const double ShareForPing = 0.1;
+
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly PeerWatch? _watch;
-    private readonly Func<bool> _hasCalls;
+    private readonly Func<bool> _isBusy;
     private readonly bool _asksPeer;
+    private readonly TimeProvider _time;
     private readonly ITimer? _timer;
     private volatile Task _answered = Task.CompletedTask;
     private volatile int _quietChecks;
@@ -21,10 +27,10 @@ internal sealed class ConnectionRest : IDisposable
     private bool _isDisposed;
 
     /// <param name="startsCalls">Whether this side starts the calls. The other side has just heard its peer when it wakes.</param>
-    /// <param name="hasCalls">Whether calls are open.</param>
-    public ConnectionRest(ITransportConnection connection, bool startsCalls, Func<bool> hasCalls, TimeProvider time)
+    /// <param name="isBusy">Whether the connection must stay awake, as it must while calls are open.</param>
+    public ConnectionRest(ITransportConnection connection, bool startsCalls, Func<bool> isBusy, TimeProvider time)
     {
-        (_watch, _asksPeer, _hasCalls) = (PeerWatch.Of(connection), startsCalls, hasCalls);
+        (_watch, _asksPeer, _isBusy, _time) = (PeerWatch.Of(connection), startsCalls, isBusy, time);
         if (_watch?.RestChanged is not null)
         {
             var never = Timeout.InfiniteTimeSpan;
@@ -32,6 +38,12 @@ internal sealed class ConnectionRest : IDisposable
             _timer.Change(s_interval, never);
         }
     }
+
+    /// <summary>The timestamp at which the peer should have answered after the last rest.</summary>
+    public long AnswerDueAt { get; private set; }
+
+    /// <summary>As <see cref="Wake"/>. Returns false if a call with this timeout should wait for the peer's answer.</summary>
+    public bool TryWake(TimeSpan? timeout) => Wake().IsCompleted || _watch!.RoundTrip > ShareForPing * timeout;
 
     /// <summary>Precedes each call. It costs next to nothing while the connection is in use.</summary>
     /// <returns>A task that completes when the peer has answered after a rest. If the peer is lost, it never completes.</returns>
@@ -43,7 +55,8 @@ internal sealed class ConnectionRest : IDisposable
             {
                 if (_isResting && !_isDisposed)
                 {
-                    _watch!.EndRest(_asksPeer);
+                    AnswerDueAt = Timestamps.After(_watch!.RoundTrip, _time);
+                    _watch.EndRest(_asksPeer);
                     _answered = _asksPeer ? _watch.Status.WhenAliveAsync(CancellationToken.None) : Task.CompletedTask;
                     _timer!.Change(s_interval, Timeout.InfiniteTimeSpan);
                     _isResting = false;
@@ -67,7 +80,7 @@ internal sealed class ConnectionRest : IDisposable
 
     private void Check()
     {
-        var hasCalls = _hasCalls();
+        var isBusy = _isBusy();
         lock (_gate)
         {
             if (_isDisposed)
@@ -75,7 +88,7 @@ internal sealed class ConnectionRest : IDisposable
                 return;
             }
 
-            _quietChecks = hasCalls ? 0 : _quietChecks + 1;
+            _quietChecks = isBusy ? 0 : _quietChecks + 1;
             _isResting = _quietChecks >= ChecksBeforeRest && _watch!.TryRest();
             if (!_isResting)
             {

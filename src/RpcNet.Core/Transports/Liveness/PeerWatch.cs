@@ -16,6 +16,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     private const double LateShare = 0.15;
     private const double PingShare = 0.05;
 
+    // A shorter idle timeout says that failures should be noticed sooner, so it shortens the rest too.
+    private const double IdleTimeoutsPerRest = 4;
+
     // An answer to the first ping can't be told from the last packets of a dead process. The second one can be lost.
     private const int Pings = 3;
 
@@ -30,6 +33,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     private bool _owesPing;
     private bool _isUdpRefused;
     private long _restTicks;
+    private long _roundTripTicks;
     private volatile bool _mustAsk;
     private volatile bool _isWaking;
 
@@ -64,6 +68,9 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     /// <summary>The silence that doesn't count while the connection rests. The engine's keep-alives come that much later.</summary>
     public TimeSpan Rest => new(Volatile.Read(ref _restTicks));
+
+    /// <summary>The path's round trip at the last <see cref="Check"/>. Zero if it isn't known.</summary>
+    public TimeSpan RoundTrip => new(Volatile.Read(ref _roundTripTicks));
 
     public TimeSpan IdleTimeout { get; private set; } = idleTimeout;
 
@@ -103,12 +110,13 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         lock (_gate)
         {
             var isWell = Status.State == PeerState.Alive && !_isInquiring;
-            if (RestChanged is null || !ToleratesSilence || !isWell || OverdueAfter >= s_longestRest)
+            var rest = Min(IdleTimeoutsPerRest * IdleTimeout, s_longestRest) - OverdueAfter;
+            if (RestChanged is null || !ToleratesSilence || !isWell || rest <= TimeSpan.Zero)
             {
                 return false;
             }
 
-            Volatile.Write(ref _restTicks, (s_longestRest - OverdueAfter).Ticks);
+            Volatile.Write(ref _restTicks, rest.Ticks);
         }
 
         RestChanged();
@@ -195,7 +203,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
 
     /// <summary>Returns the time until the next check, or null if the peer is lost. Earlier checks do no harm.</summary>
     /// <param name="silence">The time since something arrived.</param>
-    /// <param name="roundTrip">The path's round trip, if the engine reports refusals.</param>
+    /// <param name="roundTrip">The path's round trip, if the engine knows it.</param>
     public TimeSpan? Check(TimeSpan silence, TimeSpan roundTrip = default)
     {
         if (!ToleratesSilence)
@@ -208,6 +216,7 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
         bool pings;
         lock (_gate)
         {
+            Volatile.Write(ref _roundTripTicks, roundTrip.Ticks);
             forSilence = CheckSilence(silence - Rest);
             forInquiry = CheckInquiry(roundTrip);
             pings = _owesPing;
@@ -240,8 +249,10 @@ internal sealed class PeerWatch(TimeSpan idleTimeout, TimeProvider time)
     {
         if (_mustAsk)
         {
+            // The peer is overdue when its answer is.
+            var answerDueAt = measured + RoundTrip;
             (_mustAsk, _owesPing) = (false, true);
-            (_correction, _expectedCheck) = (OverdueAfter - measured, measured);
+            (_correction, _expectedCheck) = (OverdueAfter - answerDueAt, answerDueAt);
         }
 
         // A late check means that this process was paused itself. It has sent nothing that the peer could answer.

@@ -155,6 +155,7 @@ internal sealed class FrameReceiver(
                 sender.SendPong();
                 break;
             case FrameKind.Pong:
+                liveness.OnPong();
                 break;
             case FrameKind.Close:
                 var message = $"The peer closed the connection with code {frame.First}.";

@@ -22,6 +22,8 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastHeard;
     private long _lastPing;
     private long _lastLook;
+    private TimeSpan _roundTrip;
+    private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
     private bool _isHurried;
@@ -70,6 +72,12 @@ internal sealed class TcpLiveness : IDisposable
 
         Volatile.Write(ref _lastHeard, _time.GetTimestamp());
         Watch?.OnHeard();
+    }
+
+    public void OnPong()
+    {
+        _roundTrip = _awaitsPong ? _time.GetElapsedTime(_lastPing) : _roundTrip;
+        _awaitsPong = false;
     }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
@@ -123,7 +131,7 @@ internal sealed class TcpLiveness : IDisposable
         ExcusePause();
         NoticeChangedRoute();
         var silence = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence)) is not { } nextCheck)
+        if ((Watch is null ? TimeSpan.MaxValue : Watch.Check(silence, _roundTrip)) is not { } nextCheck)
         {
             return Watch!.DescribeLoss(_carrier.RemoteEndPoint);
         }
@@ -131,7 +139,7 @@ internal sealed class TcpLiveness : IDisposable
         HurryRetransmissions(Watch?.IsSilent == true);
         if (PingDueIn() <= TimeSpan.Zero)
         {
-            _lastPing = _time.GetTimestamp();
+            (_lastPing, _awaitsPong) = (_time.GetTimestamp(), true);
             _sender.SendPing();
         }
         else

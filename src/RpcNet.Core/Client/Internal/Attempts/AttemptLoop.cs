@@ -76,7 +76,7 @@ internal sealed class AttemptLoop(ClientCall call)
                     sender.StartFilters();
                     var awaited = FindAwaited(step, attempt) ?? Task.CompletedTask;
                     await call.WaitAsync(sender.UnlessEnded(awaited), step.Duration).ConfigureAwait(false);
-                    if (step.Kind != StepKind.WaitForCandidate)
+                    if (step.Kind is not (StepKind.WaitForCandidate or StepKind.WaitForAnswer))
                     {
                         // Cleared first, because picking can throw.
                         attempt.Dispose();
@@ -218,6 +218,7 @@ internal sealed class AttemptLoop(ClientCall call)
             CheckChannel();
             var hasJustEnded = hasWaitedForIt && !_connecting.ContainsKey(attempt.Endpoint);
             var pending = hasJustEnded ? null : attempt.Lease?.Subchannel.StartConnecting(Failover.IsUrgent);
+            pending ??= attempt.Lease?.Subchannel.StartWaking(call.Timeout);
             if (pending is { Ended: var ended })
             {
                 _connecting[attempt.Endpoint] = ended;
@@ -292,7 +293,7 @@ internal sealed class AttemptLoop(ClientCall call)
         {
             return step.Kind switch
             {
-                StepKind.WaitForCandidate => _connecting.GetValueOrDefault(attempt.Endpoint),
+                StepKind.WaitForCandidate or StepKind.WaitForAnswer => _connecting.GetValueOrDefault(attempt.Endpoint),
                 StepKind.WaitForConnection when _connecting.Count > 0 => Task.WhenAny(_connecting.Values),
                 StepKind.WaitForResolver => Pool.Start(),
                 StepKind.WaitForRestart => _channel.ConnectionsChanged.Next,
@@ -323,6 +324,7 @@ internal sealed class AttemptLoop(ClientCall call)
 
     private Candidate ToCandidate(in Attempt attempt, PendingConnection? pending) => pending switch
     {
+        { IsWaking: true, StartedAt: { } due } => new(attempt.Endpoint, Link.Waking, Pool.Time.GetElapsedTime(0, due)),
         { StartedAt: { } started, LastFailure: var failure } =>
             new(attempt.Endpoint, Link.Connecting, Pool.Time.GetElapsedTime(0, started), failure),
         not null => new(attempt.Endpoint, Link.Silent),

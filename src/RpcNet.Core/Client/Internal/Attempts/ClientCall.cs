@@ -280,7 +280,9 @@ internal class ClientCall : ICallOwner
     /// of the attempt, so that filters include it.
     /// </summary>
     protected bool IsReady(in Attempt first) =>
-        first.Lease is { } lease && (HasOneServer || lease.Subchannel.IsConnected) && !Channel.Picker.HasLine(first.Endpoint, Method);
+        first.Lease is { } lease
+        && (HasOneServer || lease.Subchannel.TryWake(Timeout))
+        && !Channel.Picker.HasLine(first.Endpoint, Method);
 
     /// <summary>Drops what belongs to the caller, before the object is used for another call.</summary>
     protected void Reset()

@@ -263,6 +263,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
     private static TimeSpan AtMostHalfOfTheRest(TimeSpan wait, CallTime now) =>
         now.Remaining / 2 is { } half && half < wait ? half : wait;
 
+    /// <summary>How much longer a call waits for a connection before it tries other servers.</summary>
+    private static TimeSpan FindWait(Candidate candidate, CallTime now) =>
+        candidate.Since + AtMostHalfOfTheRest(MaxConnectWait, now) - now.Time;
+
     private Step Consider(Candidate candidate, CallTime now)
     {
         var earlier = _visits.GetValueOrDefault(candidate.Server);
@@ -290,7 +294,7 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
         {
             case Link.Connecting:
                 // Both times count from when connecting started, so only the first calls wait.
-                var wait = candidate.Since + AtMostHalfOfTheRest(MaxConnectWait, now) - now.Time;
+                var wait = FindWait(candidate, now);
                 var expected = candidate.Since + AtMostHalfOfTheRest(MaxExpectedConnect, now);
                 _visits[candidate.Server] = new Visit(Standing.Connecting)
                 {
@@ -300,7 +304,10 @@ internal sealed class Failover(CallTraits call, IServerView servers, RandomSourc
                 return wait > TimeSpan.Zero && !HasMetNamesake(candidate.Server)
                     ? new Step(StepKind.WaitForCandidate, "connecting has only just started", wait)
                     : new Step(StepKind.PassOver, "connecting is slow");
-            case Link.Silent:
+            case Link.Waking when FindWait(candidate, now) is { Ticks: > 0 } rest:
+                _visits[candidate.Server] = new Visit(Standing.Connecting);
+                return new Step(StepKind.WaitForAnswer, "its connection has rested", rest);
+            case Link.Waking or Link.Silent:
                 _visits[candidate.Server] = new Visit(Standing.Connecting);
                 return new Step(StepKind.PassOver, "it doesn't answer");
             case Link.Removed:

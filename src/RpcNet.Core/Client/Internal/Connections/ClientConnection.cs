@@ -67,7 +67,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         _room = new LaneRoom(_table, _status, _drain);
         _largeResponses = new LargeResponses(_table, _memory, _drain, _lateFrames, time);
         _laneCalls = new LaneCalls(_table, _room, _largeResponses, _yielding, _status, _drain, _lateFrames, _stalls);
-        _rest = new ConnectionRest(transport, startsCalls: true, () => _unarySender is null || !IsDrained(), time);
+        _rest = new ConnectionRest(transport, startsCalls: true, MustStayAwake, time);
     }
 
     public ITransportConnection Transport => _transport;
@@ -75,6 +75,9 @@ internal sealed partial class ClientConnection : IMeasuredConnection
     public PauseTolerance Pauses { get; }
 
     public Silence Silence { get; }
+
+    /// <inheritdoc cref="ConnectionRest.AnswerDueAt"/>
+    public long AnswerDueAt => _rest.AnswerDueAt;
 
     public PeerSettings Peer => _settings.Peer;
 
@@ -153,8 +156,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
     }
 
-    /// <summary>Ends a rest. Returns false until the server has answered since.</summary>
-    public bool TryWake() => _rest.Wake().IsCompleted;
+    /// <inheritdoc cref="ConnectionRest.TryWake"/>
+    public bool TryWake(TimeSpan? timeout) => _rest.TryWake(timeout);
 
     /// <summary>Ends a rest, and waits for the server's answer. Returns false if the connection stops being ready first.</summary>
     public async Task<bool> WakeAsync(CancellationToken cancellationToken)
@@ -166,7 +169,7 @@ internal sealed partial class ClientConnection : IMeasuredConnection
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        return IsReady && TryWake();
+        return IsReady && TryWake(timeout: null);
     }
 
     /// <inheritdoc cref="UnarySender.TryStart"/>
@@ -228,6 +231,8 @@ internal sealed partial class ClientConnection : IMeasuredConnection
 
     // No more terminal frames arrive on a lost connection, so its slots never become free.
     private bool IsDrained() => _status.Failure is not null || (_table.Used == 0 && _streamCalls.Count == 0 && _largeResponses.IsEmpty);
+
+    private bool MustStayAwake() => _options.StatedKeepAliveInterval is not null || _unarySender is null || !IsDrained();
 
     private void FailTransport(Exception error) => Fail(Faults.Unavailable(_status.DescribeLoss(error), mayHaveExecuted: true, error));
 

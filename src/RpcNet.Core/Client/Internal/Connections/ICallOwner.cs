@@ -31,6 +31,9 @@ internal interface ICallOwner
     /// <summary>The time since the call began.</summary>
     TimeSpan Age => TimeSpan.Zero;
 
+    /// <summary>The time that the call had at its start; null without a deadline.</summary>
+    TimeSpan? Timeout => null;
+
     /// <summary>See <see cref="RpcCallContext.HeldLimits"/>.</summary>
     long[]? HeldLimits => null;
 

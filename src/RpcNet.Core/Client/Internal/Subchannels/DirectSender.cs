@@ -37,7 +37,7 @@ internal sealed class DirectSender(
         }
 
         var hasEnded = cancellationToken.IsCancellationRequested || timeout <= TimeSpan.Zero;
-        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection && connection.TryWake())
+        if (!hasEnded && TryGetReady(method, setup.Slot) is { } connection && connection.TryWake(setup.Owner.Timeout))
         {
             try
             {
@@ -205,7 +205,8 @@ internal sealed class DirectSender(
         while (true)
         {
             var connection = await FindConnectionAsync(method, setup, cancellationToken).ConfigureAwait(false);
-            if (connection.TryWake() || await WakeAsync(connection, method, setup.Deadline, cancellationToken).ConfigureAwait(false))
+            if (connection.TryWake(setup.Owner.Timeout)
+                || await WakeAsync(connection, method, setup.Deadline, cancellationToken).ConfigureAwait(false))
             {
                 return connection;
             }

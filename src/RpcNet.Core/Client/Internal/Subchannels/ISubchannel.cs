@@ -49,6 +49,12 @@ internal interface ISubchannel : IAttemptTarget
     /// <returns>What to wait for; null if a call can be sent now, or would fail immediately and say why.</returns>
     PendingConnection? StartConnecting(bool isUrgent);
 
+    /// <summary>Ends a rest. Returns whether a connection is ready, and a call with this timeout needn't wait for a ping.</summary>
+    bool TryWake(TimeSpan? timeout) => IsConnected;
+
+    /// <summary>Ends a rest. Returns what a call with this timeout waits for; null if nothing, or if no connection is ready.</summary>
+    PendingConnection? StartWaking(TimeSpan? timeout) => null;
+
     /// <summary>Makes all connections.</summary>
     /// <exception cref="RpcFaultException">Unavailable; the message says why.</exception>
     ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken);
@@ -70,4 +76,8 @@ internal interface ISubchannel : IAttemptTarget
 /// <param name="Ended">Completes when the connection is ready or has failed.</param>
 /// <param name="StartedAt">The timestamp at which connecting started; null if the connection exists, but its server is silent.</param>
 /// <param name="LastFailure">Why the last try to connect has failed, if it has.</param>
-internal readonly record struct PendingConnection(Task Ended, long? StartedAt, RpcFaultException? LastFailure = null);
+internal readonly record struct PendingConnection(Task Ended, long? StartedAt, RpcFaultException? LastFailure = null)
+{
+    /// <summary>Whether the connection exists and has rested. <see cref="StartedAt"/> is then when its server's answer is due.</summary>
+    public bool IsWaking { get; init; }
+}

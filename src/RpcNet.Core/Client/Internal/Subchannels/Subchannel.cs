@@ -69,7 +69,8 @@ internal sealed class Subchannel : ISubchannel
 
     public bool IsConnected => _connectors[0].Ready is not null || Array.Exists(_connectors, static c => c.Ready is not null);
 
-    public bool IsSteady => Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true } ready && ready.TryWake());
+    public bool IsSteady =>
+        Array.Exists(_connectors, static c => c.Ready is { Silence.IsSteady: true } ready && ready.TryWake(timeout: null));
 
     public bool IsKnownDown =>
         Array.Exists(_connectors, static c => c.IsKnownDown) && Connector.FindOpen(_connectors) is null;
@@ -139,6 +140,24 @@ internal sealed class Subchannel : ISubchannel
             _ => pending[0] with { Ended = Task.WhenAll(pending.Select(static p => Task.WhenAny(p.Ended))) },
         };
     }
+
+    public bool TryWake(TimeSpan? timeout)
+    {
+        foreach (var connector in _connectors)
+        {
+            if (connector.Ready?.TryWake(timeout) == true)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public PendingConnection? StartWaking(TimeSpan? timeout) =>
+        !TryWake(timeout) && _connectors.Select(static c => c.Ready).OfType<ClientConnection>().FirstOrDefault() is { } waking
+            ? new(waking.WakeAsync(CancellationToken.None), waking.AnswerDueAt) { IsWaking = true }
+            : null;
 
     public async ValueTask ConnectAsync(ConnectionWait wait, CancellationToken cancellationToken)
     {
