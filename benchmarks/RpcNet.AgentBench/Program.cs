@@ -109,9 +109,7 @@ async Task HoldIdleAsync(IRpcChannelFactory channels)
     await StartAsync("idle");
     await using var all = channels.Create("agents:");
     await all.ConnectAsync(waitForReady: true);
-
-    // Connections rest after half a minute without calls.
-    await Task.Delay(TimeSpan.FromSeconds(40));
+    await Task.Delay(TimeSpan.FromSeconds(10));
     await ReportAsync($"{all.Endpoints.Count(static e => e.State == RpcEndpointState.Ready)} idle agents");
     var outcomes = await all.CallAllAsync<IEcho, byte[]>(static (echo, _) => echo.EchoAsync([]));
     Console.WriteLine(outcomes.FirstOrDefault(static o => !o.Succeeded)?.Fault?.Message ?? "All agents have answered.");

@@ -147,16 +147,12 @@ internal sealed class Agent(HubDialer dialer, Action<Carrier> serve, TimeProvide
     private async Task ServeAsync(Stay stay)
     {
         var talking = Task.WhenAll(ListenAsync(stay), Link.IgnoreFailureAsync(TellAsync(stay)));
-        var tunnels = 0;
-        using var rest = new ConnectionRest(stay.Hub.Transport, startsCalls: false, () => Volatile.Read(ref tunnels) > 0, time);
         try
         {
             while (true)
             {
                 var stream = await stay.Hub.Transport.AcceptStreamAsync(_closing.Token).ConfigureAwait(false);
-                Interlocked.Increment(ref tunnels);
-                _ = rest.Wake();
-                serve(new Tunnel(stream, stay.Hub.Transport, () => Interlocked.Decrement(ref tunnels)) { Hops = [stay.Hub.Status] });
+                serve(new Tunnel(stream, stay.Hub.Transport) { Hops = [stay.Hub.Status] });
             }
         }
         catch (Exception e) when (Link.IsFailure(e))

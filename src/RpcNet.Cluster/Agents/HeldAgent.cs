@@ -29,9 +29,6 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
 
     public int Tunnels => _tunnels;
 
-    /// <summary>Set before the agent is announced. A hub can't see the calls in a tunnel, so each tunnel counts as a call.</summary>
-    public ConnectionRest? Rest { get; set; }
-
     /// <summary>Whether the connection only stays for running calls.</summary>
     public bool EndsWhenIdle => _endsWhenIdle;
 
@@ -67,7 +64,6 @@ internal sealed class HeldAgent(long handle, AgentRecord record, ITransportConne
 
         try
         {
-            _ = Rest?.Wake();
             return await connection.OpenStreamAsync(TransportStreamDirection.Bidirectional, cancellationToken).ConfigureAwait(false);
         }
         catch

@@ -15,8 +15,6 @@ internal sealed class HubService(AgentList agents, MemoryBudget memory, TimeProv
     public async Task HoldAsync(HubClient client, HeldAgent agent, CancellationToken ended)
     {
         AgentLog.Accepted(logger, agent.Record.Name, PeerAddress.Format(agent.Record.Address));
-        using var rest = new ConnectionRest(agent.Connection, startsCalls: true, () => agent.Tunnels > 0, time);
-        agent.Rest = rest;
         agents.Announce(agent, AgentNotice.Present);
         client.Run(NotifyAsync(client.Control, agent, ended));
         client.Run(PeerStatus.FollowAsync(PeerStatus.HopsOf(agent.Connection), state => agents.AnnounceState(agent, state), ended));

@@ -23,6 +23,7 @@ internal sealed class TcpLiveness : IDisposable
     private long _lastPing;
     private long _lastLook;
     private TimeSpan _roundTrip;
+    private TimeSpan? _lastMeasured;
     private bool _awaitsPong;
     private volatile bool _isStalled;
     private bool _wasHeardInStall;
@@ -76,8 +77,13 @@ internal sealed class TcpLiveness : IDisposable
 
     public void OnPong()
     {
-        _roundTrip = _awaitsPong ? _time.GetElapsedTime(_lastPing) : _roundTrip;
-        _awaitsPong = false;
+        if (_awaitsPong)
+        {
+            // One slow answer may be due to a pause.
+            var measured = _time.GetElapsedTime(_lastPing);
+            _roundTrip = Min(measured, _lastMeasured ?? measured);
+            (_lastMeasured, _awaitsPong) = (measured, false);
+        }
     }
 
     /// <param name="onTimer">Must call <see cref="CheckDelivery"/> and then <see cref="CheckSilence"/>.</param>
