@@ -239,11 +239,12 @@ public sealed class RestTests : IAsyncDisposable
         Assert.True(await draining);
     }
 
+    /// <summary>Nobody can reach an agent until it has noticed that its hub is gone, and its callers wait only 5 s for that.</summary>
     [Theory(Timeout = Limit)]
     [InlineData("Ngtcp2")]
     [InlineData("SystemNetQuic")]
     [InlineData("Tcp")]
-    public async Task AgentAndHub_RestOnlyWhileNoCallerIsConnected(string engine)
+    public async Task AgentAndHub_WithoutCallers_DoNotRest(string engine)
     {
         var transport = new NamingTransport(Create(engine), static _ => []);
         var agentTransport = new AgentTransport(transport, _serverClock);
@@ -254,24 +255,12 @@ public sealed class RestTests : IAsyncDisposable
             ValidateClient = TestCertificates.Shared.Trust,
         };
         var agent = new Server(TimeProvider.System);
-        var hub = Own(await RpcListener.StartAsync(agentTransport, new IPEndPoint(IPAddress.Loopback, 0), tls, [agent]));
+        Own(await RpcListener.StartAsync(agentTransport, new IPEndPoint(IPAddress.Loopback, 0), tls, [agent]));
         PeerWatch[] watches = [PeerWatch.Of(transport.Connections.Single())!, PeerWatch.Of(agentTransport.AtHub.Single())!];
-        await _serverClock.RestAsync(watches);
 
-        _channel = await Targets.ConnectAsync(TargetKind.Agents, Create(engine), hub.LocalEndPoint, CreateOptions, owned => Own(owned));
-        await Client.PingAsync();
         _serverClock.Pass(seconds: 100);
 
         Assert.All(watches, static watch => Assert.Equal(TimeSpan.Zero, watch.Rest));
-        await _channel.DisposeAsync();
-        await _serverClock.RestAsync(watches);
-
-        static RpcChannelOptions CreateOptions(RpcTarget target) => new()
-        {
-            Target = target,
-            Tls = new TlsClientOptions { SelectIdentity = static () => TestCertificates.Shared.Client, ValidateServer = TestCertificates.Shared.Trust },
-            ConnectTimeout = TimeSpan.FromSeconds(20),
-        };
     }
 
     [Theory(Timeout = Limit)]
