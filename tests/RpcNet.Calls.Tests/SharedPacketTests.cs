@@ -51,7 +51,11 @@ public sealed class SharedPacketTests
         {
             EndPoint = new IPEndPoint(IPAddress.Loopback, 0),
             ApplicationProtocols = [RpcProtocol.Alpn],
-            Tls = new TlsServerOptions { SelectIdentity = static _ => TestCertificates.Shared.Server, ClientCertificates = ClientCertificateMode.None },
+            Tls = new TlsServerOptions
+            {
+                SelectIdentity = static _ => TestCertificates.Shared.Server,
+                ClientCertificates = ClientCertificateMode.None,
+            },
             IdleTimeout = TimeSpan.FromHours(1),
         });
         await using var client = await transport.ConnectAsync(new TransportConnectOptions

@@ -42,7 +42,8 @@ internal sealed class PatternRuns(Func<LoadSystem, Task<ProcessPair>> start, Can
             await Task.WhenAll(pairs.Select(pair => pair.RunAsync(scenario.CreateOrder(1, seconds: 0.1), cancellationToken)));
             var order = scenario.CreateOrder(1, QuietTime.TotalSeconds) with { RampSeconds = QuietTime.TotalSeconds };
             var windows = await Task.WhenAll(pairs.Select(pair => pair.RunAsync(order, cancellationToken)));
-            return [.. windows.Select(static w => new List<PairResult> { w with { Client = w.Client with { Calls = (long)w.Client.Seconds } } })];
+            var perSecond = windows.Select(static w => w with { Client = w.Client with { Calls = (long)w.Client.Seconds } });
+            return [.. perSecond.Select(static w => new List<PairResult> { w })];
         }
         finally
         {

@@ -166,7 +166,8 @@ internal sealed record Scenario(
     public bool HasTcpFlow { get; init; }
 
     /// <summary>Whether the result is messages, not calls.</summary>
-    public bool IsStream => Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange || Pattern is Pattern.FullStream or Pattern.Download;
+    public bool IsStream =>
+        Kind is WorkKind.Receive or WorkKind.Send or WorkKind.Exchange || Pattern is Pattern.FullStream or Pattern.Download;
 
     /// <summary>Whether the result is megabytes per second.</summary>
     public bool IsBulk => IsStream && PayloadBytes >= 16 * KiB;
@@ -204,7 +205,8 @@ internal sealed record Scenario(
             "streams" => All.Where(static s => s is { IsStream: true, IsBulk: false, Pattern: Pattern.None }),
             _ => All.Where(s => s.Name == name).DefaultIfEmpty(null!),
         }).Select(static s => s ?? throw new UsageException(
-            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, everyday, machine, patterns, payloads, streams, paths, loopback, all, outages")).Distinct()];
+            $"there is no such scenario; known are {string.Join(", ", All.Select(static k => k.Name))}, "
+            + "everyday, machine, patterns, payloads, streams, paths, loopback, all, outages")).Distinct()];
 
     private static Scenario Of(Pattern pattern, string name, string title, int concurrency) =>
         new(name, title, WorkKind.Pattern, 0, [concurrency]) { Pattern = pattern };
